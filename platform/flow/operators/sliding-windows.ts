@@ -46,10 +46,8 @@ export class AggregateSlidingWindows extends WindowedAggregate<WindowState> {
   protected override aggregate(key: unknown, value: unknown, time: number, headers: Headers): void {
     const lengthMs = this.#lengthMs;
     if (time + lengthMs < this.closeTime) return this.drop("late");
-    const isEarly = time < lengthMs;
+    if (time < lengthMs) return this.#aggregateEarly(key, value, time, headers);
     const starts = new Set<number>();
-    /** The window that begins at 0. It is for a record that is so early that no full window can end at it. */
-    let first: Aggregated | null = null;
     /**
      * The key's latest window that ends before the new record's time. The new record needs a window that ends exactly at its time. If the last record of
      * `before` belongs to that window too, the window begins with the aggregate of `before`.
@@ -64,29 +62,24 @@ export class AggregateSlidingWindows extends WindowedAggregate<WindowState> {
       const { end, start } = row.key.window;
       starts.add(start);
       if (start > time) continue;
-      if (isEarly && start === 0) {
-        first = row;
-        if (row.time < time) previous = row.time;
-      } else if (end < time) {
+      if (end < time) {
         before = row;
         previous = row.time;
         break;
-      } else {
-        if (end > time) after ??= this.#copyOf(row);
-        else hasOwn = true;
-        this.#add(row.key, row, value, time, headers);
-        if (end > time) continue;
-        // An earlier record with the same time has already made all windows that this record needs.
-        if (row.time >= time) return;
-        previous = row.time;
       }
+      if (end > time) after ??= this.#copyOf(row);
+      else hasOwn = true;
+      this.#add(row.key, row, value, time, headers);
+      if (end > time) continue;
+      // An earlier record with the same time has already made all windows that this record needs.
+      if (row.time >= time) return;
+      previous = row.time;
     }
-    after ??= first;
 
     const next = previous + 1;
     if (previous >= 0 && !starts.has(next) && next + lengthMs >= time)
       this.#add(this.#window(key, next), none, value, time, headers);
-    if (!isEarly && !hasOwn)
+    if (!hasOwn)
       this.#addOwn(
         this.#window(key, time - lengthMs),
         previous < time - lengthMs ? null : before,
@@ -96,7 +89,25 @@ export class AggregateSlidingWindows extends WindowedAggregate<WindowState> {
       );
     if (!starts.has(time + 1) && after !== null && after.time > time)
       this.update(this.#window(key, time + 1), after.value, null, after.time, headers);
-    if (isEarly) this.#add(this.#window(key, 0), first ?? none, value, time, headers);
+  }
+
+  /**
+   * Aggregates a record whose time is less than the windows' length. As in Kafka Streams, the existing windows are updated from the earliest to the latest,
+   * which is the opposite of the order for other records. The window that begins at 0 comes last.
+   */
+  #aggregateEarly(key: unknown, value: unknown, time: number, headers: Headers): void {
+    const rows = [...this.state.latestFirst(key, 0, time + 1)].reverse();
+    const startsAt = (start: number): WindowRow | undefined => rows.find((row) => row.key.window.start === start);
+    const first = startsAt(0);
+    const containing = rows.filter((row) => row !== first && row.key.window.start <= time);
+    const latest = containing.at(-1);
+    const after = latest === undefined ? first : this.#copyOf(latest);
+    for (const row of containing) this.#add(row.key, row, value, time, headers);
+    if (first !== undefined && first.time < time && startsAt(first.time + 1) === undefined)
+      this.#add(this.#window(key, first.time + 1), none, value, time, headers);
+    if (after !== undefined && after.time > time && startsAt(time + 1) === undefined)
+      this.update(this.#window(key, time + 1), after.value, null, after.time, headers);
+    this.#add(this.#window(key, 0), first ?? none, value, time, headers);
   }
 
   protected override closedBetween(from: number, to: number): Iterable<WindowRow> {
