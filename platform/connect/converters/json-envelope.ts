@@ -26,6 +26,15 @@ interface KnownStart extends KnownSchema {
  */
 const startsMax = 8;
 const closingBrace = 0x7d;
+/** Up to this many bytes, a loop compares faster than a call of Node.js's native code. */
+const loopBytesMax = 128;
+
+function beginsWith(bytes: Buffer, start: Buffer): boolean {
+  const { length } = start;
+  if (length > loopBytesMax) return bytes.compare(start, 0, length, 0, length) === 0;
+  for (let at = 0; at < length; at++) if (bytes[at] !== start[at]) return false;
+  return true;
+}
 
 export class EnvelopeReader {
   readonly #options: JsonOptions;
@@ -50,13 +59,11 @@ export class EnvelopeReader {
   #readKnown(bytes: Buffer): SchemaAndValue | null {
     const end = bytes.length - 1;
     if (bytes[end] !== closingBrace) return null;
-    const place = this.#starts.findIndex(
-      ({ start }) => end > start.length && bytes.compare(start, 0, start.length, 0, start.length) === 0,
-    );
+    const place = this.#starts.findIndex(({ start }) => end > start.length && beginsWith(bytes, start));
     if (place < 0) return null;
     const known = this.#starts[place]!;
     if (place > 0) this.#starts = [known, ...this.#starts.filter((each) => each !== known)];
-    const text = textOf(bytes.subarray(known.start.length, end));
+    const text = textOf(bytes, known.start.length, end);
     let payload: Json;
     try {
       payload = JSON.parse(text) as Json;
