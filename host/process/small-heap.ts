@@ -6,11 +6,11 @@ import { setFlagsFromString } from "node:v8";
 let isKeptSmall = false;
 
 /**
- * Collects garbage whenever the old generation of the heap has grown by 40 %. By default, V8 lets a small heap grow to four times its size. For programs that
- * process many records, such as a Connect worker: this costs them only a few per cent more processor time. Call this once, when the process starts.
+ * Collects garbage whenever the old generation of the heap has grown by `growthPercent`. By default, V8 lets a small heap grow by 300 %. Each collection costs
+ * processor time: a Connect worker that copies records spends a tenth of its time on them at 40 %. Call this once, when the process starts.
  */
-export function collectGarbageEarly(): void {
-  setFlagsFromString("--heap-growing-percent=40");
+export function collectGarbageEarly(growthPercent: number): void {
+  setFlagsFromString(`--heap-growing-percent=${growthPercent}`);
 }
 
 /**

@@ -64,7 +64,7 @@ async function run(
   known: Readonly<Record<string, string>>,
 ): Promise<void> {
   if (row.heap === "small") keepHeapSmall();
-  else if (row.heap === "early") collectGarbageEarly();
+  else if (row.heap !== undefined) collectGarbageEarly(row.heap.growthPercent);
   const stopWatching = row.isOftenIdle === true ? optimizeLate() : () => {};
   const [service, { startService }, { MetricRegistry, measureProcess }] = await Promise.all([
     row.load(),

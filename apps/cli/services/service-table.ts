@@ -21,10 +21,10 @@ export interface ServiceRow {
    */
   neighbours?(addressOf: (name: string) => string | null): readonly string[];
   /**
-   * How the service's process saves memory. `small`: it mostly waits, so it keeps its heap as small as possible. `early`: it processes many records, and
-   * collects garbage earlier than other processes do.
+   * How the service's process saves memory. `small`: it mostly waits, so it keeps its heap as small as possible. `growthPercent`: it processes many
+   * records, and collects garbage whenever its heap has grown by this much.
    */
-  readonly heap?: "small" | "early";
+  readonly heap?: "small" | { readonly growthPercent: number };
   /** Whether the service often has little to do. Its code is then optimized only after it has worked for some seconds, which saves memory until then. */
   readonly isOftenIdle?: boolean;
   load(): Promise<Service>;
@@ -48,7 +48,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "connect",
     title: "Kafka Connect",
-    heap: "early",
+    heap: { growthPercent: 100 },
     isOftenIdle: true,
     listenerPrefix: "listeners.https.",
     load: async () => {
@@ -72,7 +72,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "mqtt",
     title: "MQTT gateway",
-    heap: "early",
+    heap: { growthPercent: 40 },
     listenerPrefix: "listeners.mqtts.",
     load: async () => (await import("@blumfeld/mqtt")).mqttService,
   },
