@@ -153,6 +153,7 @@ export async function streamsRows(options: StreamsBenchOptions): Promise<Row[]> 
       const values = new Map<SubjectName, number[]>();
       for (let round = 0; round < rounds; round++)
         for (const [engine, start] of engines) {
+          process.stderr.write(`streams, two threads and one: ${engine}, round ${round + 1} of ${rounds}\n`);
           const column = engine === "java" ? "kafka" : engine;
           values.set(column, [...(values.get(column) ?? []), await bench.speedUp(start)]);
         }

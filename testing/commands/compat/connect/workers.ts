@@ -1,5 +1,6 @@
 // Starts Connect workers in processes of their own: this project's, and Apache Kafka's in Java. Both get the same properties.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { projectDir } from "../runner/cache.ts";
@@ -92,6 +93,18 @@ async function commandOf(plan: WorkerPlan, file: string): Promise<readonly [comm
   return [javaCommand(), [...jvm, `org.apache.kafka.connect.cli.${name}`, ...files]];
 }
 
+/**
+ * Whether the worker answers with a list of connectors. This is asked every few milliseconds while the worker's start is measured, so it does not use `fetch`,
+ * which would take much of the processor from the worker.
+ */
+function listsConnectors(url: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const request = get(`${url}/connectors`, { agent: false }, (answer) => resolve(answer.resume().statusCode === 200));
+    // A connection is refused until the worker listens, so this error only means that it is not ready yet.
+    request.on("error", () => resolve(false));
+  });
+}
+
 /** Starts a worker. Resolves when its REST API lists connectors. */
 export async function startWorker(plan: WorkerPlan): Promise<ConnectWorker> {
   const port = await freePort();
@@ -104,9 +117,7 @@ export async function startWorker(plan: WorkerPlan): Promise<ConnectWorker> {
   const startedMs = performance.now();
   const service = startService(command, args, { cwd: plan.folder, logFile });
   const url = `http://${id}`;
-  // A connection is refused until the worker listens, so this error only means that it is not ready yet.
-  const isReady = async (): Promise<boolean> => (await fetch(`${url}/connectors`).catch(() => null))?.ok === true;
-  while (!(await isReady())) {
+  while (!(await listsConnectors(url))) {
     if (service.exitCode() !== undefined || performance.now() - startedMs > startMsMax) {
       await service.kill();
       throw new Error(`the ${plan.kind} worker does not answer:\n${readFileSync(logFile, "utf8").slice(-2000)}`);
