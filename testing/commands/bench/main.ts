@@ -32,7 +32,7 @@ import {
   securityMeasures,
   startSecureSubjects,
 } from "./security-measures.ts";
-import { sqlRows } from "./sql/sql-measures.ts";
+import { sqlNames, sqlRows } from "./sql/sql-measures.ts";
 import { measureSqlState, sqlStateFigures } from "./sql/state-measure.ts";
 import { measureStart, startFigures } from "./start-measures.ts";
 import { measureState, stateFigures } from "./state-measures.ts";
@@ -57,7 +57,8 @@ const usage = `npm run bench -- [MEASURE…] [options]
                     cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
                     one of them: cdc-postgresql, cdc-mariadb, cdc-mysql,
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
-                    sql: the queries of the nexmark benchmark on a topic; sql-state: a job with more state than memory,
+                    sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
+                    sql-state: a job with more state than memory,
                     state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
                     streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,
                     streams-restore, streams-threads (two threads beside one)
@@ -205,7 +206,7 @@ async function main(): Promise<void> {
     sql: "flink",
     streams: "java",
   };
-  const peerOf = (name = ""): string | undefined => ownPeers[name.replace(/^(streams|cdc)-.*/, "$1")];
+  const peerOf = (name = ""): string | undefined => ownPeers[name.replace(/^(streams|cdc|sql)-.*/, "$1")];
   const ownPeer = positionals.every((name) => peerOf(name) === peerOf(positionals[0]))
     ? peerOf(positionals[0])
     : undefined;
@@ -255,6 +256,7 @@ async function main(): Promise<void> {
     "state",
     "state-large",
     "sql",
+    ...sqlNames.map((name) => `sql-${name}`),
     "sql-state",
     "streams",
     ...streamsNames.map((name) => `streams-${name}`),
@@ -305,10 +307,12 @@ async function main(): Promise<void> {
     const entryCount = values.quick ? 2_000_000 : 100_000_000;
     rows.push(...(await ownRows("state-large", stateFigures, 1, () => measureState(entryCount, true))));
   }
-  if (wanted("sql")) {
+  const ofWholeSql = values.quick ? sqlNames.slice(0, 2) : sqlNames;
+  const ofSql = wanted("sql") ? ofWholeSql : sqlNames.filter((name) => wanted(`sql-${name}`));
+  if (ofSql.length > 0) {
     const eventCount = values.quick ? 200_000 : 1_000_000;
     const isAgainstFlink = values.against === "flink";
-    rows.push(...(await sqlRows({ eventCount, isAgainstFlink, isQuick: values.quick, rounds })));
+    rows.push(...(await sqlRows({ eventCount, isAgainstFlink, names: ofSql, rounds })));
   }
   if (wanted("sql-state")) {
     const keyCount = values.quick ? 500_000 : 10_000_000;

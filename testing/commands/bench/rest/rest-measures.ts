@@ -1,18 +1,16 @@
 // npm run bench -- rest: compares the REST proxy with this project's own client, on one broker, with the same records of 1 KiB. Each runs as a program of its
 // own, and they take turns.
-import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { Admin } from "@blumfeld/client";
 import { mustRun } from "../../compat/runner/process.ts";
 import { type BenchClient, openBlumfeld } from "../clients/client-programs.ts";
 import type { Figure } from "../measure.ts";
 import { cpuSeconds } from "../process-figures.ts";
+import { startServiceProcess } from "../service-process.ts";
 import { startSubject } from "../subject.ts";
 
 const here = dirname(fileURLToPath(import.meta.url));
-const blum = join(here, "..", "..", "..", "..", "bin", "blum");
 const valueBytes = 1024;
 
 export const restFigures: readonly Figure[] = [
@@ -31,38 +29,14 @@ export const restFigures: readonly Figure[] = [
   { name: "processor time of the proxy, consume", unit: "µs/record", better: "lower" },
 ];
 
-interface RunningProxy {
-  readonly id: number;
-  readonly url: string;
-  stop(): Promise<void>;
-}
-
-async function startProxy(bootstrap: string): Promise<RunningProxy> {
-  const child = spawn(process.execPath, [blum, "rest", "start", "--bootstrap", bootstrap, "--port", "0", "--json"], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  const first = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
-  if (first.done === true) throw new Error("the REST proxy ended before it was ready");
-  const { url } = JSON.parse(first.value) as { url: string };
-  return {
-    id: child.pid!,
-    url,
-    async stop() {
-      child.kill("SIGTERM");
-      await exited;
-    },
-  };
-}
-
 /** Compares the REST proxy with this project's client, with `count` records. Returns a value for each of `restFigures`. */
 export async function measureRest(count: number): Promise<number[]> {
   const native: BenchClient = await openBlumfeld();
   const subject = await startSubject("blumfeld");
   const { bootstrap } = subject.broker;
-  const proxy = await startProxy(bootstrap);
-  await using admin = new Admin({ bootstrapServers: bootstrap });
   try {
+    await using proxy = await startServiceProcess("rest", bootstrap);
+    await using admin = new Admin({ bootstrapServers: bootstrap });
     const cluster = `/v3/clusters/${(await admin.describeCluster()).clusterId}`;
     await admin.createTopics(["native", "rest", "stream"].map((name) => ({ name, partitions: 4 })));
     const own = async (measure: "produce" | "consume"): Promise<{ perSecond: number; cpu: number }> => {
@@ -71,7 +45,7 @@ export async function measureRest(count: number): Promise<number[]> {
       return { perSecond: perSecond!, cpu: cpuMicros! };
     };
     const over = async (topic: string, measure: string): Promise<{ perSecond: number; cpu: number }> => {
-      const before = cpuSeconds(proxy.id);
+      const before = cpuSeconds(proxy.pid);
       const job = { url: proxy.url, cluster, topic, measure, count, valueBytes };
       const output = await mustRun(process.execPath, [join(here, "programs", "rest-client.mjs"), JSON.stringify(job)], {
         deadlineMs: 180_000,
@@ -79,7 +53,7 @@ export async function measureRest(count: number): Promise<number[]> {
       const { perSecond } = JSON.parse(output.trim().split("\n").at(-1)!) as { perSecond: number };
       // Before it measures producing, the program sends a tenth of the records to warm up.
       const handled = measure === "consume" ? count : count * 1.1;
-      return { perSecond, cpu: ((cpuSeconds(proxy.id) - before) / handled) * 1e6 };
+      return { perSecond, cpu: ((cpuSeconds(proxy.pid) - before) / handled) * 1e6 };
     };
     const produced = await own("produce");
     const sent = await over("rest", "produce");
@@ -102,7 +76,6 @@ export async function measureRest(count: number): Promise<number[]> {
       read.cpu,
     ];
   } finally {
-    await proxy.stop();
     await subject.stop();
   }
 }

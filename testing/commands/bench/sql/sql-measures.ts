@@ -2,17 +2,15 @@
 // run on a tenth of the events is subtracted, so that the start of the process does not count.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { flinkProgram } from "../../compat/runner/flink.ts";
 import { mustRun } from "../../compat/runner/process.ts";
 import { type Figure, judge, type Row } from "../measure.ts";
+import { blum } from "../service-process.ts";
 import { type SubjectName, startSubject } from "../subject.ts";
+import { firstRowFigures, measureFirstRow } from "./first-row-measure.ts";
 import { type NexmarkQuery, queries, scriptOf, writeEvents } from "./nexmark.ts";
-
-const here = dirname(fileURLToPath(import.meta.url));
-export const blum = join(here, "..", "..", "..", "..", "bin", "blum");
 
 type SqlEngineName = "blumfeld" | "flink";
 
@@ -56,14 +54,18 @@ async function flinkCommand(): Promise<string> {
   return [command, ...args].map((word) => `'${word}'`).join(" ");
 }
 
+const firstRowName = "first-row";
+export const sqlNames: readonly string[] = [firstRowName, ...queries.map(({ name }) => name)];
+
 export interface SqlBenchOptions {
   readonly isAgainstFlink: boolean;
   readonly eventCount: number;
   readonly rounds: number;
-  readonly isQuick: boolean;
+  /** The names of the measures to run: those of nexmark's queries, such as "q4", and "first-row". */
+  readonly names: readonly string[];
 }
 
-export async function sqlRows({ eventCount, isAgainstFlink, isQuick, rounds }: SqlBenchOptions): Promise<Row[]> {
+export async function sqlRows({ eventCount, isAgainstFlink, names, rounds }: SqlBenchOptions): Promise<Row[]> {
   const subject = await startSubject("blumfeld");
   const { bootstrap } = subject.broker;
   const commands = new Map<SqlEngineName, string>([["blumfeld", `${process.execPath} ${blum} sql --file`]]);
@@ -76,13 +78,14 @@ export async function sqlRows({ eventCount, isAgainstFlink, isQuick, rounds }: S
     await writeEvents(bootstrap, "few", fewCount);
     await writeEvents(bootstrap, "all", eventCount);
     const rows: Row[] = [];
-    for (const query of isQuick ? queries.slice(0, 1) : queries) {
+    if (names.includes(firstRowName)) rows.push(...(await firstRowRows(bootstrap, rounds)));
+    for (const query of queries.filter(({ name }) => names.includes(name))) {
       const speeds = new Map<SubjectName, readonly number[]>();
       const memory = new Map<SubjectName, readonly number[]>();
       for (const [engine, command] of commands) {
         const [found, sizes]: [number[], number[]] = [[], []];
         for (let round = 0; round < rounds; round++) {
-          process.stderr.write(`sql ${query.name}: ${engine}, round ${round + 1} of ${rounds}\n`);
+          process.stderr.write(`sql ${query.name}: ${engine}, round ${round + 1} of ${rounds}`);
           const cost = async (topic: string): Promise<Cost> => {
             const file = join(folder, `${query.name}-${topic}.sql`);
             writeFileSync(file, scriptOf(query, bootstrap, topic));
@@ -90,7 +93,9 @@ export async function sqlRows({ eventCount, isAgainstFlink, isQuick, rounds }: S
           };
           const few = await cost("few");
           const all = await cost("all");
-          found.push((eventCount - fewCount) / (all.cpuSeconds - few.cpuSeconds));
+          const speed = (eventCount - fewCount) / (all.cpuSeconds - few.cpuSeconds);
+          process.stderr.write(`: ${Math.round(speed)} in a CPU second, ${Math.round(all.residentMegabytes)} MB\n`);
+          found.push(speed);
           sizes.push(all.residentMegabytes);
         }
         // The table has a single column for the program with which Blumfeld is compared, and this column is always called `kafka`. So Flink's results go there
@@ -106,6 +111,14 @@ export async function sqlRows({ eventCount, isAgainstFlink, isQuick, rounds }: S
     rmSync(folder, { recursive: true, force: true });
     await subject.stop();
   }
+}
+
+async function firstRowRows(bootstrap: string, rounds: number): Promise<Row[]> {
+  const results: number[][] = [];
+  for (let round = 0; round < rounds; round++) results.push(await measureFirstRow(bootstrap, "all"));
+  return firstRowFigures.map((figure, index) =>
+    judge("sql", figure, new Map([["blumfeld", results.map((values) => values[index]!)]])),
+  );
 }
 
 const speedOf = ({ isStateless }: NexmarkQuery): Figure => ({

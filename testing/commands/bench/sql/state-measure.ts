@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Figure } from "../measure.ts";
-import { blum, costOf } from "./sql-measures.ts";
+import { blum } from "../service-process.ts";
+import { costOf } from "./sql-measures.ts";
 
 const heapMegabytes = 256;
 
