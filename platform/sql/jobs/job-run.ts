@@ -11,7 +11,7 @@ import { Gate } from "./gate.ts";
 import { JobSinks } from "./job-sinks.ts";
 import type { PlannedSink, PlannedSource, PlanStep, RunnablePlan } from "./runnable-plan.ts";
 import { SourceFeed, type SourceProgress } from "./source-feed.ts";
-import { stateLimitSetting } from "./state-limit.ts";
+import { StateMemory } from "./state-memory.ts";
 
 export interface JobRunOptions {
   readonly name: string;
@@ -47,11 +47,6 @@ export interface JobProgress {
 
 /** How often operators are told to look at the wall clock, for example to remove expired state. */
 const clockMsDefault = 1000;
-/**
- * A job whose state is on disk keeps some of the state's records in memory too. If there are more than this, a checkpoint is taken early. After it, records
- * that are not in use can be removed from memory.
- */
-const recordsInUseMax = 200_000;
 /** How long the query may work before other work in the process has its turn. */
 const sliceMs = 10;
 /** How many rows may wait in lookup joins for an answer before the sources wait too. */
@@ -67,8 +62,11 @@ export class JobRun {
   readonly #positions: Map<string, number>;
   readonly #feeds: SourceFeed[] = [];
   readonly #abort = new AbortController();
+  /** Aborts when a query in batch mode needs no more rows. Its sources then end, as if their tables had no more. */
+  readonly #enough = new AbortController();
   readonly #sources: Source[] = [];
   readonly #sinks: JobSinks;
+  readonly #memory: StateMemory;
   /** Resolves when the sources and sinks are ready for checkpoints, or when the run has ended before that. */
   readonly #opened: Promise<void>;
   #onOpened!: () => void;
@@ -78,8 +76,6 @@ export class JobRun {
   #sliceEndsMs = 0;
   #hasFailed = false;
   #hasReadAll = false;
-  /** When the operators have more records than this in memory, the job takes a checkpoint at once. */
-  #recordsMax = Number.POSITIVE_INFINITY;
   #progress: JobProgress = { checkpoint: 0, checkpointedMs: 0, checkpointTookMs: 0 };
 
   constructor(options: JobRunOptions) {
@@ -87,6 +83,9 @@ export class JobRun {
     this.#checkpoints = new Checkpoints(options.store);
     this.#positions = this.#checkpoints.positions();
     this.#sinks = new JobSinks(options.plan.sinks, this.#checkpoints);
+    // Batch mode has no checkpoints while the query runs. Records leave the memory only after a checkpoint, so in batch mode they all stay in it.
+    const isOnDisk = options.isStateOnDisk === true && options.isBatch !== true;
+    this.#memory = new StateMemory(options.plan.operators, isOnDisk, options.stateRecordsMax);
     this.#opened = new Promise((resolve) => {
       this.#onOpened = resolve;
     });
@@ -179,10 +178,9 @@ export class JobRun {
     const { openSink, plan } = this.#options;
     await unlessAborted(this.#sinks.open(openSink), this.#abort.signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
-    if (this.#isOnDisk) {
+    if (this.#memory.isOnDisk) {
       const { forms, store } = this.#options;
       keepStatesOnDisk(plan.operators, store, forms, this.#checkpoints.operatorNumber);
-      this.#recordsMax = this.#recordsInUseMax;
     }
     if (this.#checkpoints.last === 0) plan.start();
     else plan.restore(this.#checkpoints.state);
@@ -200,7 +198,7 @@ export class JobRun {
         this.#every(clockMsDefault, () => {
           // Checks whether the job has too many records in memory. Usually each checkpoint does this, after it has moved unused records to disk. Check here
           // only if the state is not on disk, or if no checkpoint can be taken now.
-          if (!this.#isOnDisk || this.#whole !== undefined) this.#checkState(stateRecordsMax);
+          if (!this.#memory.isOnDisk || this.#whole !== undefined) this.#checkState();
         }),
       );
     if (idleTimeoutMs > 0) {
@@ -212,44 +210,10 @@ export class JobRun {
     return handles;
   }
 
-  /** Batch mode has no checkpoints while the query runs. Records leave the memory only after a checkpoint, so in batch mode they all stay in it. */
-  get #isOnDisk(): boolean {
-    return this.#options.isStateOnDisk === true && this.#options.isBatch !== true;
-  }
-
-  get #recordsInUseMax(): number {
-    return Math.min(recordsInUseMax, (this.#options.stateRecordsMax ?? Number.POSITIVE_INFINITY) / 2);
-  }
-
-  get #recordsInMemory(): number {
-    let records = 0;
-    for (const { tables } of this.#options.plan.operators) for (const table of tables) records += table.countInMemory;
-    return records;
-  }
-
-  /**
-   * Frees memory after a checkpoint. First removes the records from memory that were not used since the last call. If that is not enough, removes all others
-   * too.
-   */
-  #dropUnused(): void {
-    if (!this.#isOnDisk) return;
-    const recordsMax = this.#recordsInUseMax;
-    for (let round = 0; round < 2 && this.#recordsInMemory > recordsMax / 2; round++)
-      for (const { tables } of this.#options.plan.operators) for (const table of tables) table.dropUnused();
-    // The job takes a checkpoint when it has more than `#recordsMax` records in memory. Raise this limit if the operators still need many records there.
-    // Otherwise the next checkpoint would begin at once.
-    this.#recordsMax = Math.max(recordsMax, this.#recordsInMemory + recordsMax / 2);
-    this.#checkState(this.#options.stateRecordsMax ?? Number.POSITIVE_INFINITY);
-  }
-
-  #checkState(recordsMax: number): void {
-    const records = this.#recordsInMemory;
-    if (records <= recordsMax) return;
-    const kept = `The query has ${records} records of its state in memory, and ${stateLimitSetting} allows ${recordsMax}`;
-    const ways = ["Let it forget old ones with 'table.exec.state.ttl' = '1 d'", "or allow more"];
-    if (!this.#isOnDisk) ways.splice(1, 0, "keep them on disk with 'state.backend.type' = 'rocksdb'");
-    // The error has the stage "plan", so the job is not restarted. After a restart, its state would soon have too many records again.
-    this.fail(new SqlError("plan", `${kept}. ${ways.join(", ")}.`));
+  /** Fails the run if its operators have too many records in memory. */
+  #checkState(): void {
+    const excess = this.#memory.excess();
+    if (excess !== null) this.fail(excess);
   }
 
   /** Calls `work` again and again. Each interval begins when `work` has ended, so that slow work leaves time for other work. */
@@ -283,6 +247,7 @@ export class JobRun {
 
   /** The name of a table that must be read to its end before a checkpoint can be taken; undefined if there is none. */
   get #whole(): string | undefined {
+    if (this.#hasReadAll) return undefined;
     const at = this.#sources.findIndex(({ isDivisible }) => isDivisible === false);
     return this.#options.plan.sources[at]?.table.path.join(".");
   }
@@ -295,13 +260,19 @@ export class JobRun {
       name: `${plan.table.path.join(".")}#${this.#checkpoints.sourceNumber(number)}`,
       positions: this.#positions,
       ready: () => this.#ready(),
-      settled: () => this.#settled(),
+      settled: () => this.#afterRows(),
       nowMs: () => clock.monotonicMs(),
     });
     this.#feeds.push(feed);
     const source = openSource(plan, host);
     this.#sources[number] = source;
-    await source.run(feed, signal, this.#checkpoints.saved(number));
+    const enough = this.#enough.signal;
+    try {
+      await source.run(feed, AbortSignal.any([signal, enough]), this.#checkpoints.saved(number));
+    } catch (error) {
+      // A source that is aborted fails. That is expected if the query has enough rows.
+      if (!enough.aborted) throw error;
+    }
     await feed.endAll();
     await this.#settled();
   }
@@ -314,6 +285,14 @@ export class JobRun {
     return opened === null ? null : unlessAborted(opened, signal);
   }
 
+  /** Resolves when a source that has delivered rows may go on. Rejects if the query needs no more rows. */
+  #afterRows(): Promise<void> {
+    const { isBatch, plan } = this.#options;
+    if (isBatch !== true || plan.hasAllRows?.() !== true) return this.#settled();
+    this.#enough.abort();
+    return Promise.reject(this.#enough.signal.reason);
+  }
+
   /** Resolves when all sinks have room and few rows wait in lookup joins. If the query has worked for long, other work in the process has its turn first. */
   async #settled(): Promise<void> {
     const { clock, plan, timers } = this.#options;
@@ -323,7 +302,7 @@ export class JobRun {
     if (room !== null) await unlessAborted(room, signal);
     while (plan.waitingCount > lookUpsMax) await this.#moment();
     if (clock.monotonicMs() >= this.#sliceEndsMs) {
-      if (this.#recordsInMemory > this.#recordsMax) await this.#checkpointInTurn();
+      if (this.#memory.needsCheckpoint) await this.#checkpointInTurn();
       await new Promise<void>((resolve) => timers.nextTurn(resolve));
       this.#sliceEndsMs = clock.monotonicMs() + sliceMs;
     }
@@ -362,7 +341,10 @@ export class JobRun {
       const changes = takeStateChanges(plan.operators, forms, this.#checkpoints.operatorNumber);
       const saved = this.#sources.map((source) => source.save?.() ?? null);
       await this.#sinks.commit({ number, changes, positions: this.#positions, saved, prepared });
-      this.#dropUnused();
+      if (this.#memory.isOnDisk) {
+        this.#memory.dropUnused();
+        this.#checkState();
+      }
       for (const source of this.#sources) await source.saved?.();
       this.#progress = {
         checkpoint: number,

@@ -83,6 +83,8 @@ export interface RunnablePlan {
    * plans does not call `restore` for each plan: it restores the operators of all plans together, and then calls `resume` for each plan.
    */
   resume(): void;
+  /** Whether no further row of a source can change the results, because each way from a source to a sink has a LIMIT that is reached. Default: false. */
+  hasAllRows?(): boolean;
   /** How often `onClock` must be called. Default: every second. */
   readonly clockMs?: number;
   /** Call this about every second: state expires, and results that waited for the wall clock are sent. */

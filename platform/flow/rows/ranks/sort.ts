@@ -15,6 +15,9 @@ class WaitingRow extends StateRecord {
   }
 }
 
+/** A sort of which only the first rows are needed removes the others when it has twice as many rows as needed, and this many more. */
+const surplusRowsMin = 64;
+
 /**
  * ORDER BY with an event time as the first column: rows wait until the watermark has passed them, and are then sent in order. In batch mode, where `timeOf` is
  * null, they wait for the end of the input.
@@ -25,9 +28,14 @@ export class Sort extends SingleInput {
   readonly #rows = new Set<WaitingRow>();
   readonly #due = new TimeQueue<WaitingRow>();
   readonly #state: StateTable<WaitingRow>;
+  readonly #countMax: number;
+  /** The last of the first `#countMax` rows, when they were last sorted. A row that is not before it will not be needed. Null: no rows were removed yet. */
+  #lastNeeded: Row | null = null;
 
-  constructor(order: RowOrder, timeOf: RowFunction<number> | null) {
+  /** `countMax`: in batch mode, how many of the first rows a LIMIT after this sort needs. The sort then does not keep all rows, and may send fewer. */
+  constructor(order: RowOrder, timeOf: RowFunction<number> | null, countMax = Number.POSITIVE_INFINITY) {
     super();
+    this.#countMax = countMax;
     this.#order = order;
     this.#timeOf = timeOf;
     this.#state = new StateTable<WaitingRow>(this, {
@@ -44,20 +52,37 @@ export class Sort extends SingleInput {
 
   override onRow(kind: RowKind, row: Row): void {
     if (this.#timeOf !== null && this.#timeOf(row) <= this.watermark) return this.drop("late");
+    if (this.#lastNeeded !== null && this.#order(row, this.#lastNeeded) >= 0) return;
     const waiting = new WaitingRow(kind, row);
     this.#wait(waiting);
     this.#state.add(waiting);
+    if (this.#rows.size >= 2 * this.#countMax + surplusRowsMin) this.#removeSurplus();
   }
 
   protected override advance(time: number): void {
-    const due = Array.from(this.#due.takeUntil(time), ({ what }) => what);
-    due.sort((one, other) => this.#order(one.row, other.row));
-    for (const waiting of due) {
-      this.#rows.delete(waiting);
-      this.#state.remove(waiting);
+    for (const waiting of this.#takeSorted(time)) {
+      this.#remove(waiting);
       this.output.onRow(waiting.kind, waiting.row);
     }
     super.advance(time);
+  }
+
+  #removeSurplus(): void {
+    const sorted = this.#takeSorted(endOfInput);
+    for (const waiting of sorted.splice(this.#countMax)) this.#remove(waiting);
+    for (const waiting of sorted) this.#wait(waiting);
+    this.#lastNeeded = sorted.at(-1)?.row ?? null;
+  }
+
+  /** Takes the rows that are due at this time out of the queue, and sorts them. Equal rows keep the order in which they came. */
+  #takeSorted(time: number): WaitingRow[] {
+    const due = Array.from(this.#due.takeUntil(time), ({ what }) => what);
+    return due.sort((one, other) => this.#order(one.row, other.row));
+  }
+
+  #remove(waiting: WaitingRow): void {
+    this.#rows.delete(waiting);
+    this.#state.remove(waiting);
   }
 
   #wait(waiting: WaitingRow): void {
@@ -127,8 +152,13 @@ export class Limit extends SingleInput {
     this.#state.add(this.#progress);
   }
 
+  /** Whether the limit is reached, so that no further row is passed on. */
+  get isReached(): boolean {
+    return this.#progress.count >= this.#end;
+  }
+
   override onRow(_kind: RowKind, row: Row): void {
-    if (this.#progress.count >= this.#end) return;
+    if (this.isReached) return;
     this.#progress.count++;
     this.#state.change(this.#progress);
     if (this.#progress.count > this.#offset) this.output.onRow(rowKinds.insert, row);

@@ -24,6 +24,7 @@ import { OperatorShapes } from "../operator-shapes.ts";
 import type { PhysicalNode } from "../physical/node.ts";
 import { OperatorContext } from "../physical/operator-context.ts";
 import { valueForms } from "./object-forms.ts";
+import { limitsReached } from "./reached-limits.ts";
 import { SentRows, StepFigures } from "./step-figures.ts";
 
 /** What a running query needs from whoever runs it. */
@@ -117,7 +118,10 @@ class JobBuilder {
       this.#connect(step, end, true);
       return { table, connect: (output) => end.outputs.push(output) };
     });
-    return this.#job(this.#sources(), sinks, () => this.#steps.list(outputs.map(({ step }) => step)));
+    const last = outputs.map(({ step }) => step);
+    const job = this.#job(this.#sources(), sinks, () => this.#steps.list(last));
+    const made = this.#operators.map((operator, at) => ({ operator, step: this.#stepOfOperator[at]![0] }));
+    return Object.assign(job, { hasAllRows: limitsReached(last, made) });
   }
 
   #operatorOf(node: PhysicalNode, output: RowInput, sendsBefore: boolean, number: number): RowOperator | null {

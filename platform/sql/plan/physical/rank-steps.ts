@@ -257,7 +257,7 @@ function batchSort(node: SortNode, input: PhysicalNode): PhysicalNode {
       ? input
       : physicalNode({
           ...named("Sort", orderBy, input),
-          create: () => new Sort(rowOrder(orderBy, input.columns), null),
+          create: () => new Sort(rowOrder(orderBy, input.columns), null, offset + limit),
         });
   return limit === Number.POSITIVE_INFINITY && offset === 0 ? sorted : limited(node, sorted);
 }
