@@ -16,7 +16,7 @@ export interface ApplicationPlan {
   readonly stateDirectory: string;
   /** The processor time is read when the application has read `first` orders, and again when it has read `last` orders. */
   readonly marks: readonly [first: number, last: number];
-  /** How many threads process the orders, apart from the main thread. Default: the main thread processes them. */
+  /** How many threads process the orders, apart from the main thread. Default: the main thread processes them. Java's application always has one. */
   readonly threads?: number;
 }
 
@@ -57,13 +57,12 @@ export async function openBlumfeld(): Promise<{ start: StartApplication; remove:
 
 export async function openJava(): Promise<StartApplication> {
   const { args, command } = await javaProgram(["streams-bench"], "BenchMain", { streams: true, jvm: [javaHeap] });
-  return ({ applicationId, bootstrap, marks, name, stateDirectory, threads = 1 }) => {
+  return ({ applicationId, bootstrap, marks, name, stateDirectory }) => {
     const properties = {
       "application.id": applicationId,
       "bootstrap.servers": bootstrap,
       "state.dir": join(stateDirectory, "java"),
       "group.protocol": "streams",
-      "num.stream.threads": threads,
       "consumer.auto.offset.reset": "earliest",
     };
     const pairs = Object.entries(properties).map(([property, value]) => `${property}=${value}`);

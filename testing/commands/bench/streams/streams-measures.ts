@@ -41,7 +41,7 @@ const applications: readonly MeasuredApplication[] = [
   { name: "join", title: "stream joined with table", ratio: 1 },
   { name: "restore", title: "restore of a store", ratio: 1 },
 ];
-/** The name of the benchmark that compares two threads with one. Its application counts orders by key. */
+/** The name of the benchmark that compares two threads of this project with one. Its application counts orders by key. */
 const threadsName = "threads";
 export const streamsNames = [...applications.map(({ name }) => name), threadsName] as const;
 export type StreamsMeasureName = (typeof streamsNames)[number];
@@ -150,19 +150,17 @@ export async function streamsRows(options: StreamsBenchOptions): Promise<Row[]> 
     const bench = new StreamsBench(bootstrap, folder, sizes);
     const rows: Row[] = [];
     if (names.includes(threadsName)) {
-      const values = new Map<SubjectName, number[]>();
-      for (let round = 0; round < rounds; round++)
-        for (const [engine, start] of engines) {
-          process.stderr.write(`streams, two threads and one: ${engine}, round ${round + 1} of ${rounds}\n`);
-          const column = engine === "java" ? "kafka" : engine;
-          values.set(column, [...(values.get(column) ?? []), await bench.speedUp(start)]);
-        }
+      const speedUps: number[] = [];
+      for (let round = 0; round < rounds; round++) {
+        process.stderr.write(`streams, two threads and one: round ${round + 1} of ${rounds}\n`);
+        speedUps.push(await bench.speedUp(blumfeld.start));
+      }
       const figure: Figure = {
         name: "two threads: orders in a second, beside one thread",
         unit: "×",
         better: "higher",
       };
-      rows.push(judge("streams", figure, values));
+      rows.push(judge("streams", figure, new Map([["blumfeld", speedUps]])));
     }
     for (const { name, ratio, title } of chosen) {
       if (name === "join") await fillCustomers(bootstrap);
