@@ -90,7 +90,8 @@ export class RecordReader implements BatchReader {
       if (offset >= until) break;
       try {
         if (this.#isPlain) {
-          if (cursor.value !== null) this.#value.read(cursor.value, take);
+          const { value } = cursor;
+          if (value !== null) this.#value.read(value, take);
         } else this.#readParts(cursor, place, take);
       } catch (error) {
         throw new Error(`${topic}-${partition}, offset ${offset}: ${(error as Error).message}`, { cause: error });

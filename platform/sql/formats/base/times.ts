@@ -22,16 +22,29 @@ function daysIn(text: string): number {
   return isDate(year, month, day) ? dayOf(year, month, day) : Number.NaN;
 }
 
+/** Reads the one to nine digits after the point of a second, as nanoseconds. −1: the text between the two positions is something else. */
+function nanosIn(text: string, from: number, end: number): number {
+  if (end <= from || end > from + 9) return -1;
+  let nanos = 0;
+  for (let at = from; at < from + 9; at++) {
+    const digit = at < end ? text.charCodeAt(at) - 48 : 0;
+    if (digit < 0 || digit > 9) return -1;
+    nanos = nanos * 10 + digit;
+  }
+  return nanos;
+}
+
 /** Reads the time of day between two positions of a text: whole milliseconds since midnight, and the nanoseconds after them. Undefined: there is none. */
 function timeIn(text: string, from: number, end: number): { readonly ms: number; readonly nanos: number } | undefined {
   if (end < from + 8 || text.charCodeAt(from + 2) !== 0x3a || text.charCodeAt(from + 5) !== 0x3a) return undefined;
-  const [hour, minute, second] = [two(text, from), two(text, from + 3), two(text, from + 6)];
+  const hour = two(text, from);
+  const minute = two(text, from + 3);
+  const second = two(text, from + 6);
   if (!(hour < 24 && minute < 60 && second < 60)) return undefined;
   const ms = ((hour * 60 + minute) * 60 + second) * 1000;
   if (end === from + 8) return { ms, nanos: 0 };
-  const digits = text.slice(from + 9, end);
-  if (text.charCodeAt(from + 8) !== 0x2e || !/^\d{1,9}$/.test(digits)) return undefined;
-  const fraction = Number(digits.padEnd(9, "0"));
+  const fraction = text.charCodeAt(from + 8) === 0x2e ? nanosIn(text, from + 9, end) : -1;
+  if (fraction < 0) return undefined;
   return { ms: ms + Math.floor(fraction / 1_000_000), nanos: fraction % 1_000_000 };
 }
 

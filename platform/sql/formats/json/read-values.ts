@@ -206,8 +206,9 @@ export function rowReader(
   const quoted = fields.map(({ name }) => JSON.stringify(name));
   const places = new Map(fields.map(({ name }, index) => [name, index]));
   const count = fields.length;
+  const blank = fields.map(() => absent as Value);
   return (scanner) => {
-    const row = new Array<Value>(count).fill(absent as Value);
+    const row = blank.slice();
     let seen = 0;
     let next = 0;
     if (!scanner.takes(0x7b)) scanner.fail("an object");

@@ -18,7 +18,10 @@ const depthMax = 500;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON does not allow them in a string
 const special = /[\\\0-\x1f]/;
 const numberForm = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-const numberEnd = /[^-+.\deE]/g;
+
+/** Whether the character can be a part of a number: a digit, `+`, `-`, `.`, `e` or `E`. */
+const isInNumber = (code: number): boolean =>
+  (code >= 0x30 && code <= 0x39) || code === 0x2b || code === 0x2d || code === 0x2e || (code | 0x20) === 0x65;
 
 export class JsonScanner {
   text = "";
@@ -142,13 +145,9 @@ export class JsonScanner {
 
   #skipNumber(): void {
     numberForm.lastIndex = this.at;
-    const found = numberForm.exec(this.text);
-    if (found === null) this.fail("a value");
-    const end = this.at + found![0].length;
-    numberEnd.lastIndex = this.at;
-    const rest = numberEnd.exec(this.text)?.index ?? this.text.length;
-    if (rest !== end) this.fail("a number");
-    this.at = end;
+    if (!numberForm.test(this.text)) this.fail("a value");
+    if (isInNumber(this.text.charCodeAt(numberForm.lastIndex))) this.fail("a number");
+    this.at = numberForm.lastIndex;
   }
 
   /** Goes through the object that begins here, and calls `read` with the name of each field. `read` must move past the field's value. */
@@ -172,10 +171,11 @@ export class JsonScanner {
     if (!this.takes(0x5d)) this.fail("',' or ']'");
   }
 
-  /** Moves past the field's name and colon and returns true if the next field is the expected one. `quoted` is the expected name in its quotes. */
+  /** Moves past the field's name and colon and returns true if the next field is the expected one. `quoted` is the expected name in its quotes. The scanner must be at a quote. */
   isField(quoted: string): boolean {
-    if (!this.text.startsWith(quoted, this.at)) return false;
-    const start = this.at;
+    const { at: start, text } = this;
+    // In V8, `startsWith` with a position is several times slower than this loop.
+    for (let at = 1; at < quoted.length; at++) if (text.charCodeAt(start + at) !== quoted.charCodeAt(at)) return false;
     this.at += quoted.length;
     if (this.takes(colon)) return true;
     this.at = start;
