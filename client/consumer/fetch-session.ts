@@ -55,6 +55,14 @@ export class FetchSession {
     return this.#request(changed, forgotten);
   }
 
+  /**
+   * Makes the broker answer the next request for this partition, even if nothing has changed there. Within a session, a broker leaves such partitions out of
+   * its answers. So if the session has the partition, the next request starts a new session.
+   */
+  requireAnswer(key: string): void {
+    if (this.#known.has(key)) this.#epoch = epochInitial;
+  }
+
   /** The name of the topic with this id. */
   topicName(id: Uuid): string | undefined {
     for (const target of this.#known.values()) if (target.topicId === id) return target.topic;

@@ -221,6 +221,8 @@ export class Fetcher {
     const targets: FetchTarget[] = partitions.map((partition) => {
       flights.set(partition.key, { partition, generation: partition.generation });
       partition.isFetching = true;
+      // A partition that was assigned again has to learn its end offset, also if it gets no new records.
+      if (partition.progress === null) lane.session.requireAnswer(partition.key);
       return {
         topic: partition.topic,
         topicId: this.#cluster.metadata.topic(partition.topic)?.id ?? uuidZero,
