@@ -28,7 +28,7 @@ import {
   statusOf,
 } from "./heartbeat.ts";
 import { checkStreamsOptions, type StreamsMemberOptions } from "./options.ts";
-import { byPart, noTasks, type StreamsTasks, sameTasks, tasksOf } from "./tasks.ts";
+import { byPart, noTasks, type StreamsTasks, sameTasks, tasksOf, tasksOfBoth } from "./tasks.ts";
 
 export type { StreamsEndpoint, StreamsStatus, StreamsStatusName } from "./heartbeat.ts";
 export type { StreamsTasks, TaskId } from "./tasks.ts";
@@ -68,6 +68,11 @@ export class StreamsMember implements AsyncDisposable {
   /** The member epoch that the coordinator last assigned. It is kept after this member was removed from the group. */
   #lastEpoch = -1;
   #tasks = noTasks;
+  /**
+   * The tasks that the program may have open: those of the last assignment, and those of earlier ones until the program has closed them. Heartbeats list these
+   * tasks, because the coordinator gives a task that is not listed to another member.
+   */
+  #open = noTasks;
   /** Whether the next heartbeat has to list this member's tasks, because they have changed. */
   #isOwnedNew = false;
   #isShutdownWanted = false;
@@ -230,7 +235,7 @@ export class StreamsMember implements AsyncDisposable {
 
   #body(isOwnedNew: boolean): Heartbeat {
     const isJoining = this.#epoch <= epochJoining;
-    const { active, standby } = isJoining ? noTasks : this.#tasks;
+    const { active, standby } = isJoining ? noTasks : this.#open;
     return {
       ...this.#identity(),
       ...(this.#isShutdownWanted ? { shutdownApplication: true } : {}),
@@ -269,6 +274,7 @@ export class StreamsMember implements AsyncDisposable {
 
   async #takeOver(tasks: StreamsTasks): Promise<void> {
     this.#tasks = tasks;
+    this.#open = tasksOfBoth(this.#open, tasks);
     try {
       await this.#listener!.onTasks(tasks);
     } catch (error) {
@@ -276,6 +282,7 @@ export class StreamsMember implements AsyncDisposable {
     }
     // If this member has got a newer assignment meanwhile, or has lost its membership, do not report these tasks: another heartbeat reports the current ones.
     if (this.#tasks !== tasks || this.#epoch <= epochJoining) return;
+    this.#open = tasks;
     this.#isOwnedNew = true;
     await this.#beat().catch((error: unknown) => this.#onBackgroundError(error));
   }
@@ -311,7 +318,8 @@ export class StreamsMember implements AsyncDisposable {
   #lose(): void {
     this.#epoch = epochJoining;
     this.#endpointsEpoch = -1;
-    const { active, standby, warmup } = this.#tasks;
+    const { active, standby, warmup } = this.#open;
+    this.#open = noTasks;
     if (active.length + standby.length + warmup.length === 0) return;
     const tasks = { ...noTasks, isLost: true };
     this.#tasks = tasks;

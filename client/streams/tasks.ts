@@ -37,6 +37,15 @@ export function byPart(tasks: readonly TaskId[]): PartTasks[] {
   return [...parts].map(([subtopologyId, partitions]) => ({ subtopologyId, partitions }));
 }
 
+/** The tasks that are in either of two assignments. */
+export function tasksOfBoth(one: StreamsTasks, other: StreamsTasks): StreamsTasks {
+  const both = (kind: "active" | "standby" | "warmup"): TaskId[] => {
+    const named = [...one[kind], ...other[kind]].map((id) => [`${id.subtopology}_${id.partition}`, id] as const);
+    return [...new Map(named).values()];
+  };
+  return { active: both("active"), standby: both("standby"), warmup: both("warmup"), isLost: false };
+}
+
 export function sameTasks(one: StreamsTasks, other: StreamsTasks): boolean {
   const text = (tasks: readonly TaskId[]): string =>
     tasks
