@@ -24,7 +24,7 @@ import {
 } from "../plan/streams.ts";
 import { TableOfRecords } from "../plan/tables.ts";
 import type { FixedKeyProcessorSupplier, ProcessorSupplier } from "../processors/api.ts";
-import { type AsyncCalls, MapValuesAsync } from "../processors/async-values.ts";
+import { type AsyncCalls, checkAsyncCalls, MapValuesAsync } from "../processors/async-values.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { TopicNameExtractor } from "../topology/extractors.ts";
 import { BranchedKStream } from "./branched-kstream.ts";
@@ -88,6 +88,7 @@ export class KStream<K, V> {
    * say otherwise. A commit waits for the calls under way, so none is lost after a failure, but the function may be called again for the same record.
    */
   mapValuesAsync<R>(mapper: (value: V, key: K) => Promise<R>, options: AsyncOptions = {}): KStream<K, R> {
+    checkAsyncCalls(options);
     const name = this.plan.nameOr(options.name, "KSTREAM-MAPVALUES-");
     const create = (context: TaskContext) => new MapValuesAsync(mapper as never, options, context);
     const node = this.plan.add(new StreamProcessor(name, [this.node], create, { changes: "values" }));

@@ -1,9 +1,10 @@
 // Gives records new values by an asynchronous function of the program, such as a call of another service. Many calls may be under way at the same time. Their
 // results go on in the order that the program has chosen.
 import { type Headers, Operator } from "@blumfeld/flow";
-import { StreamsError } from "../errors.ts";
+import { StreamsError, TopologyError } from "../errors.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { PendingWork, TaskContext } from "../task/context.ts";
+import type { InputRecord } from "../task/input-queue.ts";
 
 /** In which order the results are passed on: in the order of the records, in that order only for records with the same key, or as the calls end. */
 export type AsyncOrder = "all" | "key" | "none";
@@ -20,12 +21,26 @@ export interface AsyncCalls {
   readonly timeoutMs?: number;
 }
 
+/** Throws a TopologyError if calls could not be made with these options. */
+export function checkAsyncCalls({ concurrency, order, timeoutMs }: AsyncCalls): void {
+  if (concurrency !== undefined && !(concurrency >= 1))
+    throw new TopologyError(`concurrency is ${concurrency}: it must be at least 1`);
+  if (timeoutMs !== undefined && !(timeoutMs >= 1 && timeoutMs <= timerMsMax))
+    throw new TopologyError(`timeoutMs is ${timeoutMs}: it must be from 1 to ${timerMsMax}`);
+  if (![undefined, "all", "key", "none"].includes(order))
+    throw new TopologyError(`order is ${order}: it must be all, key or none`);
+}
+
+/** The longest delay that a timer of Node.js takes. */
+const timerMsMax = 2 ** 31 - 1;
+
 interface Call {
   readonly key: unknown;
   readonly value: unknown;
   readonly time: number;
   readonly headers: Headers;
   readonly record: RecordContext;
+  readonly input: InputRecord | null;
   /** What the call has returned or thrown. Null while the call is under way. */
   outcome: { readonly result: unknown } | { readonly error: unknown } | null;
 }
@@ -36,6 +51,12 @@ export class MapValuesAsync extends Operator implements PendingWork {
   readonly #context: TaskContext;
   /** The calls whose results were not passed on yet, in the order of their records. */
   #calls: Call[] = [];
+  /**
+   * The calls from `#queuedFrom` on have not begun, because `#calls` is full. One record of the task may lead to many calls, for example after `flatMap`,
+   * and so may a cache that passes on its updates.
+   */
+  #queued: Call[] = [];
+  #queuedFrom = 0;
   #wake: () => void = () => {};
 
   constructor(
@@ -59,7 +80,19 @@ export class MapValuesAsync extends Operator implements PendingWork {
   }
 
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
-    const call: Call = { key, value, time, headers, record: this.#context.record(), outcome: null };
+    const context = this.#context;
+    this.#queued.push({ key, value, time, headers, record: context.record(), input: context.input, outcome: null });
+    this.#beginQueued();
+  }
+
+  #beginQueued(): void {
+    while (!this.isFull && this.#queuedFrom < this.#queued.length) this.#begin(this.#queued[this.#queuedFrom++]!);
+    if (this.#queuedFrom < this.#queued.length) return;
+    this.#queued = [];
+    this.#queuedFrom = 0;
+  }
+
+  #begin(call: Call): void {
     this.#calls.push(call);
     const settle = (outcome: Call["outcome"]) => {
       call.outcome ??= outcome;
@@ -72,7 +105,7 @@ export class MapValuesAsync extends Operator implements PendingWork {
       settle({ error: new StreamsError(problem) });
     }, timeoutMs);
     timer.unref();
-    const started = (async () => this.#mapper(value, key))();
+    const started = (async () => this.#mapper(call.value, call.key))();
     started.then(
       (result) => settle({ result }),
       (error) => settle({ error }),
@@ -101,7 +134,8 @@ export class MapValuesAsync extends Operator implements PendingWork {
       } else ready.push(call);
     }
     this.#calls = waiting;
-    for (const call of ready) this.#context.during(call.record, () => this.#finish(call));
+    for (const call of ready) this.#context.during(call.record, () => this.#finish(call), call.input);
+    this.#beginQueued();
   }
 
   #finish({ headers, key, outcome, time, value }: Call): void {
@@ -112,5 +146,6 @@ export class MapValuesAsync extends Operator implements PendingWork {
 
 /** Converts a key to a form in which equal keys can be found: keys that are objects are equal if their JSON is equal. */
 function comparable(key: unknown): unknown {
-  return typeof key === "object" && key !== null ? JSON.stringify(key) : key;
+  if (typeof key !== "object" || key === null) return key;
+  return JSON.stringify(key, (_name, part) => (typeof part === "bigint" ? String(part) : part));
 }

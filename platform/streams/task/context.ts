@@ -2,6 +2,7 @@
 import type { TableState, TableView, Timers } from "@blumfeld/flow";
 import type { StateStore } from "../stores/api.ts";
 import type { RecordContext } from "../stores/context.ts";
+import type { InputRecord } from "./input-queue.ts";
 import type { OwnSerdes, UsedSerdes } from "./task-nodes.ts";
 
 /** Work that an operator has begun and that ends later, such as calls of asynchronous functions. A commit waits until all of it has ended. */
@@ -38,8 +39,13 @@ export interface TaskContext {
   requestCommit(): void;
   /** The record that is being processed. */
   record(): RecordContext;
-  /** Runs an action for an earlier record that has waited until now. During the action, the earlier record counts as the current one. */
-  during(record: RecordContext, action: () => void): void;
+  /** The record that is being processed, as it was read. Null if there is none, or if it is not known any more. */
+  readonly input: InputRecord | null;
+  /**
+   * Runs an action for an earlier record that has waited until now. During the action, the earlier record counts as the current one. `input`: the earlier
+   * record as it was read, for dead letters.
+   */
+  during(record: RecordContext, action: () => void, input?: InputRecord | null): void;
   /** Returns the serdes that a node or a store uses: its own, or else the application's defaults. */
   serdesOf(own: OwnSerdes): UsedSerdes;
   /** The name of a topic on the cluster, where the names of the application's own topics begin with the application's id. */

@@ -8,11 +8,6 @@ export class CurrentRecord {
   #time = -1;
   /** Describes where the record comes from. Made only when it is asked for, because most records need no description. */
   #context: RecordContext | null = null;
-  /**
-   * True while `during` passes on changes that were kept back. The current record is then the earlier record that has caused these changes. Its bytes are not
-   * known any more.
-   */
-  #isEarlier = false;
 
   /** Called before a record is processed. `time` is the time that the source's timestamp extractor returned for it. */
   set(input: InputRecord, time: number): void {
@@ -33,7 +28,7 @@ export class CurrentRecord {
 
   /** The record as it was read. Null if there is none, or if it is not known any more. */
   get input(): InputRecord | null {
-    return this.#isEarlier ? null : this.#input;
+    return this.#input;
   }
 
   get context(): RecordContext {
@@ -41,17 +36,20 @@ export class CurrentRecord {
     return this.#context;
   }
 
-  /** Runs an action for an earlier record whose changes were kept back until now. During the action, the earlier record counts as the current one. */
-  during(context: RecordContext, action: () => void): void {
+  /**
+   * Runs an action for an earlier record whose changes were kept back until now. During the action, the earlier record counts as the current one. `input`: the
+   * earlier record as it was read, if it is still known.
+   */
+  during(context: RecordContext, action: () => void, input: InputRecord | null = null): void {
     const before = this.context;
-    const wasEarlier = this.#isEarlier;
+    const inputBefore = this.#input;
     this.#context = context;
-    this.#isEarlier = true;
+    this.#input = input;
     try {
       action();
     } finally {
       this.#context = before;
-      this.#isEarlier = wasEarlier;
+      this.#input = inputBefore;
     }
   }
 }

@@ -303,8 +303,12 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     return this.#nodes.serdesOf(own);
   }
 
-  during(record: RecordContext, action: () => void): void {
-    this.#record.during(record, action);
+  during(record: RecordContext, action: () => void, input?: InputRecord | null): void {
+    this.#record.during(record, action, input);
+  }
+
+  get input(): InputRecord | null {
+    return this.#record.input;
   }
 
   record(): RecordContext {
