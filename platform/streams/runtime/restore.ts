@@ -74,10 +74,13 @@ export function startOf({ partition, store, topic }: LoggedStore, begin: Partiti
   return { topic, partition, startAt: store.changelogOffset() ?? begin.offset };
 }
 
-/** Writes a batch of a changelog to its store. Throws a StreamsError if the records do not have the format of this store. */
-export function applyBatch(logged: LoggedStore, batch: MessageBatch): void {
+/**
+ * Writes a batch of a changelog to its store. Throws a StreamsError if the records do not have the format of this store. `end`: for a table that is restored
+ * from its source topic, the offset of the first record that the task has not processed.
+ */
+export function applyBatch(logged: LoggedStore, batch: MessageBatch, end = Number.POSITIVE_INFINITY): void {
   try {
-    writeBatch(logged, batch);
+    writeBatch(logged, batch, end);
   } catch (cause) {
     if (!(cause instanceof MalformedMessage)) throw cause;
     const { store, topic } = logged;
@@ -88,8 +91,12 @@ export function applyBatch(logged: LoggedStore, batch: MessageBatch): void {
   }
 }
 
-function writeBatch({ source, store }: LoggedStore, batch: MessageBatch): void {
-  if (source !== null) return store.restore(source.changesOf([...batch]), batch.nextOffset);
+function writeBatch({ source, store }: LoggedStore, batch: MessageBatch, end: number): void {
+  if (source !== null) {
+    // The committed offset may be in the middle of a batch. If the table had later records, the task would take them for the old values of their rows.
+    const processed = [...batch].filter(({ offset }) => offset < end);
+    return store.restore(source.changesOf(processed), Math.min(batch.nextOffset, end));
+  }
   const records: Message[] = [];
   for (const message of batch) if (message.keyLength >= 0) records.push(message);
   // A message with a key has all fields that the store reads, so it is passed on as it is, without a copy.
@@ -134,8 +141,8 @@ export async function restore(
     reader.assign(starts);
     for await (const batch of reader.batches({ until: ends, signal })) {
       const place = placeOf(batch);
-      applyBatch(byPartition.get(place)!, batch);
       const each = restoring.get(place)!;
+      applyBatch(byPartition.get(place)!, batch, each.end);
       const recordCount = Math.min(batch.recordCount, batch.nextOffset - batch.firstOffset);
       each.recordCount += recordCount;
       tell(["onBatchRestored", each.changelog, each.store, batch.nextOffset - 1, recordCount]);

@@ -189,10 +189,16 @@ export class StandbyTasks {
     });
   }
 
-  #apply(followed: FollowedStore, batch: MessageBatch): void {
+  async #apply(followed: FollowedStore, batch: MessageBatch): Promise<void> {
     const { store, taskId } = followed;
     const { firstOffset, nextOffset, partition, progress, recordCount, topic } = batch;
-    applyBatch(followed, batch);
+    try {
+      applyBatch(followed, batch);
+    } catch (error) {
+      // The consumer would go on with the next batch, and the copy would lack this one for ever. So the copy is closed, and opened again at its last offset.
+      this.#tryAgain(error, taskId);
+      return this.#close([this.#tasks.get(taskId)!]);
+    }
     followed.endOffset = Math.max(nextOffset, progress.highWatermark);
     const count = Math.min(recordCount, nextOffset - firstOffset);
     this.#options.tell([
@@ -219,7 +225,7 @@ export class StandbyTasks {
       try {
         for await (const batch of this.#options.reader.batches({ signal })) {
           const followed = this.#stores.get(placeOf(batch));
-          if (followed !== undefined) this.#apply(followed, batch);
+          if (followed !== undefined) await this.#apply(followed, batch);
         }
       } catch (error) {
         if (signal.aborted) return;
