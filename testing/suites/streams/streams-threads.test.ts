@@ -65,6 +65,7 @@ test("threads share the tasks, answer queries, and are replaced after an error",
 
   await producer.send({ topic: "work", key: "a", value: "fail" });
   await until(() => app.droppedRecords().length === 1);
+  expect(String(app.droppedRecords()[0]!.sample!.value)).toBe("fail");
   expect(errors[0]).toContain("the program fails here");
   const removed = await app.removeStreamThread();
   expect(removed).toMatch(/^threads-StreamThread-[12]$/);

@@ -9,12 +9,16 @@ export interface TopologyModule {
   readonly options: Partial<KafkaStreamsOptions>;
 }
 
+interface Exports {
+  readonly default?: Exports;
+  readonly topology?: unknown;
+  readonly options?: Partial<KafkaStreamsOptions>;
+}
+
 export async function loadTopology(module: URL): Promise<TopologyModule> {
-  const loaded = (await import(module.href)) as {
-    readonly default?: unknown;
-    readonly topology?: unknown;
-    readonly options?: Partial<KafkaStreamsOptions>;
-  };
+  const imported = (await import(module.href)) as Exports;
+  // Node.js finds only some named exports of a CommonJS module. The default export has all of them.
+  const loaded = imported.default?.topology === undefined ? imported : imported.default;
   const topology = loaded.topology ?? loaded.default;
   // The module may use another copy of this package, which has its own class `Topology`. So `instanceof` could not recognize the topology.
   if (typeof (topology as Partial<Topology> | undefined)?.runInWorker !== "function")

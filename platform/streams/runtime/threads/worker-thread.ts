@@ -25,7 +25,8 @@ import type { AllClaims } from "./task-claims.ts";
  * this package as the module, however the program was compiled or bundled.
  */
 const program = `({ module }) =>
-  import(module).then((loaded) => {
+  import(module).then((imported) => {
+    const loaded = imported.default?.topology === undefined ? imported : imported.default;
     const { default: other, options, topology = other } = loaded;
     return topology.runInWorker(options ?? {});
   })`;
@@ -86,7 +87,12 @@ export class WorkerThread implements ApplicationThread {
   }
 
   droppedRecords(): DroppedRecords[] {
-    return [...this.#report.dropped];
+    // A Buffer arrives from another thread as a plain Uint8Array.
+    const bufferOf = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes);
+    return this.#report.dropped.map(({ sample, ...counted }) => ({
+      ...counted,
+      sample: sample && { ...sample, key: bufferOf(sample.key), value: bufferOf(sample.value) },
+    }));
   }
 
   async start(): Promise<void> {
