@@ -28,7 +28,7 @@ const address = ["bootstrap.servers", "localhost:9092"] as const;
 const ownOptions: ReadonlySet<string> = new Set([
   ...["allowAutoTopicCreation", "assignors", "autoCommit", "autoCommitIntervalMs", "autoOffsetReset", "groupId"],
   ...["groupInstanceId", "groupProtocol", "heartbeatIntervalMs", "isolationLevel", "partitioner", "pollIntervalMsMax"],
-  ...["serverAssignor", "sessionTimeoutMs", "transactionTimeoutMs", "transactionalId", "twoPhaseCommit"],
+  ...["serverAssignor", "sessionTimeoutMs", "transactionalId", "twoPhaseCommit"],
 ]);
 
 export interface PrefixedSettings {

@@ -102,6 +102,9 @@ topic.segment.bytes=1000000
     "producer.interceptor.classes=com.example.Counter",
   ])
     expect(streamsOptionsFromProperties(setting).ignored).toEqual([setting.slice(0, setting.indexOf("="))]);
+  expect(streamsOptionsFromProperties("producer.transaction.timeout.ms=60000").options.clients).toEqual({
+    producer: { transactionTimeoutMs: 60_000 },
+  });
   const wrong = "consumer.fetch.min.bytes=few";
   expect(() => streamsOptionsFromProperties(wrong)).toThrow(`${wrong} cannot be used here: `);
 });

@@ -25,6 +25,7 @@ export type StreamsProducerOptions = Partial<ClientOptions> &
     | "metadataIdleMsMax"
     | "requestBytesMax"
     | "retriesMax"
+    | "transactionTimeoutMs"
   >;
 
 /** Options of single clients. Those of a single consumer take precedence over those of all consumers. */

@@ -27,7 +27,7 @@ export interface Commits {
 }
 
 const lingerMs = 5;
-/** How long a transaction may stay open beyond the commit interval before the coordinator aborts it. */
+/** How long a transaction may stay open beyond the commit interval before the coordinator aborts it, unless the program sets `transactionTimeoutMs`. */
 const transactionMarginMs = 10_000;
 /** A producer that cannot end its transaction is given up after this time. */
 const closeMsMax = 10_000;
@@ -104,7 +104,7 @@ export class ExactlyOnce implements Commits {
         acks: "all",
         idempotent: true,
         transactionalId,
-        transactionTimeoutMs: commitIntervalMs + transactionMarginMs,
+        transactionTimeoutMs: client.transactionTimeoutMs ?? commitIntervalMs + transactionMarginMs,
         allowAutoTopicCreation: false,
       });
     this.#producer = this.#newProducer();

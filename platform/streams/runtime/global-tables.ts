@@ -2,6 +2,8 @@
 import type { Consumer, Message, PartitionOffset } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
 import type { StreamsOptions } from "../options.ts";
+import type { DroppedRecords } from "../task/dropped-records.ts";
+import { globalTaskOptions } from "../task/left-out-records.ts";
 import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
@@ -21,6 +23,7 @@ export class GlobalTables {
    */
   #task: Task | null = null;
   #isFilled = false;
+  #isWhole = true;
   /** For each topic, the store that it fills. */
   readonly #topics: ReadonlyMap<string, string>;
   readonly #tell: TellStoreEvent;
@@ -58,8 +61,8 @@ export class GlobalTables {
     // The topic is read from its beginning at each start, so what an earlier run has stored is deleted.
     const openBytes: TaskOptions["openBytes"] = (store, type) =>
       directory.open(directory.globalFolder, store, type, true);
-    const options = { taskId, streams, collector, openBytes, cache: null, globalStores: new Map() };
-    this.#newTask = () => new Task(topology, nodes, options);
+    const options = { taskId, collector, openBytes, cache: null, globalStores: new Map() };
+    this.#newTask = () => new Task(topology, nodes, { ...options, streams: globalTaskOptions(streams) });
   }
 
   /** The stores of the global tables. Empty until `fill` has read all topics, so that nobody takes a part of a table for the whole. */
@@ -67,10 +70,21 @@ export class GlobalTables {
     return this.#isFilled ? this.#task!.stores : new Map();
   }
 
+  /** False after an error has kept fetched records from their table. The thread must then end, because only a new one reads these records again. */
+  get isWhole(): boolean {
+    return this.#isWhole;
+  }
+
+  /** How many records of the global tables' topics were dropped, and why. */
+  droppedRecords(): DroppedRecords[] {
+    return this.#task?.droppedRecords() ?? [];
+  }
+
   /** Reads the topics up to their present ends. */
   async fill(signal: AbortSignal): Promise<void> {
     if (this.#topics.size === 0) return;
     this.#task = this.#newTask();
+    await this.#task.prepare();
     const partitions = await this.#consumer.assignTopics([...this.#topics.keys()], "beginning", { signal });
     const begins = await this.#consumer.beginningOffsets(partitions, { signal });
     const ends = await this.#consumer.endOffsets(partitions, { signal });
@@ -98,9 +112,9 @@ export class GlobalTables {
     this.#isFilled = true;
   }
 
-  /** Processes the records that have come since the last call. */
-  async update(signal: AbortSignal): Promise<void> {
-    if (this.#task !== null) await this.#read(0, signal);
+  /** Processes records that have come since the last call. Returns whether there were any; more may then be waiting. */
+  async update(signal: AbortSignal): Promise<boolean> {
+    return this.#task !== null && (await this.#read(0, signal)).length > 0;
   }
 
   async close(): Promise<void> {
@@ -111,12 +125,16 @@ export class GlobalTables {
   async #read(timeoutMs: number, signal: AbortSignal): Promise<readonly Message[]> {
     const task = this.#task!;
     const messages = this.#preparation.next(await this.#consumer.poll(timeoutMs, { signal }));
+    this.#isWhole = false;
     for (const message of messages) {
       task.add(message.topic, [message]);
       while (task.isReady(this.#clock.wallMs())) task.processNext();
+      // A serde may be fetching the schema with which the value that it has just stored can be read.
+      while (task.isWaiting) await task.ended();
     }
     // Commit, so that the changes of the store do not pile up in memory.
     task.commit(new Map());
+    this.#isWhole = true;
     return messages;
   }
 

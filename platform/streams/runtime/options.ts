@@ -102,6 +102,8 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
     throw new TypeError(
       `applicationId is "${applicationId}": it must have letters, digits, ".", "_" and "-" only, because topics and folders are named after it`,
     );
+  if (applicationId === "." || applicationId === "..")
+    throw new TypeError(`applicationId is "${applicationId}": choose a name that a folder can have`);
   const javas = Object.keys(options).find((name) => name.includes("."));
   if (javas !== undefined)
     throw new TypeError(`${javas} is a setting of Java: convert such settings with streamsOptionsFromProperties`);
@@ -129,6 +131,11 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
       throw new RangeError(`${name} is ${value}: it must be a number of at least 0`);
   if (maxTaskIdleMs !== undefined && !(typeof maxTaskIdleMs === "number" && !Number.isNaN(maxTaskIdleMs)))
     throw new RangeError(`maxTaskIdleMs is ${maxTaskIdleMs}: it must be a number`);
+  const transactionTimeoutMs = options.clients?.producer?.transactionTimeoutMs;
+  if (isExactlyOnce && transactionTimeoutMs !== undefined && transactionTimeoutMs < numbers.commitIntervalMs)
+    throw new RangeError(
+      `transactionTimeoutMs is ${transactionTimeoutMs}: it must be at least commitIntervalMs, ${numbers.commitIntervalMs}, because a transaction lasts until the next commit`,
+    );
   checkOffsetReset(autoOffsetReset, "autoOffsetReset");
   return {
     ...numbers,

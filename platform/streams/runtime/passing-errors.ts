@@ -1,5 +1,6 @@
 // Tells which errors are temporary, so that the tasks may succeed if they begin again from their last commit.
 import { KafkaError } from "@blumfeld/client";
+import { StateDamagedError } from "@blumfeld/state";
 import { missingSchemaOf } from "../task/fetching-serdes.ts";
 
 /** Codes of errors that end a membership or a transaction, but not the application. */
@@ -27,4 +28,17 @@ export function mayPass(error: unknown): boolean {
   if (!(error instanceof KafkaError)) return false;
   // If a transaction has failed, the error that ended it is the `cause` of this one.
   return error.retriable || passingErrors.has(error.code) || mayPass(error.cause);
+}
+
+/** The damaged files that a thread's stores have found. A damaged store is restored from its changelog when its task begins again. */
+export class DamagedFiles {
+  readonly #paths = new Set<string>();
+
+  /** Whether a damaged file has caused the error, for the first time. If the same file is damaged again, beginning again has not helped. */
+  isNew(error: unknown): boolean {
+    if (!(error instanceof StateDamagedError)) return error instanceof Error && this.isNew(error.cause);
+    const isNew = !this.#paths.has(error.path);
+    this.#paths.add(error.path);
+    return isNew;
+  }
 }

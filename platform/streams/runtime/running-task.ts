@@ -1,5 +1,6 @@
 // A task of this instance, with its partitions and the offsets of its changelogs.
 import type { CommittedOffset, TaskId, TopicPartitionInput } from "@blumfeld/client";
+import type { StateStore } from "@blumfeld/state";
 import type { StoreType } from "../stores/options.ts";
 import type { DroppedRecords } from "../task/dropped-records.ts";
 import type { InputRecord } from "../task/input-queue.ts";
@@ -63,23 +64,34 @@ export class RunningTask {
     this.id = id;
     this.name = name;
     this.part = part;
-    const task = new Task(topology, part.nodes, {
+    const opened: StateStore[] = [];
+    const openBytes = (store: string, type: StoreType) => {
+      const { logging, sourceTopic } = topology.stores.get(store)!;
+      opened.push(directory.open(name, store, type, isRebuilt(store), logging !== false || sourceTopic !== undefined));
+      return opened.at(-1)!;
+    };
+    const options: TaskOptions = {
       ...shared,
       taskId: name,
       collector: output.collector(id.partition, this.#changelogOffsets),
-      openBytes: (store: string, type: StoreType) => directory.open(name, store, type, isRebuilt(store)),
+      openBytes,
       isBehind: (topic) => {
         const input = this.#inputs.get(topic);
         return input !== undefined && lagOf(input) !== 0;
       },
-    });
-    this.task = task;
-    this.loggedStores = [...task.stores].flatMap(([store, opened]) => {
+    };
+    try {
+      this.task = new Task(topology, part.nodes, options);
+    } catch (error) {
+      // One store could not be opened. The files of the others must not stay open, because the task may be opened again.
+      for (const store of opened) void store.close();
+      throw error;
+    }
+    const { task } = this;
+    this.loggedStores = [...task.stores].flatMap(([store, own]) => {
       const source = task.sourceChangelog(store);
       const hasChangelog = source !== null || topology.stores.get(store)!.logging !== false;
-      return hasChangelog
-        ? [{ topic: task.changelogTopic(store), partition: id.partition, store: opened, source }]
-        : [];
+      return hasChangelog ? [{ topic: task.changelogTopic(store), partition: id.partition, store: own, source }] : [];
     });
   }
 

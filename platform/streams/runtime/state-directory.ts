@@ -47,10 +47,10 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the byte store in which a store keeps its entries. `isRebuilt`: what is on disk is not trusted, and is deleted. A damaged store begins empty, too:
-   * the changelog has everything.
+   * Opens the byte store in which a store keeps its entries. `isRebuilt`: what is on disk is not trusted, and is deleted. A damaged store begins empty, too,
+   * if it has a changelog. Without one, its content is nowhere else, and this method throws a StreamsError.
    */
-  open(taskId: string, store: string, type: StoreType, isRebuilt: boolean): StateStore {
+  open(taskId: string, store: string, type: StoreType, isRebuilt: boolean, hasChangelog = true): StateStore {
     if (type === "memory") return new MemoryStore();
     this.claim();
     const folder = `${this.#path}/${taskId}/${store}`;
@@ -60,7 +60,10 @@ export class StateDirectory {
       return openDiskStore(folder, { ...options, isRebuilt });
     } catch (error) {
       if (!(error instanceof StateDamagedError)) throw error;
-      return openDiskStore(folder, { ...options, isRebuilt: true });
+      if (hasChangelog) return openDiskStore(folder, { ...options, isRebuilt: true });
+      throw new StreamsError(
+        `the file ${error.path} of the store ${store} is damaged, and the store has no changelog to restore it from: delete the folder ${folder} to go on with an empty store`,
+      );
     }
   }
 

@@ -5,7 +5,7 @@ import { StreamsBuilder } from "../index.ts";
 import { Task } from "../task/task.ts";
 import { TaskOutput, taskPartitioner } from "./task-output.ts";
 
-const onePartition = { countOf: async () => 1, onNone: () => {} };
+const onePartition = { countOf: async () => 1, onNone: () => [] };
 
 /** An output whose lists of records are acknowledged or refused by the test. */
 function newOutput() {
@@ -57,7 +57,11 @@ test("the partitioner of a sink gets the record and chooses one partition, sever
   const { definition } = builder.build();
   const written: unknown[] = [];
   const unwritten: unknown[] = [];
-  const chosen = { countOf: async () => 6, onNone: ({ value }: ProducerRecord) => void unwritten.push(String(value)) };
+  const onNone = ({ value }: ProducerRecord) => {
+    unwritten.push(String(value));
+    return [];
+  };
+  const chosen = { countOf: async () => 6, onNone };
   const output = new TaskOutput(async (records) => {
     for (const record of records) written.push([String(record.value), record.partition ?? taskPartitioner(record, 6)]);
     return [];

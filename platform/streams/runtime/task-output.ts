@@ -10,6 +10,7 @@ import { partitionOfKey } from "@blumfeld/core/protocol";
 import type { Headers } from "@blumfeld/flow";
 import { noTimestamp } from "../stores/context.ts";
 import type { ChoosePartition, EncodedPart, RecordCollector } from "../task/sink-operator.ts";
+import type { SentRecord } from "../task/unwritten-records.ts";
 
 /** For each changelog topic of a task, by its name: the offset after the last record that was written. */
 export type ChangelogOffsets = Map<string, number>;
@@ -56,6 +57,10 @@ class TaskRecord implements ProducerRecord {
   }
 }
 
+/** Converts a record that is written in the place of another one. Its key determines its partition. */
+const replacementOf = ({ headers = [], key, timestamp, topic, value }: SentRecord): TaskRecord =>
+  new TaskRecord(topic, key, value, timestamp, headers, undefined, null);
+
 /** The partitioner of the producer that sends the tasks' records. */
 export const taskPartitioner: Partitioner = (record, partitionCount) => {
   const { choosePartition, partitionKey } = record as TaskRecord;
@@ -71,14 +76,14 @@ const recordOverheadBytes = 200;
 export type SendRecords = (records: readonly ProducerRecord[]) => Promise<readonly RecordMetadata[]>;
 
 /** Decides about a record that a broker has refused. Returns the records to write in its place, such as a dead letter; null if the application must stop. */
-export type OnRefused = (record: ProducerRecord, error: KafkaError) => readonly ProducerRecord[] | null;
+export type OnRefused = (record: SentRecord, error: KafkaError) => readonly SentRecord[] | null;
 
 /** What the output needs for records whose partitions are chosen by a function of the program. */
 export interface ChosenPartitions {
   /** Looks up how many partitions a topic has. */
   readonly countOf: (topic: string) => Promise<number>;
-  /** Called for a record for which the function has chosen no partition. The record is not written. */
-  readonly onNone: (record: ProducerRecord) => void;
+  /** Called for a record for which the function has chosen no partition. The record is not written. Returns the records to write in its place. */
+  readonly onNone: (record: SentRecord) => readonly SentRecord[];
 }
 
 export class TaskOutput {
@@ -214,7 +219,7 @@ export class TaskOutput {
       try {
         const chosen = choosePartition(await counts.get(topic)!);
         const partitions = typeof chosen === "object" && chosen !== null ? chosen : [chosen ?? undefined];
-        if (partitions.length === 0) this.#chosen.onNone(record);
+        if (partitions.length === 0) result.push(...this.#chosen.onNone(record).map(replacementOf));
         for (const partition of partitions) result.push(record.withPartition(partition));
       } catch (error) {
         if (error instanceof KafkaError && error.retriable) throw error;
@@ -241,7 +246,7 @@ export class TaskOutput {
       const instead =
         result.retriable || records[index]!.changelog !== null ? null : this.#onRefused!(records[index]!, result);
       if (instead === null) throw result;
-      replacements.push(...instead);
+      replacements.push(...instead.map(replacementOf));
       return { topic: records[index]!.topic, partition: -1, offset: -1, timestamp: -1 };
     });
     if (replacements.length > 0) await this.#send(replacements);

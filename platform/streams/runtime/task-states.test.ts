@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { string } from "@blumfeld/client";
@@ -33,7 +33,7 @@ function opened(store: StoreBuilder<StateStore>, directory: StateDirectory): Pro
   builder.stream("in", text).process(supplier, { stores: [store] });
   const { definition: topology } = builder.build();
   const [part] = taskParts(topology, "app");
-  const output = new TaskOutput(async () => [], { countOf: async () => 1, onNone: () => {} });
+  const output = new TaskOutput(async () => [], { countOf: async () => 1, onNone: () => [] });
   const shared = { streams: { applicationId: "app" }, cache: null, globalStores: new Map(), onClosed: () => {} };
   const states = new TaskStates({
     newTask: (id, isRebuilt) =>
@@ -63,5 +63,25 @@ test("the files of a store without a changelog are not read by a store of anothe
   const again = await opened(values, directory);
   expect((again.task.stores.get("seen") as unknown as KeyValueStore<string, string>).get("tea")).toBe("green");
   await again.close();
+  directory.close();
+});
+
+test("a damaged store begins empty only if it has a changelog", async () => {
+  const directory = new StateDirectory(folder, "damaged", new FileDisk());
+  const damaged = async (name: string, logging: boolean) => {
+    const store = Stores.keyValueStoreBuilder({ name, ...text, logging });
+    const first = await opened(store, directory);
+    (first.task.stores.get(name) as unknown as KeyValueStore<string, string>).put("tea", "green");
+    first.commit([]);
+    await first.close();
+    writeFileSync(join(folder, "damaged", "0_0", name, "manifest"), "1 2\n{}\n");
+    return store;
+  };
+  const logged = await opened(await damaged("logged", true), directory);
+  expect((logged.task.stores.get("logged") as unknown as KeyValueStore<string, string>).get("tea")).toBeNull();
+  await logged.close();
+  await expect(opened(await damaged("only", false), directory)).rejects.toThrow(
+    /manifest of the store only is damaged, and the store has no changelog to restore it from: delete the folder/,
+  );
   directory.close();
 });

@@ -1,8 +1,7 @@
 // Counts the records that a task has dropped, so that none disappears unnoticed.
 import type { DropReason } from "@blumfeld/flow";
-import type { InputRecord } from "./input-queue.ts";
 
-/** One of the dropped records, as it was in its topic. */
+/** One of the dropped records, as it was in its topic. A result that was not written has the topic that it was meant for, and -1 as partition and offset. */
 export interface DroppedSample {
   readonly topic: string;
   readonly partition: number;
@@ -44,7 +43,7 @@ const sampleBytesMax = 1000;
 export class DropCounter {
   readonly #byProcessor = new Map<string, Map<DropReason, Counted>>();
 
-  add(processor: string, reason: DropReason, record: Place, input: InputRecord | null): void {
+  add(processor: string, reason: DropReason, record: Place, input: DroppedSample | null): void {
     const reasons = this.#byProcessor.get(processor) ?? new Map<DropReason, Counted>();
     this.#byProcessor.set(processor, reasons);
     const counted = reasons.get(reason);
@@ -69,7 +68,7 @@ export class DropCounter {
 }
 
 /** Copies the bytes, because those of the record are a part of a fetched batch, which would stay in memory. */
-function sampleOf({ key, offset, partition, timestamp, topic, value }: InputRecord): DroppedSample {
+export function sampleOf({ key, offset, partition, timestamp, topic, value }: DroppedSample): DroppedSample {
   const part = (bytes: Buffer | null) => bytes && Buffer.from(bytes.subarray(0, sampleBytesMax));
   return { topic, partition, offset, timestamp, key: part(key), value: part(value) };
 }

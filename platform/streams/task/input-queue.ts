@@ -122,12 +122,13 @@ export class InputQueue {
       this.#host.onUnusableTime(definition.name, record, "future");
       return false;
     }
-    if (this.time >= 0) return true;
+    if (this.time >= 0 && Number.isSafeInteger(this.time)) return true;
     if (definition.timestampExtractor === null) {
-      const error = new Error(
-        `its timestamp is ${this.time}. Give the source a timestampExtractor that returns another time`,
-      );
-      this.#host.onUnreadable(record, error);
+      const problem = `its timestamp is ${this.time}. Give the source a timestampExtractor that returns another time`;
+      this.#host.onUnreadable(record, new Error(problem));
+    } else if (this.time >= 0) {
+      const problem = `the timestampExtractor returned ${this.time}. It must return a whole number of milliseconds below 2^53`;
+      this.#host.onUnreadable(record, new Error(problem));
     } else this.#host.onUnusableTime(definition.name, record, "negativeTime");
     return false;
   }

@@ -8,8 +8,8 @@ import type { InputRecord } from "./input-queue.ts";
 import type { RecordCollector } from "./sink-operator.ts";
 
 /** The names of the headers of dead letters begin with this text, as in Kafka Streams. */
-const errorHeader = "__streams.errors.";
-const dropHeader = "__streams.dropped.";
+export const errorHeader = "__streams.errors.";
+export const dropHeader = "__streams.dropped.";
 
 export class LeftOutRecords {
   readonly #options: StreamsOptions;
@@ -50,14 +50,28 @@ export class LeftOutRecords {
     fields: Readonly<Record<string, string>>,
   ): void {
     const all = { ...fields, ...(source === null ? {} : { topic: source, partition, offset }) };
-    const added: Headers = Object.entries(all).map(([name, value]) => ({
-      key: `${prefix}${name}`,
-      value: Buffer.from(String(value)),
-    }));
+    const added = headersOf(prefix, all);
     const { key = null, value = null } = input ?? {};
-    // A record may have been left out just because its time is negative. Brokers refuse such a time, so 0 is written instead.
-    this.#collector.send(topic, key, value, Math.max(0, timestamp), [...headers, ...added], null);
+    // A record may have been left out just because its time is negative or too large. Producers refuse such a time, so 0 is written instead.
+    const time = timestamp >= 0 && Number.isSafeInteger(timestamp) ? timestamp : 0;
+    this.#collector.send(topic, key, value, time, [...headers, ...added], null);
   }
+}
+
+/**
+ * The options of the task that fills the global tables. This task counts the records that it leaves out, but writes them to no topic: every instance reads the
+ * same records, and does so again at each start.
+ */
+export function globalTaskOptions(options: StreamsOptions): StreamsOptions {
+  return { ...options, deadLetterTopic: undefined, droppedRecordsTopic: undefined };
+}
+
+/** Makes a header of each field. The header's name is `prefix` followed by the field's name. */
+export function headersOf(prefix: string, fields: Readonly<Record<string, string | number>>): Headers {
+  return Object.entries(fields).map(([name, value]) => ({
+    key: `${prefix}${name}`,
+    value: Buffer.from(String(value)),
+  }));
 }
 
 export function errorFields(error: unknown): Readonly<Record<string, string>> {

@@ -5,11 +5,13 @@ import type { StoreBuilder } from "../processors/store-builder.ts";
 import type { StateStore } from "../stores/api.ts";
 import { openedStore } from "../stores/custom-store.ts";
 import { RecordCache } from "../stores/record-cache.ts";
-import { DropCounter, type DroppedRecords } from "../task/dropped-records.ts";
+import type { DroppedRecords } from "../task/dropped-records.ts";
 import type { InputRecord } from "../task/input-queue.ts";
+import { globalTaskOptions } from "../task/left-out-records.ts";
 import type { EncodedPart } from "../task/sink-operator.ts";
 import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
+import { UnwrittenRecords } from "../task/unwritten-records.ts";
 import { isGlobal, subtopologiesOf } from "../topology/subtopologies.ts";
 import type { Topology } from "../topology/topology.ts";
 import {
@@ -19,8 +21,6 @@ import {
   type TestTopicOptions,
   type WrittenRecord,
 } from "./test-topics.ts";
-
-const unknownPlace = { topic: null, partition: -1, offset: -1 };
 
 /** The application's settings. All may be left out. */
 export interface TopologyTestDriverOptions extends Partial<StreamsOptions> {
@@ -48,22 +48,24 @@ export class TopologyTestDriver {
   /** The records that the task has written since the previous record was processed. */
   #sent: { readonly topic: string; readonly record: WrittenRecord }[] = [];
   /** The records for which the program's partitioner has chosen no partition. */
-  readonly #unwritten = new DropCounter();
+  readonly #unwritten: UnwrittenRecords;
   #now: number;
 
-  constructor(topology: Topology, { startTime = 0, ...streams }: TopologyTestDriverOptions = {}) {
+  constructor(topology: Topology, { startTime = 0, ...given }: TopologyTestDriverOptions = {}) {
     const { definition } = topology;
+    const streams = { applicationId: "test", ...given };
     const { cacheBytesMax = cacheBytesDefault } = streams;
+    this.#unwritten = new UnwrittenRecords(streams);
     this.#now = startTime;
     const options = (taskId: string, globalStores: TaskOptions["globalStores"]): TaskOptions => ({
       taskId,
-      streams: { applicationId: "test", ...streams },
+      streams,
       collector: {
         send: (topic, key, value, timestamp, headers, partition) => {
           const chosen = typeof partition === "function" ? partition(1) : partition;
           const record = { key: bytesOf(key), value: bytesOf(value), timestamp, headers };
           if (!Array.isArray(chosen)) this.#sent.push({ topic, record });
-          else if (chosen.length === 0) this.#unwritten.add(topic, "noPartition", unknownPlace, null);
+          else if (chosen.length === 0) this.#onNoPartition(topic, record);
           else for (const _ of chosen) this.#sent.push({ topic, record });
         },
         log: (topic, record) => {
@@ -75,7 +77,8 @@ export class TopologyTestDriver {
       globalStores,
     });
     const globalNodes = new Set(subtopologiesOf(definition).filter(isGlobal).flat());
-    this.#globalTask = globalNodes.size === 0 ? null : new Task(definition, globalNodes, options("-1_-1", new Map()));
+    const globalOptions = { ...options("-1_-1", new Map()), streams: globalTaskOptions(streams) };
+    this.#globalTask = globalNodes.size === 0 ? null : new Task(definition, globalNodes, globalOptions);
     const nodes = [...definition.nodes.values()].filter((node) => !globalNodes.has(node));
     this.#task = new Task(definition, nodes, options("0_0", this.#globalTask?.stores ?? new Map()));
     this.#globalTask?.begin(startTime);
@@ -142,6 +145,11 @@ export class TopologyTestDriver {
     } finally {
       await this.#globalTask?.close();
     }
+  }
+
+  #onNoPartition(topic: string, record: WrittenRecord): void {
+    for (const instead of this.#unwritten.onNoPartition({ ...record, topic }))
+      this.#sent.push({ topic: instead.topic, record: { ...record, headers: instead.headers ?? [] } });
   }
 
   #pipe(topic: string, record: WrittenRecord): void {

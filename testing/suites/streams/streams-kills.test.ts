@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { runKills } from "../../commands/streams-kills/run.ts";
 
 test("orders are joined and counted exactly once although instances are killed", { timeout: 180_000 }, async () => {
-  const { counted, findings, kills } = await runKills({
+  const { complaints, counted, findings, kills } = await runKills({
     orders: 20_000,
     instances: 2,
     partitions: 3,
@@ -12,7 +12,7 @@ test("orders are joined and counted exactly once although instances are killed",
     seed: 7,
     onProgress: () => {},
   });
-  expect(findings).toEqual([]);
+  expect(findings, `the instances printed: ${complaints.join("\n")}`).toEqual([]);
   expect(counted).toBe(20_000);
   expect(kills).toBeGreaterThan(0);
 });

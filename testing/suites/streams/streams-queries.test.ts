@@ -1,6 +1,6 @@
 // What a running application tells: the content of its stores, where they are, and what it has measured.
 import { Producer, string } from "@blumfeld/client";
-import { type KafkaStreams, StreamsBuilder } from "@blumfeld/streams";
+import { type KafkaStreams, SessionWindows, StreamsBuilder, TimeWindows } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { freePort, until, World } from "./world.ts";
 
@@ -94,4 +94,36 @@ test("a global table can be read only when it is complete", { timeout }, async (
   app.setGlobalStateRestoreListener({ onRestoreStart: count, onBatchRestored: count });
   await app.start();
   expect([...storeCounts, app.stores("rivers").length]).toEqual([0, 0, 1]);
+});
+
+test("windows and sessions are read from the instance that has the key", { timeout }, async () => {
+  await world.createTopics({ clicks: 2 });
+  const builder = new StreamsBuilder();
+  const clicks = builder.stream("clicks", text).groupByKey();
+  clicks.windowedBy(TimeWindows.ofSizeAndGrace(10, 100)).count({ store: "windows" });
+  clicks.windowedBy(SessionWindows.ofInactivityGapAndGrace(5, 100)).count({ store: "sessions" });
+  const topology = builder.build();
+  const started = async (folder: string) => {
+    const applicationServer = { host: "127.0.0.1", port: await freePort() };
+    const app = world.newApp(topology, { applicationId: "clicks", applicationServer }, folder);
+    await app.start();
+    return app;
+  };
+  await using first = await started("clicks-1");
+  await using second = await started("clicks-2");
+  await until(() => [first, second].every((app) => app.stores("windows").length === 1));
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  await producer.send([1, 2, 25].map((timestamp) => ({ topic: "clicks", key: "ada", value: "", timestamp })));
+  await expect.poll(() => first.query("sessions").fetch("ada"), { timeout: 30_000 }).toHaveLength(2);
+  for (const app of [first, second]) {
+    const windows = app.query("windows");
+    expect(await windows.fetch("ada", 0)).toEqual({ value: 2, timestamp: 2 });
+    expect(await windows.fetch("ada", 5, 30)).toEqual([{ key: 20, value: { value: 1, timestamp: 25 } }]);
+    expect((await windows.fetchAll(0, 5)).map(({ key }) => key)).toEqual([
+      { key: "ada", window: { start: 0, end: 10 } },
+    ]);
+    expect(await app.query("sessions").findSessions("ada", 0, 10)).toEqual([
+      { key: { key: "ada", window: { start: 1, end: 2 } }, value: 2 },
+    ]);
+  }
 });

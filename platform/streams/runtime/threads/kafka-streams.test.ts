@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { string } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, onTestFinished, test } from "vitest";
@@ -34,6 +35,14 @@ test("a module with a topology may not export options that the main thread needs
   expect((await loadTopology(moduleWith("{ maxTaskIdleMs: 5 }"))).options).toEqual({ maxTaskIdleMs: 5 });
 });
 
+test("all exports of a CommonJS module are found", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-streams-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "topology.cjs");
+  writeFileSync(file, "module.exports = { topology: Object({ runInWorker() {} }), options: { maxTaskIdleMs: 5 } };");
+  expect((await loadTopology(pathToFileURL(file))).options).toEqual({ maxTaskIdleMs: 5 });
+});
+
 test("numbers that would have no effect are refused", () => {
   const withOptions = (options: object) => () =>
     new KafkaStreams(new StreamsBuilder().build(), {
@@ -44,6 +53,15 @@ test("numbers that would have no effect are refused", () => {
   expect(withOptions({ futureMsMax: "60000" })).toThrow("futureMsMax is 60000: it must be a number of at least 0");
   expect(withOptions({ cacheBytesMax: -1 })).toThrow("cacheBytesMax is -1");
   expect(withOptions({ maxTaskIdleMs: Number.NaN })).toThrow("maxTaskIdleMs is NaN");
+  const clients = { producer: { transactionTimeoutMs: 50 } };
+  expect(withOptions({ processingGuarantee: "exactly_once_v2", clients })).toThrow(
+    "transactionTimeoutMs is 50: it must be at least commitIntervalMs, 100",
+  );
+});
+
+test("an applicationId that names another folder is refused", () => {
+  const options = { applicationId: "..", bootstrapServers: "127.0.0.1:9092" };
+  expect(() => new KafkaStreams(new StreamsBuilder().build(), options)).toThrow("a name that a folder can have");
 });
 
 test("with the streams protocol, a warning says where the number of standby replicas is set", async () => {

@@ -13,7 +13,7 @@ import { instanceIdsOf, type NamedId } from "../client-instance-ids.ts";
 import { inputTopics } from "../group-topology.ts";
 import { droppedTotal, metricsOf, type StreamsMetric, ThreadMeter } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
-import { mayPass } from "../passing-errors.ts";
+import { DamagedFiles, mayPass } from "../passing-errors.ts";
 import { pause, settledOrAborted } from "../pause.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 import { type RunningTask, taskName } from "../running-task.ts";
@@ -42,6 +42,7 @@ export class StreamThread implements ApplicationThread {
   readonly #logger: Logger;
   readonly #stop = new AbortController();
   readonly #meter: ThreadMeter;
+  readonly #damagedFiles = new DamagedFiles();
   #state: StreamsState = "created";
   #isPaused = false;
   /** Resolves when the thread has stopped and everything is closed. Null before the start. */
@@ -179,7 +180,8 @@ export class StreamThread implements ApplicationThread {
   }
 
   droppedRecords(): DroppedRecords[] {
-    return [...this.#parts.running.droppedRecords(), ...this.#parts.refused.list()];
+    const { globalTables, running, unwritten } = this.#parts;
+    return [...globalTables.droppedRecords(), ...running.droppedRecords(), ...unwritten.list()];
   }
 
   async close(): Promise<void> {
@@ -229,7 +231,7 @@ export class StreamThread implements ApplicationThread {
         try {
           await this.#updateTasks();
           await commits.ready(signal);
-          await globalTables.update(signal);
+          if (await globalTables.update(signal)) hasMore = true;
           if (this.#isPaused) await pause(pollMs, signal);
           else {
             const waitMs = hasMore ? 0 : running.isWaiting || inputs.isPreparing ? waitingPollMs : pollMs;
@@ -297,7 +299,7 @@ export class StreamThread implements ApplicationThread {
   }
 
   #mayTryAgain(error: unknown): boolean {
-    if (!mayPass(error)) return false;
+    if (!this.#parts.globalTables.isWhole || !(mayPass(error) || this.#damagedFiles.isNew(error))) return false;
     const now = this.#clock.monotonicMs();
     this.#failingSinceMs ??= now;
     return now - this.#failingSinceMs < this.#parts.options.taskTimeoutMs;
@@ -373,7 +375,7 @@ export class StreamThread implements ApplicationThread {
 
 function otherTopologyError(cause: unknown): TopologyError {
   return new TopologyError(
-    "the application's group runs with another topology: stop all old instances before you start the changed program. Apache Kafka's brokers refuse it even then: use groupProtocol \"classic\" there, or another applicationId",
+    "the application's group runs with another topology, or with other settings of its own topics (topicSettings, replicationFactor, logging): stop all old instances before you start the changed program. Apache Kafka's brokers refuse it even then: use groupProtocol \"classic\" there, or another applicationId",
     { cause },
   );
 }

@@ -1,12 +1,13 @@
 // Creates the objects that a stream thread consists of, such as its consumer, its tasks and its membership in the group, and connects them.
 import { randomUUID } from "node:crypto";
-import { Admin, ClassicStreamsMember, Consumer, type ProducerRecord, StreamsMember } from "@blumfeld/client";
+import { Admin, ClassicStreamsMember, Consumer, StreamsMember } from "@blumfeld/client";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, temporaryDirectory } from "@blumfeld/host/process";
 import { TopologyError } from "../../errors.ts";
 import { cacheBytesDefault } from "../../options.ts";
 import { RecordCache } from "../../stores/record-cache.ts";
+import { type SentRecord, UnwrittenRecords } from "../../task/unwritten-records.ts";
 import type { TopologyDefinition } from "../../topology/definition.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { consumerSettings } from "../client-settings.ts";
@@ -17,7 +18,6 @@ import { InputOffsets } from "../input-offsets.ts";
 import { clientOptionsOf, type KafkaStreamsOptions, type ResolvedOptions, resolveOptions } from "../options.ts";
 import { ProcessedRecords } from "../processed-records.ts";
 import { RecordPreparation } from "../record-preparation.ts";
-import { RefusedRecords } from "../refused-records.ts";
 import { RunningTask, taskName } from "../running-task.ts";
 import { StandbyTasks } from "../standby-tasks.ts";
 import { StateDirectory } from "../state-directory.ts";
@@ -60,7 +60,7 @@ export interface ThreadParts {
   readonly standbys: StandbyTasks;
   readonly tasks: TaskManager;
   readonly processedRecords: ProcessedRecords;
-  readonly refused: RefusedRecords;
+  readonly unwritten: UnwrittenRecords;
   readonly globalTables: GlobalTables;
   readonly directory: StateDirectory;
   /** The parts of the thread that must be closed after the tasks, in this order. */
@@ -110,12 +110,12 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const consumer = newConsumer("mainConsumer");
   const [reader, standbyReader] = [newConsumer("restoreConsumer"), newConsumer("restoreConsumer")];
   const ends = new Consumer({ ...client, ...consumerSettings(clients, "restoreConsumer") });
-  const refused = new RefusedRecords(streams);
-  const onNoPartition = (record: ProducerRecord) => refused.onNoPartition(record);
+  const unwritten = new UnwrittenRecords(streams);
+  const onNoPartition = (record: SentRecord) => unwritten.onNoPartition(record);
   const producing = { ...client, ...clients?.producer };
   const commits = isExactlyOnce
     ? new ExactlyOnce(producing, group, `${applicationId}-${randomUUID()}-1`, commitIntervalMs, onNoPartition)
-    : new AtLeastOnce(producing, group, onNoPartition, (record, error) => refused.onRefused(record, error));
+    : new AtLeastOnce(producing, group, onNoPartition, (record, error) => unwritten.onRefused(record, error));
   const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const processedRecords = new ProcessedRecords(admin, new Set(repartitionTopics), logger);
   const { claims, isWorker, tell } = place;
@@ -175,7 +175,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     standbys,
     tasks,
     processedRecords,
-    refused,
+    unwritten,
     globalTables,
     directory,
     closing,

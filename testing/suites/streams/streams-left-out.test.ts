@@ -1,0 +1,80 @@
+// Records that a running application leaves out where no ordinary task sees them: in global tables, and on the way to a topic.
+import { json, Producer, type Serde, string } from "@blumfeld/client";
+import { StreamsBuilder } from "@blumfeld/streams";
+import { expect, test } from "vitest";
+import { World } from "./world.ts";
+
+const text = { key: string(), value: string() };
+const timeout = 60_000;
+const world = new World();
+
+test("a global table counts the records that it leaves out, and writes them to no topic", { timeout }, async () => {
+  await world.createTopics({ towns: 1, unread: 1 });
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  const rows = [
+    { key: null, value: '"Ulm"' },
+    { key: "a", value: "no JSON" },
+    { key: "b", value: '"Bonn"' },
+  ];
+  await producer.send(rows.map((row) => ({ topic: "towns", ...row })));
+  const builder = new StreamsBuilder();
+  builder.globalTable("towns", { key: string(), value: json<string>(), store: "towns" });
+  builder.stream("unread", text).foreach(() => {});
+  await using app = world.newApp(builder.build(), {
+    applicationId: "towns",
+    deserializationErrorHandler: () => "continue",
+    deadLetterTopic: "dead",
+    droppedRecordsTopic: "dropped",
+  });
+  await app.start();
+  expect(await app.query("towns").all()).toMatchObject([{ key: "b", value: { value: "Bonn" } }]);
+  expect(
+    app
+      .droppedRecords()
+      .map(({ count, reason }) => `${count} ${reason}`)
+      .sort(),
+  ).toEqual(["1 nullKey", "1 unreadable"]);
+});
+
+test("a global table whose serde fetches schemas is complete when the application has started", {
+  timeout,
+}, async () => {
+  await world.createTopics({ rivers: 1, idle: 1 });
+  const fetched = new Set<string>();
+  const fetch = (schema: string) =>
+    fetched.has(schema)
+      ? null
+      : new Promise<void>((resolve) => setTimeout(() => resolve(void fetched.add(schema)), 20));
+  const fetching: Serde<string> = {
+    name: "fetching",
+    prepareWrite: (_value, { topic }) => fetch(`write ${topic}`),
+    serialize: (value) => Buffer.from(value),
+    prepareRead: (_bytes, { topic }) => fetch(`read ${topic}`),
+    deserialize: (bytes) => String(bytes),
+  };
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  await producer.send(["Danube", "Elbe", "Rhine"].map((name) => ({ topic: "rivers", key: name, value: name })));
+  const builder = new StreamsBuilder();
+  builder.globalTable("rivers", { key: string(), value: fetching, store: "rivers" });
+  builder.stream("idle", text).foreach(() => {});
+  await using app = world.newApp(builder.build(), { applicationId: "rivers" });
+  await app.start();
+  expect((await app.query("rivers").all()).map(({ key }) => key)).toEqual(["Danube", "Elbe", "Rhine"]);
+});
+
+test("results that are refused or have no partition are written to the topic for dropped records", {
+  timeout,
+}, async () => {
+  await world.createTopics({ sizes: 1, unwritten: 1 });
+  await world.admin.createTopic({ name: "tight", partitions: 1, configs: { "max.message.bytes": "200" } });
+  const builder = new StreamsBuilder();
+  builder.stream("sizes", text).to("tight", { ...text, partitioner: (_topic, key) => (key === "nowhere" ? [] : 0) });
+  const options = { productionErrorHandler: () => "continue" as const, droppedRecordsTopic: "unwritten" };
+  await using app = world.newApp(builder.build(), { applicationId: "sizes", ...options });
+  await app.start();
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  const large = "x".repeat(500);
+  await producer.send({ topic: "sizes", key: "nowhere", value: "x" });
+  await producer.send({ topic: "sizes", key: "large", value: large });
+  expect(await world.recordsOf("unwritten", 2)).toEqual(["nowhere=x", `large=${large}`]);
+});
