@@ -1,5 +1,6 @@
 // `kafka-streams-application-reset`: resets a Kafka Streams application. Resets its offsets in input topics and deletes its internal topics. Its output topics
 // stay. Only for applications with the classic group protocol; `kafka-streams-groups` handles the newer one.
+
 import type { Admin } from "@blumfeld/client";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
@@ -7,6 +8,7 @@ import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, required, usageFailure } from "../base/kafka-tool.ts";
 import { parseWhole } from "../connection/flags.ts";
 import { offsetsAt, type Place } from "../groups/offsets.ts";
+import { hasInternalName } from "../streams/internal-topics.ts";
 import { withAdmin } from "./client-properties.ts";
 import { type NewPlace, type ResetFlags, readOffsetFile, shiftOf, specOf } from "./group-places.ts";
 
@@ -19,8 +21,6 @@ interface ApplicationFlags extends KafkaToolFlags, Omit<ResetFlags, "topic"> {
   readonly force?: boolean;
 }
 
-const internalNames =
-  /-(?:changelog|repartition|subscription-registration-topic|subscription-response-topic)$|.-KTABLE-FK-JOIN-SUBSCRIPTION-(?:REGISTRATION|RESPONSE)-\d+-topic$/;
 const places = ["toOffset", "toDatetime", "byDuration", "toEarliest", "toLatest", "fromFile", "shiftBy"] as const;
 
 export function createKafkaStreamsApplicationResetCommand(io: CliIo): Command {
@@ -197,9 +197,7 @@ async function deleteTopics(
   all: readonly string[],
 ): Promise<void> {
   const named = new Set([...listOf(flags.inputTopics), ...listOf(flags.intermediateTopics)]);
-  const own = all.filter(
-    (name) => !named.has(name) && name.startsWith(`${applicationId}-`) && internalNames.test(name),
-  );
+  const own = all.filter((name) => !named.has(name) && hasInternalName(applicationId, name));
   const chosen = listOf(flags.internalTopics);
   const stranger = chosen.find((name) => !own.includes(name));
   if (stranger !== undefined)

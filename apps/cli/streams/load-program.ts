@@ -13,7 +13,7 @@ export interface Program {
 }
 
 interface ProgramModule {
-  readonly default?: unknown;
+  readonly default?: ProgramModule;
   readonly topology?: unknown;
   readonly options?: TopologyTestDriverOptions;
 }
@@ -37,9 +37,12 @@ export async function loadProgram(file: string): Promise<Program> {
 
 async function load(path: string): Promise<ProgramModule> {
   try {
-    return (await import(pathToFileURL(path).href)) as ProgramModule;
+    const imported = (await import(pathToFileURL(path).href)) as ProgramModule;
+    // Node.js finds only some named exports of a CommonJS module. The default export has all of them.
+    return imported.default?.topology === undefined ? imported : imported.default;
   } catch (error) {
-    if ((error as { readonly code?: string }).code !== "ERR_UNKNOWN_FILE_EXTENSION") throw error;
+    if ((error as { readonly code?: string }).code !== "ERR_UNKNOWN_FILE_EXTENSION")
+      throw new CliFailure(`${path} cannot be loaded: ${error}`, `to see where it fails, run: node ${path}`);
     const nextStep = "use Node 22.18 or later, or compile the file to JavaScript first";
     throw new CliFailure(`Node ${process.version} cannot load TypeScript: ${path}`, nextStep);
   }

@@ -1,5 +1,5 @@
-// `blum streams reset`: resets a streams application whose group has the streams protocol. The group reads its input topics again from a chosen place. The
-// application's internal topics, which have its state, are deleted.
+// `blum streams reset`: resets a streams application. Its group reads the input topics again from a chosen place. The application's internal topics, which
+// have its state, are deleted.
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
 import { CliFailure } from "../base/failure.ts";
@@ -9,6 +9,7 @@ import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
 import { isConfirmed, type PlanFlags } from "../connection/flags.ts";
 import { placeOption } from "../connection/place-options.ts";
 import { offsetsOfPlace } from "../groups/offsets.ts";
+import { hasInternalName } from "./internal-topics.ts";
 
 export interface ResetFlags extends ConnectionFlags, PlanFlags {
   readonly to: string;
@@ -18,6 +19,8 @@ interface Plan {
   readonly offsets: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[];
   /** The application's internal topics, which are deleted. */
   readonly topics: readonly string[];
+  /** Topics that are not deleted, because their names fit another application too. */
+  readonly kept: readonly string[];
 }
 
 export async function resetApplication(io: CliIo, id: string, flags: ResetFlags): Promise<void> {
@@ -37,26 +40,66 @@ export async function resetApplication(io: CliIo, id: string, flags: ResetFlags)
       ],
       plan.offsets,
     );
-    const deleted = plan.topics.map((topic) => `${executed ? "deleted" : "to delete"}: ${topic}\n`).join("");
+    const deleted = [
+      ...plan.topics.map((topic) => `${executed ? "deleted" : "to delete"}: ${topic}\n`),
+      ...plan.kept.map((topic) => `kept, because it may belong to another application: ${topic}\n`),
+    ].join("");
     if (!executed) return `${table}${deleted}Nothing was changed. Add --yes to reset the application.\n`;
     return `${table}${deleted}Also call cleanUp() in each instance before start(), or delete the folder ${id} in its stateDirectory.\n`;
   });
 }
 
-async function planOf(admin: Admin, id: string, place: LogPlace): Promise<Plan> {
+/** The topics that an application reads, and its internal topics. They need not exist. */
+interface ApplicationTopics {
+  readonly inputs: readonly string[];
+  readonly own: readonly string[];
+  readonly kept: readonly string[];
+}
+
+function checkStopped(id: string, memberCount: number): void {
+  if (memberCount > 0)
+    throw new CliFailure(`${id} is running: it has ${memberCount} members`, "stop all its instances first");
+}
+
+/** With the streams protocol, the group knows the application's topology. */
+async function topicsOf(admin: Admin, id: string, existing: readonly string[]): Promise<ApplicationTopics> {
+  const groups = await admin.listGroups();
+  const groupIds = groups.map(({ groupId }) => groupId);
+  const isClassic = groups.some(({ groupId, type }) => groupId === id && (type === "classic" || type === ""));
+  if (isClassic) return classicTopicsOf(admin, id, existing, groupIds);
   const [group] = await admin.describeStreamsGroups([id]);
   const { error, members, subtopologies } = group!;
   if (error !== null) throw error;
-  if (members.length > 0)
-    throw new CliFailure(`${id} is running: it has ${members.length} members`, "stop all its instances first");
+  checkStopped(id, members.length);
   if (subtopologies === null) throw new CliFailure(`${id} has not told its topology yet`, "start it once");
   const own = subtopologies.flatMap(({ changelogTopics = [], repartitionSources = [] }) =>
     [...changelogTopics, ...repartitionSources].map(({ name }) => name),
   );
+  return { inputs: subtopologies.flatMap(({ sourceTopics }) => sourceTopics), own, kept: [] };
+}
+
+/** A classic group knows no topology. So the inputs are the topics for which the group has offsets, and the internal topics are found by their names. */
+async function classicTopicsOf(
+  admin: Admin,
+  id: string,
+  existing: readonly string[],
+  groupIds: readonly string[],
+): Promise<ApplicationTopics> {
+  const [group] = await admin.describeGroups([id]);
+  if (group!.error !== null) throw group!.error;
+  checkStopped(id, group!.members.length);
+  const named = existing.filter((name) => hasInternalName(id, name));
+  // The topics of the application "words-2" also have names that the application "words" could use.
+  const isOthers = (name: string) => groupIds.some((other) => other.length > id.length && hasInternalName(other, name));
+  const read = (await admin.listGroupOffsets(id)).map(({ topic }) => topic);
+  const own = named.filter((name) => !isOthers(name));
+  return { inputs: read.filter((name) => !own.includes(name)), own, kept: named.filter(isOthers) };
+}
+
+async function planOf(admin: Admin, id: string, place: LogPlace): Promise<Plan> {
   const existing = new Set((await admin.listTopics()).map(({ name }) => name));
-  const inputs = [...new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics))].filter((name) =>
-    existing.has(name),
-  );
+  const { inputs: read, kept, own } = await topicsOf(admin, id, [...existing]);
+  const inputs = [...new Set(read)].filter((name) => existing.has(name));
   const described = inputs.length === 0 ? [] : await admin.describeTopics(inputs);
   const places = described.flatMap(({ name, partitions }) =>
     partitions.map(({ partition }) => ({ topic: name, partition })),
@@ -65,6 +108,7 @@ async function planOf(admin: Admin, id: string, place: LogPlace): Promise<Plan> 
   return {
     offsets: places.map((each, at) => ({ ...each, offset: offsets[at]! })),
     topics: [...new Set(own)].filter((name) => existing.has(name)).sort(),
+    kept,
   };
 }
 

@@ -79,10 +79,20 @@ class StepSession {
     if (end === 0) this.#io.out("before the first record\n");
     while (this.#position < end) {
       const input = this.#inputs[this.#position++]!;
-      driver.createInputTopic(input.topic, raw).pipeInput(input.key, input.value, input.timestamp, input.headers);
-      await driver.settled();
+      await this.#process(driver, input);
       const written = this.#written(driver);
       if (!isBack || this.#position === end) this.#io.out(`${this.#title(input)}${written}`);
+    }
+  }
+
+  async #process(driver: TopologyTestDriver, { headers, key, timestamp, topic, value }: Input): Promise<void> {
+    try {
+      driver.createInputTopic(topic, raw).pipeInput(key, value, timestamp, headers);
+      await driver.settled();
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      const nextStep = "change the program, or remove this record from the input";
+      throw new CliFailure(`the program fails at record ${this.#position} of ${this.length}: ${reason}`, nextStep);
     }
   }
 
@@ -128,7 +138,7 @@ class StepSession {
       let count = 0;
       for (const { key, value } of all.call(store)) {
         if (++count > rowsMax) break;
-        this.#io.out(`    ${JSON.stringify(key)} = ${JSON.stringify(value)}\n`);
+        this.#io.out(`    ${jsonOf(key)} = ${jsonOf(value)}\n`);
       }
       if (count > rowsMax) this.#io.out("    …\n");
     }
@@ -166,10 +176,11 @@ async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncIterable<string>
 function decoded(serde: Serde<unknown> | null, part: Uint8Array | null): string {
   if (part === null || serde === null) return textOf(part);
   const value = serde.deserialize(Buffer.from(part), { topic: "", part: "value" }, { header: () => undefined });
-  return typeof value === "string"
-    ? value
-    : JSON.stringify(value, (_name, each) => (typeof each === "bigint" ? String(each) : each));
+  return typeof value === "string" ? value : jsonOf(value);
 }
+
+const jsonOf = (value: unknown): string =>
+  JSON.stringify(value, (_name, each) => (typeof each === "bigint" ? String(each) : each));
 
 /** Shows bytes as text, or in hexadecimal digits if they are not valid text. */
 function textOf(part: Uint8Array | null): string {

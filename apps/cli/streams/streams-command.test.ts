@@ -37,23 +37,52 @@ test("a topology is described, and tried forwards and back", { timeout: 60_000 }
   expect(stepped.out).toContain('"a" = {"value":1,"timestamp":0}');
 });
 
-test("an application is reset when it has stopped", { timeout: 60_000 }, async () => {
-  await using broker = await startBroker({ storage: "memory", port: 0 });
-  const bootstrapServers = broker.bootstrap;
-  await using admin = new Admin({ bootstrapServers });
-  await admin.createTopics(["lines", "counts"].map((name) => ({ name, partitions: 1 })));
-  await using producer = new Producer({ bootstrapServers });
-  await producer.send({ topic: "lines", key: "k", value: "a" });
-  const options = { applicationId: "words", bootstrapServers, stateDirectory: folder, commitIntervalMs: 50 };
-  const app = new KafkaStreams(topology, options);
-  await app.start();
-  const offset = async () => (await admin.listGroupOffsets("words")).find(({ topic }) => topic === "lines")?.offset;
-  await expect.poll(offset, { timeout: 30_000 }).toBe(1);
-  const reset = ["streams", "reset", "words", "--bootstrap", bootstrapServers, "--yes"];
-  expect((await runBlumWith({}, ...reset)).error).toContain("words is running");
-  await app.close();
-  const { out } = await runBlumWith({}, ...reset);
-  expect(out).toContain("deleted: words-counts-changelog");
-  expect(await offset()).toBe(0);
-  expect((await admin.listTopics()).map(({ name }) => name)).not.toContain("words-counts-repartition");
+test("stores with 64-bit integers are shown", { timeout: 60_000 }, async () => {
+  const sums = fileURLToPath(new URL("./fixture/sums.ts", import.meta.url));
+  const input = join(folder, "amounts.jsonl");
+  writeFileSync(input, JSON.stringify({ topic: "amounts", timestamp: 1, key: "k", value: "9007199254740993" }));
+  const { out } = await runBlumWith({ input: Buffer.from("n\ns\nq\n") }, "streams", "step", sums, "--input", input);
+  expect(out).toContain('"k" = {"value":"9007199254740993","timestamp":1}');
 });
+
+test("errors of the program and of its input are told as such", { timeout: 60_000 }, async () => {
+  const input = join(folder, "strange.jsonl");
+  writeFileSync(input, JSON.stringify({ topic: "strange", value: "a" }));
+  expect((await runBlumWith({}, "streams", "step", file, "--input", input, "--all")).error).toContain(
+    "the program fails at record 1 of 1: the topology does not read the topic strange",
+  );
+  const broken = join(folder, "broken.mjs");
+  writeFileSync(broken, 'throw new Error("no settings");');
+  expect((await runBlumWith({}, "streams", "describe", broken)).error).toContain(
+    "cannot be loaded: Error: no settings",
+  );
+});
+
+const protocols = ["streams", "classic"] as const;
+test.each(protocols)(
+  "an application with the protocol %s is reset when it has stopped",
+  { timeout: 60_000 },
+  async (groupProtocol) => {
+    const properties = { "group.initial.rebalance.delay.ms": 0 };
+    await using broker = await startBroker({ storage: "memory", port: 0, properties });
+    const bootstrapServers = broker.bootstrap;
+    await using admin = new Admin({ bootstrapServers });
+    await admin.createTopics(["lines", "counts", "words-2-counts-changelog"].map((name) => ({ name, partitions: 1 })));
+    await admin.alterGroupOffsets("words-2", [{ topic: "lines", partition: 0, offset: 0 }]);
+    await using producer = new Producer({ bootstrapServers });
+    await producer.send({ topic: "lines", key: "k", value: "a" });
+    const options = { applicationId: "words", bootstrapServers, groupProtocol, commitIntervalMs: 50 };
+    const app = new KafkaStreams(topology, { ...options, stateDirectory: join(folder, groupProtocol) });
+    await app.start();
+    const offset = async () => (await admin.listGroupOffsets("words")).find(({ topic }) => topic === "lines")?.offset;
+    await expect.poll(offset, { timeout: 30_000 }).toBe(1);
+    const reset = ["streams", "reset", "words", "--bootstrap", bootstrapServers, "--yes"];
+    expect((await runBlumWith({}, ...reset)).error).toContain("words is running");
+    await app.close();
+    const { out } = await runBlumWith({}, ...reset);
+    expect(out).toContain("deleted: words-counts-changelog");
+    expect(await offset()).toBe(0);
+    const topics = (await admin.listTopics()).map(({ name }) => name);
+    expect(topics.filter((name) => name.startsWith("words-"))).toEqual(["words-2-counts-changelog"]);
+  },
+);
