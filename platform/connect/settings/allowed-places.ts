@@ -15,7 +15,7 @@ const linkLocal = new AddressRanges(["169.254.0.0/16", "fe80::/10", "fd00:ec2::2
 export interface PlaceCheck {
   /**
    * Whether host names are looked up, so that their addresses can be checked. True when the connector starts. False when its configuration is only validated:
-   * values with placeholders are then accepted, and so are host names that may turn out to have an allowed address.
+   * values with placeholders that could not be replaced are then accepted, and so are host names that may turn out to have an allowed address.
    */
   readonly asksNames: boolean;
 }

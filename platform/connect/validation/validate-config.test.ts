@@ -1,5 +1,9 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { connectors } from "@blumfeld/connectors";
-import { expect, test } from "vitest";
+import { afterAll, describe, expect, test } from "vitest";
+import type { Config } from "../api/connector.ts";
 import { builtInPlugins, PluginTable } from "../plugins/index.ts";
 import { validateConfig } from "./validate-config.ts";
 
@@ -29,4 +33,40 @@ test("what follows from a wrong value is not reported", async () => {
   const { configs } = await validateConfig(table, {}, { ...config, "delete.enabled": "true", "pk.mode": "key" });
   const wrong = configs.flatMap(({ value }) => value.errors.map(() => value.name));
   expect(wrong).toEqual(["pk.mode"]);
+});
+
+describe("a configuration with placeholders", () => {
+  const folder = mkdtempSync(join(tmpdir(), "connect-validation-"));
+  const file = join(folder, "secrets.properties");
+  writeFileSync(file, "url=jdbc:postgresql://127.0.0.1/shop?password=sesame\nsize=500\nword=sesame\nshort=xy\n");
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const worker = {
+    "config.providers": "file",
+    "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
+  };
+  const secret = (key: string): string => `\${file:${file}:${key}}`;
+  const sink = { name: "orders", "connector.class": "JdbcSink", topics: "orders", "connection.url": secret("url") };
+  const errorsOf = async (config: Config): Promise<readonly string[]> =>
+    (await validateConfig(table, worker, config)).configs.flatMap(({ value }) => value.errors);
+
+  test("is checked by its values, and the answer has the placeholders", async () => {
+    const answer = await validateConfig(table, worker, { ...sink, "batch.size": secret("size") });
+    expect(answer.error_count).toBe(0);
+    expect(answer.configs.find(({ value }) => value.name === "connection.url")!.value.value).toBe(secret("url"));
+    expect(JSON.stringify(answer)).not.toContain("sesame");
+  });
+
+  test("has the placeholder and not the value in an error", async () => {
+    const errors = await errorsOf({ ...sink, "batch.size": secret("word"), "max.retries": secret("short") });
+    expect(errors).toEqual([
+      expect.stringContaining(`batch.size=${secret("word")}`),
+      expect.stringContaining(`max.retries=${secret("short")}`),
+    ]);
+    expect(errors.join()).not.toMatch(/sesame|=xy/);
+  });
+
+  test("is refused for a placeholder without a value only where its text cannot be the value", async () => {
+    const errors = await errorsOf({ ...sink, "batch.size": secret("none"), "connection.password": secret("none") });
+    expect(errors).toEqual([expect.stringMatching(/^batch\.size has .* does not contain this key/)]);
+  });
 });

@@ -12,6 +12,7 @@ import { AllowedPlaces } from "../settings/allowed-places.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../settings/connector-settings.ts";
 import { ConfigCheck } from "./config-check.ts";
 import { checkDelivery } from "./delivery-rules.ts";
+import { Placeholders } from "./placeholders.ts";
 
 const noLookUp = { asksNames: false };
 const parts: readonly RecordPart[] = ["key", "value", "header"];
@@ -21,8 +22,10 @@ const defaultHeaderConverter = "org.apache.kafka.connect.storage.SimpleHeaderCon
  * Checks the whole configuration of a connector. `worker` is the worker's configuration: its converters are the defaults. Throws an UnknownPluginError if there
  * is no such connector.
  */
-export async function validateConfig(table: PluginTable, worker: Config, config: Config): Promise<ConfigValidation> {
-  const wanted = config["connector.class"] ?? "";
+export async function validateConfig(table: PluginTable, worker: Config, written: Config): Promise<ConfigValidation> {
+  const placeholders = new Placeholders(written, worker);
+  const { config } = placeholders;
+  const wanted = written["connector.class"] ?? "";
   const connector = table.get("connector", wanted);
   const check = new ConfigCheck(config);
   const converterNames = parts.map((part) => [`${part}.converter`, namesOf(table, converterRole(part))] as const);
@@ -44,7 +47,7 @@ export async function validateConfig(table: PluginTable, worker: Config, config:
   checkSteps(check, table, "transforms");
   for (const part of parts) checkConverter(check, table, part);
   await checkByConnector(check, connector);
-  return check.result(wanted);
+  return placeholders.restoredIn(check.result(wanted));
 }
 
 const converterRole = (part: RecordPart): PluginRole => (part === "header" ? "header_converter" : "converter");

@@ -14,6 +14,7 @@ import {
 } from "../../settings/connector-settings.ts";
 import type { RuntimeSettings } from "../../settings/runtime-settings.ts";
 import type { ClientExtras, TaskClient } from "../clients/client-settings.ts";
+import { resolveConfig } from "../config/resolved-config.ts";
 import type { LoggedRecordErrors } from "../errors/record-errors.ts";
 import type { RestartLimits } from "../errors/restarts.ts";
 import type { TaskId } from "../runtime.ts";
@@ -68,7 +69,10 @@ export async function checkPlaces(definitions: PluginSettings, config: Config, w
   );
 }
 
-export function restartLimits(config: Config, worker: Config): RestartLimits {
+/** `written` is the connector's configuration with its placeholders. Only those in the settings for restarts are replaced here, so no other one can fail. */
+export function restartLimits(written: Config, worker: Config): RestartLimits {
+  const own = Object.entries(written).filter(([name]) => Object.hasOwn(restartSettings, name));
+  const { config } = resolveConfig(Object.fromEntries(own), worker, restartSettings);
   const settings = readSettings(restartSettings, config, worker);
   return {
     restartsMax: settings.get("blumfeld.task.restarts.max"),
