@@ -6,6 +6,7 @@ import { DatabaseError, type Dialect, messageOf } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { readOffset } from "./offsets.ts";
 import { queryOf, sourceProblems, sourceSettings } from "./settings.ts";
+import { isListed } from "./table-patterns.ts";
 import { chosenTables, sameNames, spreadTables, tablesSetting } from "./tables.ts";
 
 type Context = ConnectorContext<typeof sourceSettings>;
@@ -84,7 +85,7 @@ class TableWatch implements StartedConnector {
         types: settings.get("table.types").map((type) => type.toUpperCase()),
       });
       const choice = { included: settings.get("table.whitelist"), excluded: settings.get("table.blacklist") };
-      const tables = chosenTables(found, choice, this.#dialect);
+      const tables = chosenTables(found, choice, this.#dialect).filter((table) => isListed(settings, table));
       const same = sameNames(tables);
       if (same !== null)
         throw new Error(

@@ -17,6 +17,7 @@ import {
 } from "@blumfeld/core/settings";
 import { needlessSettings, type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
 import { connectionProblems, connectionSettings, display } from "../settings.ts";
+import { patternProblems, patternSettings } from "./table-patterns.ts";
 
 export const modes = ["bulk", "incrementing", "timestamp", "timestamp+incrementing"] as const;
 export type Mode = (typeof modes)[number];
@@ -73,6 +74,7 @@ export const sourceSettings = definePluginSettings({
     "The tables not to read. Not together with table.whitelist.",
     display("Database", "Table Blacklist", "LONG"),
   ),
+  ...patternSettings,
   "catalog.pattern": pluginSetting(
     string(null, medium),
     "Which catalogs to look for tables in, as a pattern of SQL's LIKE. MySQL's databases are catalogs; default there: that of the URL.",
@@ -145,12 +147,7 @@ export const sourceSettings = definePluginSettings({
 });
 export type SourceSettings = SettingsOf<typeof sourceSettings>;
 
-const perTable = "start one connector for the tables with other columns, and name their columns there";
 const refused: RefusedOptions = {
-  "table.include.list": ["write the tables' names into table.whitelist"],
-  "table.exclude.list": ["write the tables' names into table.blacklist"],
-  "timestamp.columns.mapping": [perTable],
-  "incrementing.column.mapping": [perTable],
   "incrementing.relaxed.monotonic": ["use mode=timestamp+incrementing with timestamp.delay.interval.ms", "false"],
 };
 
@@ -161,14 +158,19 @@ export function queryOf(settings: SourceSettings): string {
 
 /** Checks the source's settings against each other. The definition of a single setting cannot do that. */
 export function sourceProblems(settings: SourceSettings, config: Readonly<Record<string, string>>): ConfigProblem[] {
-  const problems = [...connectionProblems(config), ...refusedOptionProblems(config, refused)];
+  const problems = [
+    ...connectionProblems(config),
+    ...refusedOptionProblems(config, refused),
+    ...patternProblems(settings),
+  ];
   const mode = settings.get("mode");
   const needsTime = mode.startsWith("timestamp");
   const add = (name: string, message: string): void => void problems.push({ name, message });
   if (mode === "") add("mode", `mode is not set; write one of ${modes.join(", ")}`);
-  if (needsTime && settings.get("timestamp.column.name").length === 0)
-    add("timestamp.column.name", `timestamp.column.name is empty, and mode=${mode} needs it`);
   const isQuery = queryOf(settings) !== "";
+  const isMapped = !isQuery && settings.get("timestamp.columns.mapping").length > 0;
+  if (needsTime && !isMapped && settings.get("timestamp.column.name").length === 0)
+    add("timestamp.column.name", `timestamp.column.name is empty, and mode=${mode} needs it`);
   const [included, excluded] = [settings.get("table.whitelist"), settings.get("table.blacklist")];
   if (isQuery && mode.endsWith("incrementing") && settings.get("incrementing.column.name") === "")
     add("incrementing.column.name", "incrementing.column.name is empty; with a query it must name the column");
@@ -176,6 +178,9 @@ export function sourceProblems(settings: SourceSettings, config: Readonly<Record
     add("query.masked", "query.masked cannot be set together with query; keep one of them");
   if (isQuery && included.length + excluded.length > 0)
     add("query", "query cannot be set together with table.whitelist or table.blacklist; keep one of them");
+  for (const name of ["table.include.list", "table.exclude.list"] as const)
+    if (isQuery && settings.get(name).length > 0)
+      add(name, `${name} cannot be set together with query; keep one of them`);
   if (included.length > 0 && excluded.length > 0)
     add("table.blacklist", "table.blacklist cannot be set together with table.whitelist; keep one of them");
   return problems;

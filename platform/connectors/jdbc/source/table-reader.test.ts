@@ -48,3 +48,33 @@ test("the columns of the user's own query decide how their times are compared", 
   // time zone, which is UTC.
   expect(asked.at(-1)).toEqual(["2024-01-01 00:00:01", "2024-01-01 00:00:05"]);
 });
+
+test("if the connection is lost at the end of a result, its last rows are read again", async () => {
+  const config = { "connection.url": "jdbc:postgresql://127.0.0.1/shop", query: "SELECT * FROM orders" };
+  const more = { "topic.prefix": "orders", mode: "incrementing", "incrementing.column.name": "id" };
+  const outcome = parseSettings(sourceSettings, { ...config, ...more });
+  if (!outcome.ok) throw new Error(outcome.problems[0]!.message);
+  let closings = 0;
+  const session = {
+    open: async (_sql: string, [after]: readonly SqlValue[]) => ({
+      columns: [{ name: "id", kind: "int64", typeName: "bigint" } as Column],
+      next: async () => [["6"], ["7"]].filter(([id]) => Number(id) > Number(after)),
+      async close() {
+        if (closings++ === 0) throw new Error("the connection is lost");
+      },
+    }),
+  } as Partial<Session> as Session;
+  const reader = new TableReader({
+    dialect: dialectFor(config),
+    settings: outcome.settings,
+    zone: utc,
+    quoteNames: "never",
+    table: null,
+    partition: { query: "query" },
+    progress: { incrementing: 5n, timestamp: null },
+    logger: silentLogger,
+  });
+  await expect(reader.read(session)).rejects.toThrow("the connection is lost");
+  reader.forget();
+  expect((await reader.read(session)).map(({ value }) => value)).toEqual([{ id: 6n }, { id: 7n }]);
+});

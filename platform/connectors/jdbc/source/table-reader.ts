@@ -10,6 +10,7 @@ import { nothingRead, offsetsOf, type Progress, writeOffset } from "./offsets.ts
 import { nextQuery, type ReadPlan } from "./query.ts";
 import { type RowOptions, RowReader, readInstant } from "./rows.ts";
 import { queryOf, type SourceSettings } from "./settings.ts";
+import { mappedColumns } from "./table-patterns.ts";
 
 export interface ReaderOptions {
   readonly dialect: Dialect;
@@ -66,12 +67,12 @@ export class TableReader {
     const read = await result.cursor.next(result.ahead === null ? max + 1 : max);
     const rows = result.ahead === null ? [...read] : [result.ahead, ...read];
     result.ahead = rows.length > max ? rows.pop()! : null;
-    const records = this.#records(result, rows);
     if (result.ahead === null) {
       this.#result = null;
       await result.cursor.close();
     }
-    return records;
+    // Making the records marks their rows as read, so it comes last. If closing the cursor fails, the next query finds the same rows again.
+    return this.#records(result, rows);
   }
 
   /** After an error, forgets the query whose result was being read. The next `read` asks for the rows after the last record. */
@@ -115,13 +116,15 @@ export class TableReader {
       cursor,
       rows: new RowReader(cursor.columns, options, table?.name),
       incrementingIndex: this.#incrementing === null ? -1 : indexOf(this.#incrementing),
-      timestampIndexes: plan.timestamps.length === 0 ? [] : settings.get("timestamp.column.name").map(indexOf),
+      timestampIndexes: this.#timestamps.map(indexOf),
       ahead: null,
     };
   }
 
   /** The name, without quotes, of the column whose value rises with each new row; null if the mode uses no such column. */
   #incrementing: string | null = null;
+  /** The names, without quotes, of the columns with the time of a row's last change; empty if the mode uses none. */
+  #timestamps: readonly string[] = [];
 
   /** If no offset is stored for the table, reading begins where the setting `timestamp.initial` says. */
   async #begin(now: Instant): Promise<void> {
@@ -138,8 +141,14 @@ export class TableReader {
     const from = table === null ? null : quoteTable(table, dialect, quoteNames);
     const columns = from === null ? null : await session.columns(table!, from);
     if (from !== null && columns === null) throw new Error(`${dialect.address} has no table ${this.name} any more`);
-    const timestamps = mode.startsWith("timestamp") ? settings.get("timestamp.column.name") : [];
-    this.#incrementing = mode.endsWith("incrementing") ? incrementingColumn(this.name, settings, columns) : null;
+    const mapped = (mapping: Parameters<typeof mappedColumns>[1]) => table && mappedColumns(settings, mapping, table);
+    const timestamps = mode.startsWith("timestamp")
+      ? (mapped("timestamp.columns.mapping") ?? settings.get("timestamp.column.name"))
+      : [];
+    this.#timestamps = timestamps;
+    this.#incrementing = mode.endsWith("incrementing")
+      ? (mapped("incrementing.column.mapping")?.[0] ?? incrementingColumn(this.name, settings, columns))
+      : null;
     if (columns !== null && settings.get("validate.non.null"))
       checkNotNull(this.name, columns, this.#incrementing, timestamps);
     return {
