@@ -32,13 +32,13 @@ const row = (...values: readonly (string | null)[]): Buffer =>
 const message = (kind: string, ...parts: readonly Buffer[]): Buffer => Buffer.concat([Buffer.from(kind), ...parts]);
 const begin = (xid: number): Buffer => message("B", int(900, 8), int(0, 8), int(xid, 4));
 /** A message with the columns of the table `people`. `identity`: the column that is the table's replica identity. */
-const relation = (identity: string): Buffer =>
+const relation = (identity: string, names = ["id", "email"]): Buffer =>
   message(
     "R",
     int(1, 4),
     Buffer.from("public\0people\0i"),
-    int(2, 2),
-    ...["id", "email"].map((name) =>
+    int(names.length, 2),
+    ...names.map((name) =>
       Buffer.concat([int(name === identity ? 1 : 0, 1), Buffer.from(`${name}\0`), int(25, 4), int(-1, 4)]),
     ),
   );
@@ -52,6 +52,7 @@ async function read(from: Position | null, messages: readonly (readonly [number,
   const queue = new RecordQueue({ batchMax: 100, recordsMax: 100, bytesMax: 1e6, batchBytesMax: 1e6 });
   const source = new PostgresSource(config);
   const warnings: string[] = [];
+  const altered: string[] = [];
   const records = new ChangeRecords({ config, source: source.block, task: 0, partition: {}, nowNs: () => 0n });
   records.startAt(from ?? {});
   const changes = new ChangeStream({
@@ -59,9 +60,14 @@ async function read(from: Position | null, messages: readonly (readonly [number,
     queue,
     source,
     records,
-    catalog: { ofRelation: async () => table },
+    catalog: {
+      ofRelation: async ({ columns }: { readonly columns: readonly { readonly name: string }[] }) => ({
+        ...table,
+        columns: columns.map(({ name }) => column(name)),
+      }),
+    },
     choice: new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false }),
-    snapshot: { isRunning: false },
+    snapshot: { isRunning: false, onAltered: ({ name }: Table["id"]) => altered.push(name) },
     commits: { add: () => null },
     logger: { warn: (_: object, line: string) => warnings.push(line) },
     from: readPosition(from),
@@ -73,7 +79,7 @@ async function read(from: Position | null, messages: readonly (readonly [number,
     const { op, status } = (value ?? {}) as { readonly op?: string; readonly status?: string };
     return `${op ?? status ?? "-"} ${(key as { readonly id: string }).id}`;
   });
-  return { shown, offsets: taken.map(({ sourceOffset }) => sourceOffset), warnings };
+  return { shown, offsets: taken.map(({ sourceOffset }) => sourceOffset), warnings, altered };
 }
 
 test("a run that has sent only the beginning of a transaction continues with its first change", async () => {
@@ -112,6 +118,19 @@ test("an update deletes no other row if the replica identity is not the key, and
   const removal = message("D", int(1, 4), Buffer.from("K"), row(null, "b"));
   const removed = await read(null, [...start, [101, removal]], { "topic.prefix": "p" });
   expect(removed.warnings.join()).toContain("REPLICA IDENTITY FULL");
+});
+
+test("an incremental snapshot is told when the log announces other columns, and not when it repeats the known ones", async () => {
+  const alteredBy = async (...relations: readonly Buffer[]) =>
+    (
+      await read(
+        null,
+        relations.map((bytes) => [0, bytes] as const),
+        { "topic.prefix": "p" },
+      )
+    ).altered;
+  expect(await alteredBy(relation("id"), relation("id"))).toEqual(["people"]);
+  expect(await alteredBy(relation("id"), relation("id", ["id", "email", "age"]))).toEqual(["people", "people"]);
 });
 
 test("work that waits for the stream ends with it", async () => {

@@ -4,6 +4,7 @@ import type { Logger } from "@blumfeld/core/base";
 import {
   type Change,
   type ChangeRecords,
+  hasSameColumns,
   type IncrementalSnapshot,
   type Operation,
   type RecordQueue,
@@ -176,8 +177,10 @@ export class ChangeStream {
   }
 
   async #onRelation(message: MessageOf<"relation">): Promise<void> {
-    const { catalog, choice } = this.#options;
+    const { catalog, choice, snapshot } = this.#options;
     const table = await catalog.ofRelation(message);
+    // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
+    if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);
     const name = tableText(table.id);
     this.#relations.set(message.oid, {
       table,
