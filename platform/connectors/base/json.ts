@@ -14,10 +14,12 @@ export interface JsonForm {
   readonly entry: (key: string, value: string) => string;
   /** Writes a value of Connect's type Date. */
   readonly day: (value: Date) => string;
+  /** Writes any other value that is a Date: one of Connect's types Time and Timestamp, or one without a schema. Default: as milliseconds. */
+  readonly instant?: (value: Date) => string;
 }
 
 /** The form of Kafka Connect's JsonConverter, but with decimals as numbers. */
-const usualForm: JsonForm = {
+export const usualForm: JsonForm = {
   isMapCompact: true,
   entry: (key, value) => `[${key},${value}]`,
   day: (value) => String(Math.floor(value.getTime() / dayMs)),
@@ -82,16 +84,19 @@ export class JsonText {
         return (value) => (typeof value === "number" ? jsonFloat(value) : scalarText(value));
       case "float64":
         return plainText;
-      default:
-        return isLogical(schema) && schema.name === logicalNames.date
-          ? (value) => (value instanceof Date ? this.#form.day(value) : scalarText(value))
-          : scalarText;
+      default: {
+        if (!isLogical(schema)) return scalarText;
+        const write = schema.name === logicalNames.date ? this.#form.day : (this.#form.instant ?? scalarText);
+        return (value) => (value instanceof Date ? write(value) : scalarText(value));
+      }
     }
   }
 
   #plain(value: unknown, level: number): string {
     if (level > levelsMax) throw new TypeError(`the value is nested in more than ${levelsMax} levels`);
-    if (typeof value !== "object" || value === null || isScalar(value)) return plainText(value);
+    if (typeof value !== "object" || value === null) return plainText(value);
+    if (value instanceof Date) return (this.#form.instant ?? scalarText)(value);
+    if (value instanceof Decimal || value instanceof Uint8Array) return scalarText(value);
     const inner: Write = (each) => this.#plain(each, level + 1);
     if (Array.isArray(value)) return `[${value.map(inner).join(",")}]`;
     if (!(value instanceof Map)) {
@@ -115,10 +120,6 @@ export class JsonText {
     }
     return isObject ? `{${entries.join(",")}}` : `[${entries.join(",")}]`;
   }
-}
-
-function isScalar(value: object): boolean {
-  return value instanceof Date || value instanceof Decimal || value instanceof Uint8Array;
 }
 
 /**

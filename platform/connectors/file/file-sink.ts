@@ -2,7 +2,7 @@
 import { type FileHandle, open } from "node:fs/promises";
 import { defineSink, pluginSetting, type Schema, type SinkRecord, type SinkTask } from "@blumfeld/connect";
 import { high, string } from "@blumfeld/core/settings";
-import { jsonText } from "../base/json.ts";
+import { JsonText, usualForm } from "../base/json.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 
 const settings = {
@@ -57,12 +57,16 @@ async function append(file: FileHandle, bytes: Buffer): Promise<void> {
     written += (await file.write(bytes, written, bytes.length - written)).bytesWritten;
 }
 
+const dateText = (value: Date): string => `"${value.toISOString()}"`;
+/** Kafka's file connector writes days and times so that people can read them, and so does this one. */
+const json = new JsonText({ ...usualForm, day: dateText, instant: dateText });
+
 /** Structured values are written as JSON, which Kafka's file connector does not do. */
 function textOf(value: unknown, schema: Schema | null): string {
   if (Buffer.isBuffer(value)) return value.toString();
   if (value instanceof Date) return value.toISOString();
   if (typeof value !== "object" || value === null || !isPlain(value)) return String(value);
-  return jsonText(value, schema);
+  return json.text(value, schema);
 }
 
 function isPlain(value: object): boolean {
