@@ -121,3 +121,14 @@ test.each(Object.entries(originals))(
       ]);
   },
 );
+
+test.each<[string, Config]>([
+  ["JDBC sink", { "insert.mode": "UPSERT", "pk.mode": "RECORD_KEY", "delete.enabled": "true" }],
+  ["S3 sink", { "schema.compatibility": "none", "parquet.codec": "SNAPPY" }],
+  ["S3 sink", { "s3.credentials.provider.class": "com.amazonaws.auth.EnvironmentVariableCredentialsProvider" }],
+])("the %s takes values as people write them for the original: %o", async (name, values) => {
+  const { config: needed, connector } = originals[name]!;
+  const config = { ...needed, ...values };
+  const parsed = parseSettings(connector.settings, config);
+  expect(parsed.ok ? await connector.validate!(parsed.settings, config) : parsed.problems).toEqual([]);
+});

@@ -3,6 +3,7 @@ import { plainFromJson, UnparsedJson } from "@blumfeld/connect/data";
 import { expect, test } from "vitest";
 import { recordMaker, startSink } from "../../../testing/support/connect/connector-lab.ts";
 import { SearchDouble } from "../../../testing/support/connect/search-double.ts";
+import { startHttpServer } from "../../../testing/support/http-server.ts";
 import { fateOf } from "./answer.ts";
 import { BulkQueue } from "./bulk-queue.ts";
 import { elasticsearchSink, openSearchSink } from "./index.ts";
@@ -235,4 +236,20 @@ test("wrong settings are all named at once", async () => {
 test("nulls become the defaults of their schema, as in the Java connector", () => {
   const schema = struct({ a: schemaOf("int32", { defaultValue: 5 }), b: schemaOf("string", { isOptional: true }) });
   expect(linesOf(recordMaker("t")({ a: null, b: null }, { key: "k", schema }))[1]).toEqual({ a: 5, b: null });
+});
+
+test("a login in connection.url is used, and no error shows it", async () => {
+  const logins = new Set<string | undefined>();
+  await using server = await startHttpServer(({ headers }, response) => {
+    logins.add(headers.authorization);
+    response.end('{"errors":false,"items":[]}');
+  });
+  const url = server.url.replace("//", "//me:s3%40cret@");
+  await using sink = await startSink(elasticsearchSink, { "connection.url": url, "key.ignore": "true" });
+  await sink.put([recordMaker("t")({ a: 1n })]);
+  await sink.task.flush!();
+  expect([...logins]).toEqual([`Basic ${btoa("me:s3@cret")}`]);
+  await expect(startSink(elasticsearchSink, { "connection.url": "http://me:s3cret@127.0.0.1:port" })).rejects.toThrow(
+    "connection.url=http://[hidden]@127.0.0.1:port is no address",
+  );
 });

@@ -1,4 +1,5 @@
 // The settings that a task of the search sinks needs, in one form for Elasticsearch and OpenSearch.
+import { unescape as percentDecoded } from "node:querystring";
 import type { Config, ConfigProblem, SettingsOf } from "@blumfeld/connect";
 import type { TlsMaterial } from "@blumfeld/core/base";
 import { tlsFrom } from "../base/tls.ts";
@@ -154,11 +155,12 @@ function commonOptions(own: CommonSettings, config: Config, isCompressed: boolea
     own.get("connection.password"),
     own.get("connection.api.key"),
   ];
-  const basic =
-    user === null || secret === null ? null : `Basic ${Buffer.from(`${user}:${secret}`).toString("base64")}`;
+  const urls = own.get("connection.url").map(addressOf);
+  const login = user === null || secret === null ? loginIn(urls) : `${user}:${secret}`;
+  const basic = login === null ? null : `Basic ${Buffer.from(login).toString("base64")}`;
   return {
     connection: {
-      urls: own.get("connection.url").map(addressOf),
+      urls,
       authorization: apiKey === null ? basic : `ApiKey ${apiKey}`,
       tls: tlsFrom(config, tlsPrefix),
       isCompressed,
@@ -183,6 +185,12 @@ function addressOf(text: string): URL {
   return url;
 }
 
+/** Returns `user:password` from addresses such as `https://user:password@host`, which providers of hosted clusters give out. Null if they have no login. */
+function loginIn(urls: readonly URL[]): string | null {
+  const url = urls.find(({ username }) => username !== "");
+  return url === undefined ? null : percentDecoded(`${url.username}:${url.password}`);
+}
+
 function pairs(entries: readonly string[]): Map<string, string> {
   return new Map(
     entries.filter((entry) => entry.includes(":")).map((entry) => entry.split(":", 2) as [string, string]),
@@ -200,7 +208,10 @@ export function problemsOf(own: CommonSettings, config: Config): ConfigProblem[]
     try {
       addressOf(text);
     } catch {
-      add("connection.url", `=${text} is no address; write one such as http://127.0.0.1:9200`);
+      add(
+        "connection.url",
+        `=${text.replace(/^(\w+:\/\/)?.*@/s, "$1[hidden]@")} is no address; write one such as http://127.0.0.1:9200`,
+      );
     }
   }
   const [user, secret, apiKey] = ["connection.username", "connection.password", "connection.api.key"].map(

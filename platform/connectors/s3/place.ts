@@ -107,6 +107,9 @@ function credentialsFrom(
 const lookupClass =
   /(^|\.)(DefaultAWSCredentialsProviderChain|DefaultCredentialsProvider|InstanceProfileCredentialsProvider)$/;
 
+/** The classes of Amazon's libraries that read the environment variables. The connectors do that by default. */
+const environmentClass = /(^|\.)EnvironmentVariableCredentialsProvider$/;
+
 function isLookupWanted(own: PlaceSettings): boolean {
   return lookupClass.test(own.get("s3.credentials.provider.class") ?? "");
 }
@@ -115,7 +118,7 @@ export function placeProblems(own: PlaceSettings, config: Config): ConfigProblem
   const problems = refusedOptionProblems(config, refused);
   const add = (name: string, text: string): void => void problems.push({ name, message: `${name}${text}` });
   const provider = own.get("s3.credentials.provider.class");
-  if (provider !== null && provider !== "" && !isLookupWanted(own))
+  if (provider !== null && provider !== "" && !isLookupWanted(own) && !environmentClass.test(provider))
     add(
       "s3.credentials.provider.class",
       `=${provider} is not known; use DefaultAWSCredentialsProviderChain, or set aws.access.key.id and aws.secret.access.key`,

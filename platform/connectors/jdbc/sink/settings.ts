@@ -1,6 +1,6 @@
 // The settings of the JDBC sink. Names, types and defaults are those of Confluent's connector.
 import { type ConfigProblem, definePluginSettings, pluginSetting, type SettingsOf } from "@blumfeld/connect";
-import { atLeast, bool, high, int, list, low, medium, oneOf, string } from "@blumfeld/core/settings";
+import { atLeast, bool, high, int, list, low, medium, oneOfAnyCase, string } from "@blumfeld/core/settings";
 import { needlessSettings, type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
 import { connectionProblems, connectionSettings, display } from "../settings.ts";
 
@@ -10,7 +10,7 @@ export type KeyMode = "none" | "kafka" | "record_key" | "record_value";
 export const sinkSettings = definePluginSettings({
   ...connectionSettings,
   "insert.mode": pluginSetting(
-    string("insert", high, oneOf("insert", "upsert", "update")),
+    string("insert", high, oneOfAnyCase("insert", "upsert", "update")),
     "insert adds rows; upsert also overwrites the row with the same key, so that a repeated record changes nothing; update only changes rows.",
     display("Writes", "Insert Mode"),
   ),
@@ -37,7 +37,7 @@ export const sinkSettings = definePluginSettings({
     display("Data Mapping", "Table Types"),
   ),
   "pk.mode": pluginSetting(
-    string("none", high, oneOf("none", "kafka", "record_key", "record_value")),
+    string("none", high, oneOfAnyCase("none", "kafka", "record_key", "record_value")),
     "Where the primary key comes from: topic, partition and offset (kafka), the record's key, or fields of its value.",
     display("Data Mapping", "Primary Key Mode"),
   ),
@@ -95,8 +95,8 @@ const refused: RefusedOptions = {
 /** Checks the sink's settings against each other. The definition of a single setting cannot do that. */
 export function sinkProblems(settings: SinkSettings, config: Readonly<Record<string, string>>): ConfigProblem[] {
   const problems = [...connectionProblems(config), ...refusedOptionProblems(config, refused)];
-  const keyMode = settings.get("pk.mode");
-  const insertMode = settings.get("insert.mode");
+  const keyMode = settings.get("pk.mode").toLowerCase();
+  const insertMode = settings.get("insert.mode").toLowerCase();
   const count = settings.get("pk.fields").length;
   if (settings.get("delete.enabled") && keyMode !== "record_key")
     problems.push({

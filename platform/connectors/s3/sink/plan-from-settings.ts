@@ -108,7 +108,7 @@ async function formatFrom(name: string, own: SinkSettings): Promise<ObjectFormat
       // Loaded when it is used, because Avro's library is larger than this connector.
       return (await import("../formats/avro.ts")).avroFormat(own.get("avro.codec") as AvroCompression);
     case "ParquetFormat":
-      return parquetFormat(own.get("parquet.codec") as ParquetCompression);
+      return parquetFormat(own.get("parquet.codec").toLowerCase() as ParquetCompression);
     case "ByteArrayFormat":
       return bytesFormat(
         { extension: own.get("format.bytearray.extension"), gzipLevel },

@@ -104,7 +104,7 @@ export const sinkSettings = definePluginSettings({
     objects,
   ),
   "parquet.codec": pluginSetting(
-    string("snappy", low, oneOf("none", "gzip", "snappy")),
+    string("snappy", low, oneOfAnyCase("none", "gzip", "snappy")),
     "How Parquet's pages are compressed.",
     objects,
   ),
@@ -136,7 +136,7 @@ export const sinkSettings = definePluginSettings({
   ),
   "headers.format.class": pluginSetting(className("AvroFormat", low), "The format for the headers.", objects),
   "schema.compatibility": pluginSetting(
-    string("NONE", high, oneOf("NONE", "BACKWARD", "FORWARD", "FULL")),
+    string("NONE", high, oneOfAnyCase("NONE", "BACKWARD", "FORWARD", "FULL")),
     "Without effect: records with different schemas always go to different objects, and none is changed.",
     objects,
   ),
