@@ -42,6 +42,8 @@ export interface ConnectorContext<S extends PluginSettings> {
   readonly requestTaskReconfiguration: () => void;
   /** Marks the connector as failed. Its status shows the error. */
   readonly fail: (error: unknown) => void;
+  /** True if the connector runs only to show a few records (`blum connector create --dry-run`). It must then create and change nothing. */
+  readonly isDryRun?: boolean;
 }
 
 export interface SourceConnector<S extends PluginSettings = PluginSettings> extends ConnectorBase<S> {
@@ -54,6 +56,8 @@ export interface SourceConnector<S extends PluginSettings = PluginSettings> exte
   exactlyOnceSupport?(settings: SettingsOf<S>): boolean;
   /** Whether the tasks can say themselves where a transaction ends (`transaction.boundary=connector`). */
   canDefineTransactionBoundaries?(settings: SettingsOf<S>): boolean;
+  /** Settings that replace the user's in a dry run, so that the connector changes nothing and finds records soon. */
+  readonly dryRunSettings?: Config;
   /** Checks offsets that a user wants to store. Throws if they are wrong. */
   checkOffsets?(offsets: readonly SourceOffset[], config: Config): Promise<void> | void;
 }
@@ -95,6 +99,8 @@ export interface SourceTaskContext<S extends PluginSettings = PluginSettings> ex
   offsets(partitions: readonly Position[]): Promise<(Position | null)[]>;
   /** Lets the task decide where its producer's transactions end. Set only if the user chose `transaction.boundary=connector`. */
   readonly transaction?: { commit(): void; abort(): void };
+  /** True if the task runs only to show a few records. It must then create and change nothing. It finds no stored offsets, and `commit` is never called. */
+  readonly isDryRun?: boolean;
 }
 
 export interface SourceTask {
@@ -182,6 +188,15 @@ export class RetriableError extends Error {
   }
 
   override name = "RetriableError";
+}
+
+/** The error of a task that has failed because of one record. Another attempt would meet the same record, so the task does not start again by itself. */
+export class RecordFailure extends Error {
+  static {
+    knownByMark(RecordFailure, "RecordFailure");
+  }
+
+  override name = "RecordFailure";
 }
 
 /** Returns the connector unchanged, with the exact types of its settings. */

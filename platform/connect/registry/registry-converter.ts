@@ -1,12 +1,13 @@
 // What the converters with a Schema Registry have in common. Each record begins with the id of its schema. The registry is asked once for each schema and
 // topic; after that no record waits.
-import { RecentMap, type RegistryClient } from "@blumfeld/registry/client";
+import { RecentMap, RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
 import { payloadPrefix } from "@blumfeld/registry/framing";
 import type { Schema as RegisteredFormat, SchemaFormat } from "@blumfeld/schemas";
 import type { ConverterContext, RecordPart, RunningConverter, SchemaAndValue } from "../api/conversion.ts";
 import { checkValue } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
 import type { Schema } from "../data/schema.ts";
+import { RegistryAway } from "./registry-away.ts";
 import { type RegistryConverterSettings, registryClient, subjectNamer } from "./settings.ts";
 
 /** How Connect's schemas and data look in Avro, JSON Schema or Protobuf. */
@@ -128,10 +129,19 @@ class RegistryRunningConverter implements RunningConverter {
   #once(key: unknown, make: () => Promise<void>): Promise<void> {
     const known = this.#waiting.get(key);
     if (known !== undefined) return known;
-    const promise = make().finally(() => this.#waiting.delete(key));
+    const promise = make()
+      .catch((error: unknown) => {
+        throw isOutage(error) ? new RegistryAway(error.message, { cause: error }) : error;
+      })
+      .finally(() => this.#waiting.delete(key));
     this.#waiting.set(key, promise);
     return promise;
   }
+}
+
+function isOutage(error: unknown): error is RegistryCallError {
+  if (!(error instanceof RegistryCallError) || error.isFinal) return false;
+  return error.status === 0 || error.status === 429 || error.status >= 500;
 }
 
 /** Reads the schema's id at the beginning of a key or value. Throws a DataError if there is none. */

@@ -14,7 +14,10 @@ const messageCharactersMax = 4_000;
 interface LineFields {
   readonly connector?: unknown;
   readonly task?: unknown;
+  /** A line gives the cause of a problem in one of these three fields. */
   readonly err?: unknown;
+  readonly error?: unknown;
+  readonly reason?: unknown;
 }
 
 export class ConnectorLogs {
@@ -46,7 +49,8 @@ export class ConnectorLogs {
     };
   }
 
-  #keep(level: LoggedLine["level"], { connector, err, task }: LineFields, message: string): void {
+  #keep(level: LoggedLine["level"], fields: LineFields, message: string): void {
+    const { connector, task } = fields;
     if (typeof connector !== "string" || level === "debug") return;
     const lines = this.#lines.get(connector) ?? [];
     if (lines.length === 0) {
@@ -54,6 +58,7 @@ export class ConnectorLogs {
       this.#lines.set(connector, lines);
     }
     const part = typeof task === "number" ? `task ${task}: ` : "";
+    const err = fields.err ?? fields.error ?? fields.reason;
     const cause = err === undefined ? "" : `: ${err instanceof Error ? err.message : String(err)}`;
     const text = `${part}${message}${cause}`.slice(0, messageCharactersMax);
     lines.push({ time: new Date(this.#clock.wallMs()).toISOString(), level, message: text });

@@ -32,8 +32,8 @@ export interface TaskStart {
   readonly taskConfig: Config;
   readonly target: "STARTED" | "PAUSED";
   /**
-   * For an exactly-once source: called when the task's transactional producer has fenced its predecessors, before the first record. Rejects if the task is not
-   * the newest one any more; the task then ends without a failure.
+   * For an exactly-once source: called when the task's transactional producer has fenced its predecessors, before the first record. Rejects with
+   * TaskSuperseded if the task is not the newest one any more; the task then ends without a failure. Any other error fails the task.
    */
   readonly checkIsNewest?: () => Promise<void>;
 }

@@ -3,6 +3,7 @@ import { Admin, Consumer } from "@blumfeld/client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { RetriableError } from "../api/connector.ts";
+import { TaskSuperseded } from "./base/task-control.ts";
 import { ListSource } from "./testing/list-connectors.ts";
 import { TestWorker } from "./testing/test-worker.ts";
 
@@ -220,7 +221,7 @@ test("exactly once: a newer task fences the older one, which ends without a fail
   await using older = await TestWorker.start(broker.bootstrap, [source.connector], properties);
   let isNewest = true;
   await older.run("fenced", config, async () => {
-    if (!isNewest) throw new Error("replaced");
+    if (!isNewest) throw new TaskSuperseded("replaced");
   });
   await vi.waitFor(() => expect(source.commits.length).toBeGreaterThan(3), soon);
   isNewest = false;
@@ -239,4 +240,18 @@ test("exactly once: the connector says where a transaction ends, and what it abo
   await worker.run("own", { "connector.class": "ListSource", topic, "transaction.boundary": "connector" });
   await vi.waitFor(() => expect(source.commits.at(-1)).toBe(8), soon);
   expect(await valuesIn(topic)).toEqual(["a", "b", "c", "commit", "e", "commit"]);
+});
+
+test("exactly once: a task that cannot find out whether it is the newest one fails, and starts again", async () => {
+  const topic = nextTopic();
+  const source = new ListSource(["a", "b"]);
+  const properties = { "exactly.once.source.support": "enabled" };
+  await using worker = await TestWorker.start(broker.bootstrap, [source.connector], properties);
+  let checks = 0;
+  await worker.run("unsure", { "connector.class": "ListSource", topic }, async () => {
+    if (checks++ === 0) throw new Error("the config topic cannot be read");
+  });
+  await vi.waitFor(() => expect(source.commits.at(-1)).toBe(2), soon);
+  expect(worker.reports.find(({ state }) => state === "FAILED")?.trace).toContain("the config topic cannot be read");
+  expect(await valuesIn(topic)).toEqual(["a", "b"]);
 });

@@ -7,7 +7,7 @@ import type { Membership } from "../herder/membership.ts";
 import { planWork, type Running } from "../herder/plan.ts";
 import { connectorItem, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import { OneAtATimePerKey } from "../runtime/base/one-at-a-time.ts";
-import { pause } from "../runtime/base/task-control.ts";
+import { pause, TaskSuperseded } from "../runtime/base/task-control.ts";
 import type { ConnectRuntime, TaskId, TaskStart } from "../runtime/runtime.ts";
 
 /** Operations that only the leader of the workers' group can carry out. */
@@ -187,7 +187,7 @@ export class WorkKeeper {
     const { catchUp, config, membership } = this.#options;
     await catchUp();
     const isNewest = config.connectors.get(name)?.tasksOffset === tasksOffset && membership.work.has(taskItem(id));
-    if (!isNewest) throw new Error(`task ${id.task} of connector ${name} was replaced by a newer one`);
+    if (!isNewest) throw new TaskSuperseded(`task ${id.task} of connector ${name} was replaced by a newer one`);
   }
 
   #publishIfStarted(connector: string, running: Running): void {

@@ -1,5 +1,5 @@
 // A task of the Elasticsearch and OpenSearch sinks. It takes records, writes them in the background, and lets the worker commit the offsets of what is written.
-import { RetriableError, type SinkRecord, type SinkTask, type TopicPartition } from "@blumfeld/connect";
+import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type TopicPartition } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import { Change } from "../base/change.ts";
 import { WrittenOffsets } from "../base/written-offsets.ts";
@@ -168,7 +168,7 @@ export class SearchSinkTask implements SinkTask {
   /** Handles a record that cannot become a document, as the user's settings say: either reports and skips it, or throws, which fails the task. */
   async #skip(record: SinkRecord, { message }: UnfitRecord): Promise<void> {
     const complaint = new UnfitRecord(`the record ${placeOf(record)} ${message}`);
-    if (!this.#options.dropsInvalid) throw complaint;
+    if (!this.#options.dropsInvalid) throw new RecordFailure(complaint.message);
     this.#context.logger.warn({ reason: complaint.message }, "a record is skipped");
     await this.#context.report?.(record, complaint);
   }
@@ -182,7 +182,9 @@ export class SearchSinkTask implements SinkTask {
     const message = `the index ${index} refuses the record ${placeOf(record)}: ${reason}`;
     if (onMalformed === "fail") {
       this.#fail(
-        new Error(`${message}. Change the index or the record, or set behavior.on.malformed.documents=warn to skip it`),
+        new RecordFailure(
+          `${message}. Change the index or the record, or set behavior.on.malformed.documents=warn to skip it`,
+        ),
       );
       return false;
     }

@@ -1,6 +1,15 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { inspect } from "node:util";
-import { type Config, Decimal, decimal, RetriableError, schemaOf, struct, timestamp } from "@blumfeld/connect";
+import {
+  type Config,
+  Decimal,
+  decimal,
+  RecordFailure,
+  RetriableError,
+  schemaOf,
+  struct,
+  timestamp,
+} from "@blumfeld/connect";
 import { expect, test } from "vitest";
 import { recordMaker, startSink } from "../../../testing/support/connect/connector-lab.ts";
 import { startHttpServer } from "../../../testing/support/http-server.ts";
@@ -133,6 +142,25 @@ test("gives up after max.retries, and then does as configured", async () => {
   await passing.put([make("b")]);
   expect(server.seen).toHaveLength(6);
   expect(passing.reported).toEqual([]);
+});
+
+test.each<Reply>([{ status: 503 }, "hang up"])("a server that is away (%o) costs no record", async (reply) => {
+  await using server = await startServer(() => reply);
+  await using sink = await startHttp(
+    { "http.api.url": server.url, "max.retries": "1", "errors.tolerance": "all" },
+    true,
+  );
+  const error = await sink.put([recordMaker("t")("a")]).catch((failure: unknown) => failure);
+  expect(String(error)).toContain("the server is away");
+  expect(error).not.toBeInstanceOf(RecordFailure);
+  expect(sink.reported).toEqual([]);
+});
+
+test("a record that the server refuses fails the task for good, so that earlier ones are not sent again and again", async () => {
+  await using server = await startServer(({ body }) => ({ status: body === "b" ? 422 : 200 }));
+  await using sink = await startHttp({ "http.api.url": server.url, "max.retries": "0" });
+  const make = recordMaker("t");
+  await expect(sink.put([make("a"), make("b")])).rejects.toThrow(RecordFailure);
 });
 
 test("records without a value", async () => {

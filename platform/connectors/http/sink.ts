@@ -1,5 +1,12 @@
 // The HTTP sink connector and its tasks: one request after another, each repeated with growing waits until the server takes it or the retries are used up.
-import { defineSink, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+import {
+  defineSink,
+  RecordFailure,
+  RetriableError,
+  type SinkRecord,
+  type SinkTask,
+  type SinkTaskContext,
+} from "@blumfeld/connect";
 import { type HttpAnswer, HttpClient } from "../base/http-client.ts";
 import { pause } from "../base/pause.ts";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
@@ -69,7 +76,12 @@ interface Failure {
   /** How long the server asks the client to wait before it tries again, in milliseconds. Null if the server does not ask for a wait. */
   readonly askedMs: number | null;
   readonly mayRetry: boolean;
+  /** The status of the response. Null if there was no response. */
+  readonly status: number | null;
 }
+
+/** The statuses with which a server, or a gateway before it, says that it takes no requests now. They say nothing about the records. */
+const outageStatuses: readonly number[] = [429, 502, 503, 504];
 
 class HttpSinkTask implements SinkTask {
   readonly #context: Context;
@@ -126,7 +138,12 @@ class HttpSinkTask implements SinkTask {
     if (!outcome.mayRetry || this.#failures >= retriesMax) {
       this.#failures = 0;
       const tries = outcome.mayRetry ? ` (after max.retries=${retriesMax})` : "";
-      return await this.#refuse(request.records, outcome.message + tries);
+      const { message, status } = outcome;
+      // Records are not given up because the server is away, unless the user has asked for that. The task fails, starts again by itself, and sends them then.
+      const isAway = status === null || outageStatuses.includes(status);
+      if (isAway && settings.get("behavior.on.error").toLowerCase() === "fail")
+        throw new Error(`the server is away: ${message}${tries}`);
+      return await this.#refuse(request.records, message + tries, status !== null && status >= 500);
     }
     this.#failures++;
     await pause(this.#waitMs(outcome.askedMs), this.#context.signal);
@@ -141,10 +158,10 @@ class HttpSinkTask implements SinkTask {
       if (status >= 200 && status < 300) return null;
       const hint = status >= 300 && status < 400 ? " (redirects are not followed; name the final URL)" : "";
       const message = `${target} answered ${status}${hint}: ${text.slice(0, 500)}`;
-      return { message, askedMs: retryAfterMs, mayRetry: hasStatus(this.#retryOn, status) };
+      return { message, askedMs: retryAfterMs, mayRetry: hasStatus(this.#retryOn, status), status };
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      return { message: `${target} failed: ${message || code}`, askedMs: null, mayRetry: true };
+      return { message: `${target} failed: ${message || code}`, askedMs: null, mayRetry: true, status: null };
     }
   }
 
@@ -179,9 +196,10 @@ class HttpSinkTask implements SinkTask {
 
   /**
    * Gives up these records: reports them, writes them to the worker's log, or throws, which fails the task. `behavior.on.error` and `errors.tolerance` decide
-   * which.
+   * which. `mayPass`: the server itself has failed, so a task that starts again may succeed. Otherwise the task stays failed, because each new start would
+   * send the records before these once more.
    */
-  async #refuse(records: readonly SinkRecord[], message: string): Promise<void> {
+  async #refuse(records: readonly SinkRecord[], message: string, mayPass = false): Promise<void> {
     const { config, logger, report, settings } = this.#context;
     const behavior = settings.get("behavior.on.error").toLowerCase();
     const isTolerated = config["errors.tolerance"] === "all";
@@ -189,7 +207,7 @@ class HttpSinkTask implements SinkTask {
       const { offset, partition, topic } = record.original;
       const error = new Error(`${topic}-${partition}@${offset}: ${message}`);
       if (report !== null && (behavior === "fail" || isTolerated)) await report(record, error);
-      else if (behavior === "fail") throw error;
+      else if (behavior === "fail") throw mayPass ? error : new RecordFailure(error.message);
       if (behavior === "log") logger.error({ ...placeOf(record), error: message }, "gave up a record");
       this.#done.add(record);
     }

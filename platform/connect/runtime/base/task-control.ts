@@ -78,3 +78,8 @@ export class Turns {
     return nextTurn(this.#timers).then(() => this.begin());
   }
 }
+
+/** Thrown in a source task when a newer one has taken its place. The old task then ends, which does not count as a failure. */
+export class TaskSuperseded extends Error {
+  override name = "TaskSuperseded";
+}

@@ -1,16 +1,13 @@
 // Handles records that a converter or transform has refused: waits for another attempt, writes the log line and the dead letter, or fails the task.
 import type { Message } from "@blumfeld/client";
+import { RecordFailure, RetriableError } from "../../api/connector.ts";
 import type { SourceRecord } from "../../api/record.ts";
 import { StageError } from "../../pipeline/pipeline.ts";
+import { RegistryAway } from "../../registry/registry-away.ts";
 import { pause, type TaskControl } from "../base/task-control.ts";
 import type { ErrorCounts } from "../base/task-counts.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import type { RecordErrorPolicy, RecordErrorSettings } from "./record-error-policy.ts";
-
-/** The error of a task that has failed because of one record. Another attempt would meet the same record, so the task does not start again by itself. */
-export class RecordFailure extends Error {
-  override name = "RecordFailure";
-}
 
 export interface LoggedRecordErrors extends RecordErrorSettings {
   /** `errors.log.enable`: whether errors with records are logged. */
@@ -38,8 +35,7 @@ export class RecordErrors {
 
   /**
    * Decides what to do with a record that could not be converted. `retry`: try it again now. `skip`: go on without it; its dead letter may still be on its way,
-   * so wait for `settled` before the offset is committed. `end`: the task ends, and the next one reads the record again. Rejects with a RecordFailure if the
-   * task has to fail.
+   * so wait for `settled` before the offset is committed. `end`: the task ends, and the next one reads the record again. Rejects if the task has to fail.
    */
   async handle(record: Message | SourceRecord, error: unknown): Promise<"retry" | "skip" | "end"> {
     const { control, policy } = this.#options;
@@ -52,6 +48,9 @@ export class RecordErrors {
       await pause(control.timers, decision.delayMs, control.signal);
       return control.signal.aborted ? "end" : "retry";
     }
+    // The task fails with an ordinary error, after which it starts again by itself and reads the record again.
+    if (cause instanceof RegistryAway || (cause instanceof RetriableError && decision.action === "fail"))
+      throw new Error(`The record ${placeOf(record)} cannot be converted now: ${cause.message}`, { cause: error });
     this.#skip(record, error, decision.action === "fail");
     return "skip";
   }

@@ -60,7 +60,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       task: id.task,
       settings: readSettings(connector.settings, config),
       config,
-      logger,
+      logger: logger.child(id),
       signal: control.signal,
       assignment: () => run.assignment(),
       seek: (partition, offset) => run.seek(partition, offset),

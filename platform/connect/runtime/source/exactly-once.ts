@@ -16,18 +16,13 @@ import {
 import { SentRecords } from "./sent-records.ts";
 import type { TransactionBoundary } from "./transaction-boundary.ts";
 
-/** Thrown in a source task when a newer one has taken its place. The old task then ends, which does not count as a failure. */
-export class TaskSuperseded extends Error {
-  override name = "TaskSuperseded";
-}
-
 export interface ExactlyOnceOptions {
   readonly control: TaskControl;
   readonly producer: Producer;
   readonly offsets: ConnectorOffsets;
   readonly listener: DeliveryListener;
   readonly boundary: TransactionBoundary;
-  /** Asks whether this task is still the newest one. Rejects if a newer task has replaced it. */
+  /** Asks whether this task is still the newest one. Rejects with TaskSuperseded if a newer task has replaced it, and with another error if that is unknown. */
   readonly checkIsNewest: () => Promise<void>;
 }
 
@@ -55,12 +50,12 @@ export class ExactlyOnce implements SourceDelivery {
   }
 
   async open(): Promise<void> {
-    const { control, offsets, producer } = this.#options;
+    const { checkIsNewest, control, offsets, producer } = this.#options;
     // Check before the fencing, so that an outdated task does not fence a newer one. Check again after it, because a newer task may have appeared since the
     // first check.
-    await this.#checkIsNewest();
+    await checkIsNewest();
     await producer.initTransactions({ signal: control.signal });
-    await this.#checkIsNewest();
+    await checkIsNewest();
     // This task's producer has fenced that of the previous task, which can therefore write no more. So the offsets that are read now are the last ones of the
     // previous task.
     await offsets.readToEnd(control.signal);
@@ -156,16 +151,8 @@ export class ExactlyOnce implements SourceDelivery {
     try {
       return await work;
     } catch (error) {
-      await this.#checkIsNewest();
-      throw error;
-    }
-  }
-
-  async #checkIsNewest(): Promise<void> {
-    try {
       await this.#options.checkIsNewest();
-    } catch (error) {
-      throw new TaskSuperseded("a newer task has taken over", { cause: error });
+      throw error;
     }
   }
 }

@@ -73,7 +73,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       task: id.task,
       settings: readSettings(connector.settings, config),
       config,
-      logger,
+      logger: logger.child(id),
       signal: control.signal,
       offsets: (partitions) => offsets.newest(partitions, control.signal),
       ...(transactionalId !== null && boundary.kind === "connector"

@@ -96,7 +96,7 @@ export class ManagedConnector {
         connector: name,
         settings: readSettings(plugin.settings, config),
         config,
-        logger: secrets.logger(logger),
+        logger: secrets.logger(logger.child({ connector: name })),
         requestTaskReconfiguration: () => {
           if (!this.#isClosed) this.#options.listener.onTaskReconfiguration(name);
         },

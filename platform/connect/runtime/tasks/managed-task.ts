@@ -3,14 +3,12 @@
 //   RUNNING  it has started                        PAUSED   it has started and waits to be resumed
 //   FAILED   it has thrown. The trace says whether and when the worker starts it again
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
-import type { Config } from "../../api/connector.ts";
-import { pause, type TaskControl } from "../base/task-control.ts";
+import { type Config, RecordFailure } from "../../api/connector.ts";
+import { pause, type TaskControl, TaskSuperseded } from "../base/task-control.ts";
 import type { ResolvedConfig } from "../config/resolved-config.ts";
 import { Secrets } from "../config/secrets.ts";
-import { RecordFailure } from "../errors/record-errors.ts";
 import type { Restarts } from "../errors/restarts.ts";
 import type { RuntimeListener, TaskId } from "../runtime.ts";
-import { TaskSuperseded } from "../source/exactly-once.ts";
 
 export interface ManagedTaskOptions {
   readonly id: TaskId;

@@ -1,5 +1,5 @@
 // A task of the JDBC sink. It keeps one connection, and opens a new one when that is lost.
-import { RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
 import { pause } from "../../base/pause.ts";
 import { utc, zoneOf } from "../base/instant.ts";
 import { DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
@@ -37,10 +37,10 @@ export class JdbcSinkTask implements SinkTask {
       tables: this.#tables,
       zone: zoneOf(settings.get("db.timezone")) ?? utc,
       hasDefaults: settings.get("replace.null.with.default"),
-      mode: settings.get("insert.mode") as InsertMode,
+      mode: settings.get("insert.mode").toLowerCase() as InsertMode,
       rules: {
         tableFormat: settings.get("table.name.format"),
-        keyMode: settings.get("pk.mode") as KeyMode,
+        keyMode: settings.get("pk.mode").toLowerCase() as KeyMode,
         keyFields: settings.get("pk.fields"),
         fields: settings.get("fields.whitelist"),
         canDelete: settings.get("delete.enabled"),
@@ -86,9 +86,8 @@ export class JdbcSinkTask implements SinkTask {
     for (const { error, record } of refused) {
       const { offset, partition, topic } = record.original;
       const message = `${topic}-${partition}@${offset}: ${(error as Error).message}`;
-      const named = new Error(message, { cause: error });
-      if (this.#context.report === null) throw named;
-      await this.#context.report(record, named);
+      if (this.#context.report === null) throw new RecordFailure(message, { cause: error });
+      await this.#context.report(record, new Error(message, { cause: error }));
     }
   }
 

@@ -1,5 +1,11 @@
 // A task of the S3 sink. It keeps a writer for each Kafka partition, and lets the worker commit the offsets of finished objects.
-import type { SinkRecord, SinkTask, SinkTaskContext, TopicPartition } from "@blumfeld/connect";
+import {
+  RecordFailure,
+  type SinkRecord,
+  type SinkTask,
+  type SinkTaskContext,
+  type TopicPartition,
+} from "@blumfeld/connect";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { UnfitValue } from "../formats/format.ts";
 import { PartitionWriter } from "./partition-writer.ts";
@@ -96,7 +102,7 @@ export class S3SinkTask implements SinkTask {
   async #refuse(record: SinkRecord, { message }: UnfitValue): Promise<void> {
     const { offset, partition, topic } = record.original;
     const error = new UnfitValue(`the record ${topic}-${partition} at offset ${offset} ${message}`);
-    if (this.#context.report === null) throw error;
+    if (this.#context.report === null) throw new RecordFailure(error.message);
     await this.#context.report(record, error);
   }
 }
