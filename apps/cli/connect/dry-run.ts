@@ -18,6 +18,7 @@ interface Tried {
     readonly isChanged: boolean;
     readonly error: string | null;
   }[];
+  readonly written?: { readonly key: string | null; readonly value: string | null } | { readonly error: string };
 }
 
 export async function dryRun(
@@ -37,15 +38,19 @@ export async function dryRun(
 
 function textOf(records: readonly Tried[]): string {
   if (records.length === 0) return "there are no records to test the transforms with yet\n";
-  const lines = records.flatMap(({ record, steps }, at) => [
+  const lines = records.flatMap(({ record, steps, written }, at) => [
     `${at + 1}  ${lineOf(record)}`,
     ...steps.map(({ error, isChanged, name, record: made }) => {
       if (error !== null) return `   ${name}: failed: ${plainText(error)}`;
       if (made === null) return `   ${name}: dropped`;
       return `   ${name}: ${isChanged ? lineOf(made) : "unchanged"}`;
     }),
+    ...(written === undefined ? [] : [`   to Kafka: ${plainText(writtenText(written))}`]),
   ]);
   return `the transforms' results for ${records.length} records\n${lines.join("\n")}\n`;
 }
+
+const writtenText = (written: NonNullable<Tried["written"]>): string =>
+  "error" in written ? `failed: ${written.error}` : `${written.key}  ${written.value}`;
 
 const lineOf = ({ key, topic, value }: Shown): string => plainText(`${topic}  ${key.value}  ${value.value}`);

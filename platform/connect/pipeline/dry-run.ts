@@ -1,13 +1,14 @@
 // Shows what a connector's configuration makes of sample records, step by step, without writing anything.
-import type { ConnectRecord } from "../api/record.ts";
+import type { ConnectRecord, SourceRecord } from "../api/record.ts";
 import { defaultJsonOptions } from "../data/json/options.ts";
 import { plainToJson } from "../data/json/plain-json.ts";
 import { schemaToJson } from "../data/json/schema-json.ts";
 import { jsonWriter } from "../data/json/write-plan.ts";
 import type { Schema } from "../data/schema.ts";
 import { StageError } from "./pipeline.ts";
-import type { PipelineOptions } from "./record-converters.ts";
-import { applyTransform, transformSteps } from "./transform-chain.ts";
+import { closeConverters, type PipelineOptions, recordConverters } from "./record-converters.ts";
+import { writeRecord } from "./source-pipeline.ts";
+import { applyTransform, applyTransforms, transformSteps } from "./transform-chain.ts";
 
 /** A key or a value in JSON: its schema, if it has one, and the data. */
 export interface ShownData {
@@ -62,6 +63,40 @@ export function dryRunTransforms(
     }
     return shown;
   });
+}
+
+/** The key and the value that a source would write to Kafka, read as UTF-8, or why a converter refuses the record. */
+export type WrittenRecord = { readonly key: string | null; readonly value: string | null } | { readonly error: string };
+
+/**
+ * Returns what the converters of a source make of each record after its transforms. The result is null for a record that a transform drops or refuses. It is
+ * null for all records if a converter would first have to register a schema.
+ */
+export async function dryRunConverters(
+  options: PipelineOptions,
+  records: readonly SourceRecord[],
+): Promise<readonly (WrittenRecord | null)[]> {
+  const steps = transformSteps(options.config, options.plugins);
+  const converters = recordConverters(options);
+  const registers = [converters.key, converters.value].some(({ converter }) => converter.prepareWrite !== undefined);
+  const textOf = (bytes: Uint8Array | string | null = null): string | null =>
+    bytes === null ? null : Buffer.from(bytes).toString();
+  const convert = (record: SourceRecord): WrittenRecord | null => {
+    try {
+      const made = applyTransforms(steps, record);
+      if (made === null) return null;
+      const { key, value } = writeRecord(converters, made, { topic: made.topic });
+      return { key: textOf(key), value: textOf(value) };
+    } catch (error) {
+      if (!(error instanceof StageError)) throw error;
+      return error.stage === "TRANSFORMATION" ? null : { error: error.message };
+    }
+  };
+  try {
+    return records.map((record) => (registers ? null : convert(record)));
+  } finally {
+    await closeConverters(converters);
+  }
 }
 
 function reasonOf(error: unknown): string {

@@ -1,21 +1,99 @@
-// Applies the transforms of a connector's configuration to a few sample records, and shows each record after each transform. Writes nothing to Kafka or to
-// another system.
+// Applies the converters and transforms of a connector's configuration to a few sample records, and shows each record after each step. Writes nothing to Kafka
+// or to another system, and shows no secret of the configuration.
+import type { ClientOptions, Message } from "@blumfeld/client";
+import type { Logger } from "@blumfeld/core/base";
+import { HttpError } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
-import { type DryRunStep, dryRunTransforms, type ShownRecord, shownRecord } from "../pipeline/dry-run.ts";
+import type { SourceRecord } from "../api/record.ts";
+import {
+  type DryRunStep,
+  dryRunConverters,
+  dryRunTransforms,
+  type ShownRecord,
+  shownRecord,
+  type WrittenRecord,
+} from "../pipeline/dry-run.ts";
+import { type SinkPipeline, StageError } from "../pipeline/pipeline.ts";
+import type { PipelineOptions } from "../pipeline/record-converters.ts";
+import { createSinkPipeline } from "../pipeline/sink-pipeline.ts";
+import type { PluginTable } from "../plugins/index.ts";
+import { checkPlaces } from "../runtime/base/worker-parts.ts";
 import { resolveConfig } from "../runtime/config/resolved-config.ts";
-import { type SampleParts, sampleRecords } from "./sample-records.ts";
+import { Secrets } from "../runtime/config/secrets.ts";
+import { sinkSamples, sourceSamples } from "./sample-records.ts";
+
+export interface DryRunParts {
+  readonly plugins: PluginTable;
+  readonly workerConfig: Config;
+  readonly cluster: ClientOptions;
+  readonly logger: Logger;
+}
 
 export interface TriedRecord {
   /** The record before the first transform: for a source as the connector reads it, for a sink as it is in the topic. */
   readonly record: ShownRecord;
   readonly steps: readonly DryRunStep[];
+  /** What a source would write to Kafka. Absent for a sink, after a transform has dropped or refused the record, and with a Schema Registry. */
+  readonly written?: WrittenRecord;
 }
 
-export async function dryRun(written: Config, parts: SampleParts): Promise<readonly TriedRecord[]> {
-  const { plugins, workerConfig } = parts;
+/** Tries a configuration. If it fails, for example because a database refuses the login, throws an HttpError with the reason. */
+export async function dryRun(written: Config, parts: DryRunParts): Promise<readonly TriedRecord[]> {
+  const { cluster, logger, plugins, workerConfig: worker } = parts;
   const connector = plugins.get("connector", written["connector.class"] ?? "");
-  const { config } = resolveConfig(written, workerConfig, connector.settings);
-  const records = await sampleRecords(connector, config, parts);
-  const tried = dryRunTransforms({ config, plugins }, records);
-  return records.map((record, at) => ({ record: shownRecord(record), steps: tried[at]! }));
+  let secrets = new Secrets([]);
+  try {
+    const resolved = resolveConfig({ name: "sample", ...written }, worker, connector.settings);
+    secrets = resolved.secrets;
+    const { config } = resolved;
+    await checkPlaces(connector.settings, config, worker);
+    const options = { config, worker, plugins };
+    const tried =
+      connector.kind === "source"
+        ? await trySource(options, await sourceSamples(connector, config, secrets.logger(logger)))
+        : await trySink(options, await sinkSamples(config, cluster));
+    return JSON.parse(JSON.stringify(tried), (_, part: unknown) =>
+      typeof part === "string" ? secrets.hide(part) : part,
+    );
+  } catch (error) {
+    const reason = secrets.hide(error instanceof Error ? error.message : String(error));
+    throw new HttpError(400, `The configuration could not be tried: ${reason}`);
+  }
+}
+
+async function trySource(options: PipelineOptions, records: readonly SourceRecord[]): Promise<TriedRecord[]> {
+  const steps = dryRunTransforms(options, records);
+  const converted = await dryRunConverters(options, records);
+  return records.map((record, at) => {
+    const written = converted[at] ?? null;
+    return { record: shownRecord(record), steps: steps[at]!, ...(written === null ? {} : { written }) };
+  });
+}
+
+async function trySink(options: PipelineOptions, messages: readonly Message[]): Promise<TriedRecord[]> {
+  const converters = createSinkPipeline({ ...options, config: { ...options.config, transforms: "" } });
+  const tried: TriedRecord[] = [];
+  try {
+    for (const message of messages) tried.push(await tryMessage(options, converters, message));
+    return tried;
+  } finally {
+    await converters.close?.();
+  }
+}
+
+/** If a converter refuses the message, the message is shown as text, and the converter is its only step. */
+async function tryMessage(options: PipelineOptions, converters: SinkPipeline, message: Message): Promise<TriedRecord> {
+  try {
+    const record = (await converters.fromKafka(message))!;
+    return { record: shownRecord(record), steps: dryRunTransforms(options, [record])[0]! };
+  } catch (error) {
+    if (!(error instanceof StageError)) throw error;
+    const { partition, timestamp, topic } = message;
+    const data = { keySchema: null, key: message.keyText(), valueSchema: null, value: message.valueText() };
+    const name = error.stage.toLowerCase().replace("_", ".");
+    return {
+      record: shownRecord({ topic, partition, timestamp, headers: [], ...data }),
+      steps: [{ name, plugin: error.plugin, record: null, isChanged: false, error: error.message }],
+    };
+  }
 }

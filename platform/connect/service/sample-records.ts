@@ -1,107 +1,95 @@
 // Records on which a configuration can be tried before a connector is created: what a source reads first, or what is first in a sink's topics. Nothing is
 // written.
-import { type ClientOptions, Consumer, type Message } from "@blumfeld/client";
+import { setTimeout } from "node:timers/promises";
+import { Admin, type ClientOptions, Consumer, type Message } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
-import { parseSettings, type Settings, SettingsRefused } from "@blumfeld/core/settings";
-import type { Config, SinkConnector, SourceConnector } from "../api/connector.ts";
-import type { ConnectRecord } from "../api/record.ts";
-import type { PluginSettings } from "../api/settings.ts";
-import { createPipelines } from "../pipeline/index.ts";
-import type { PluginTable } from "../plugins/index.ts";
+import type { Config, SourceConnector, SourceTask } from "../api/connector.ts";
+import type { SourceRecord } from "../api/record.ts";
+import { javaRegExp } from "../java/regular-expression.ts";
+import { readSettings } from "../runtime/base/worker-parts.ts";
+import { sinkConnectorSettings } from "../settings/connector-settings.ts";
 
 const samplesMax = 10;
-/** How long a source may take to read its first records, when a configuration is tried before the connector is created. */
+/** How long a source may take to read its first records. */
 const sampleMsMax = 10_000;
+/** How long a source that has returned fewer than `samplesMax` records is asked for more. */
+const moreMsMax = 1000;
+/** The wait after a poll without records. A source that returns immediately would otherwise keep the whole worker busy. */
+const emptyPollMs = 20;
 
-export interface SampleParts {
-  readonly plugins: PluginTable;
-  readonly workerConfig: Config;
-  readonly cluster: ClientOptions;
-  readonly logger: Logger;
-}
-
-/** Reads the records on which a configuration can be tried. The placeholders in `config` must have been replaced by their values. */
-export function sampleRecords(
-  connector: SourceConnector | SinkConnector,
-  config: Config,
-  parts: SampleParts,
-): Promise<readonly ConnectRecord[]> {
-  return connector.kind === "source" ? fromSource(connector, config, parts) : fromTopics(config, parts);
-}
-
-async function fromSource(
+/** Runs a source connector with one task until it has read a few records. The placeholders in `given` must have been replaced by their values. */
+export async function sourceSamples(
   connector: SourceConnector,
-  config: Config,
-  { logger }: SampleParts,
-): Promise<readonly ConnectRecord[]> {
-  const name = config.name ?? "sample";
-  const settingsOf = (given: Config): Settings<PluginSettings> => {
-    const outcome = parseSettings(connector.settings, new Map(Object.entries(given)));
-    if (!outcome.ok) throw new SettingsRefused(outcome.problems);
-    return outcome.settings;
-  };
-  const ignore = (): void => {};
-  const failed: { error?: unknown } = {};
-  const fail = (error: unknown): void => {
-    failed.error = error;
-  };
-  const common = { connector: name, config, logger };
-  const settings = settingsOf(config);
-  const started = await connector.start({ ...common, settings, requestTaskReconfiguration: ignore, fail });
+  given: Config,
+  logger: Logger,
+): Promise<readonly SourceRecord[]> {
+  const config = { ...given, ...connector.dryRunSettings };
+  const common = { connector: config.name ?? "sample", logger, isDryRun: true };
+  const failures: unknown[] = [];
+  const ending = new AbortController();
+  const started = await connector.start({
+    ...common,
+    config,
+    settings: readSettings(connector.settings, config),
+    requestTaskReconfiguration: () => {},
+    fail(error) {
+      failures.push(error);
+      ending.abort();
+    },
+  });
   try {
     const [taskConfig] = await started.taskConfigs(1);
     if (taskConfig === undefined) return [];
     const whole = { ...config, ...taskConfig };
-    const signal = AbortSignal.timeout(sampleMsMax);
-    const offsets = async (partitions: readonly object[]) => partitions.map(() => null);
-    const context = { connector: name, task: 0, settings: settingsOf(whole), config: whole, logger, signal, offsets };
-    const task = await connector.startTask(context);
-    try {
-      while (!signal.aborted && failed.error === undefined) {
-        const records = await task.poll();
-        if (records.length > 0) return records.slice(0, samplesMax);
-      }
-      return [];
-    } finally {
-      await task.close?.();
-    }
+    const task = await connector.startTask({
+      ...common,
+      task: 0,
+      config: whole,
+      settings: readSettings(connector.settings, whole),
+      signal: ending.signal,
+      offsets: async (partitions) => partitions.map(() => null),
+    });
+    const records = await firstRecords(task, ending);
+    if (failures.length > 0) throw failures[0];
+    return records;
   } finally {
     await started.close?.();
   }
 }
 
-async function fromTopics(
-  config: Config,
-  { cluster, plugins, workerConfig }: SampleParts,
-): Promise<readonly ConnectRecord[]> {
-  const topics = (config.topics ?? "").split(",").flatMap((topic) => topic.trim() || []);
-  const pipeline = await createPipelines(workerConfig, plugins).sink({ ...config, transforms: "" });
-  await using consumer = new Consumer(cluster);
-  const records: ConnectRecord[] = [];
+/** Polls the task for a while, and closes it. `ending` aborts the task's signal. */
+async function firstRecords(task: SourceTask, ending: AbortController): Promise<readonly SourceRecord[]> {
+  const endAfter = (ms: number) => globalThis.setTimeout(() => ending.abort(), ms);
+  const timers = [endAfter(sampleMsMax)];
+  const records: SourceRecord[] = [];
   try {
-    for (const topic of topics) {
-      if (records.length >= samplesMax) break;
-      for (const message of await firstMessages(consumer, topic, samplesMax - records.length)) {
-        const record = await pipeline.fromKafka(message);
-        if (record !== null) records.push(record);
-      }
+    while (records.length < samplesMax && !ending.signal.aborted) {
+      const polled = (await task.poll()).filter(({ isOffsetOnly }) => isOffsetOnly !== true);
+      if (polled.length === 0) await setTimeout(emptyPollMs);
+      else timers.push(endAfter(moreMsMax));
+      records.push(...polled.slice(0, samplesMax - records.length));
     }
     return records;
   } finally {
-    await pipeline.close?.();
+    for (const timer of timers) clearTimeout(timer);
+    ending.abort();
+    await task.close?.();
   }
 }
 
-async function firstMessages(consumer: Consumer, topic: string, countMax: number): Promise<readonly Message[]> {
-  const partitions = [{ topic, partition: 0 }];
-  consumer.assign([{ topic, partition: 0, startAt: "beginning" }]);
-  const found: Message[] = [];
-  const until = await consumer.endOffsets(partitions);
-  for await (const batch of consumer.batches({ until })) {
-    for (const message of batch) {
-      found.push(message);
-      if (found.length === countMax) return found;
-    }
-  }
-  return found;
+/** Reads the first messages of a sink connector's topics, from any of their partitions. Topics that do not exist yet are left out. */
+export async function sinkSamples(config: Config, cluster: ClientOptions): Promise<readonly Message[]> {
+  const settings = readSettings(sinkConnectorSettings, config);
+  const [named, pattern] = [settings.get("topics"), settings.get("topics.regex")];
+  const regex = pattern === "" ? null : javaRegExp(pattern, { isWhole: true });
+  await using admin = new Admin(cluster);
+  const topics = (await admin.listTopics())
+    .map(({ name }) => name)
+    .filter((name) => regex?.test(name) ?? named.includes(name));
+  if (topics.length === 0) return [];
+  await using consumer = new Consumer(cluster);
+  await consumer.assignTopics(topics, "beginning");
+  const messages: Message[] = [];
+  for await (const message of consumer.messages({ until: "end" })) if (messages.push(message) === samplesMax) break;
+  return messages;
 }

@@ -22,13 +22,14 @@ export const mirrorCheckpoint = defineSource({
     context.settings.get("enabled") && context.settings.get("emit.checkpoints.enabled")
       ? watchGroups(context)
       : { taskConfigs: () => [] },
+  dryRunSettings: { "sync.group.offsets.enabled": "false" },
   startTask: (context) => MirrorCheckpointTask.start(context),
 });
 
 async function watchGroups(context: ConnectorContext<typeof checkpointSettings>): Promise<StartedConnector> {
-  const { connector, logger, requestTaskReconfiguration, settings } = context;
+  const { logger, requestTaskReconfiguration, settings } = context;
   const [source, target] = [adminOf(context, "source"), adminOf(context, "target")];
-  const jobs = new RepeatedJobs(connector, logger);
+  const jobs = new RepeatedJobs(logger);
   const close = async (): Promise<void> => {
     const ended = jobs.close();
     // One of the repeated jobs may still be waiting for a broker's response. Closing the clients ends this wait, so close them before waiting for the jobs.
@@ -40,7 +41,8 @@ async function watchGroups(context: ConnectorContext<typeof checkpointSettings>)
   let groups: readonly string[];
   try {
     const copiesSetting = "checkpoints.topic.replication.factor";
-    await ensureCompactedTopic(target, choice.policy.checkpointsTopic(), settings.get(copiesSetting), copiesSetting);
+    if (context.isDryRun !== true)
+      await ensureCompactedTopic(target, choice.policy.checkpointsTopic(), settings.get(copiesSetting), copiesSetting);
     groups = await mirroredGroups(source, choice, isWanted);
   } catch (error) {
     await close();

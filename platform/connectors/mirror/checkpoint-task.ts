@@ -40,13 +40,13 @@ export class MirrorCheckpointTask implements SourceTask {
   #hasLoaded = false;
 
   private constructor(context: Context) {
-    const { config, connector, logger, settings } = context;
+    const { config, logger, settings } = context;
     this.#context = context;
     this.#choice = choiceFrom(settings, false);
     this.#groups = (config[assignedGroups] ?? "").split(",").filter((group) => group !== "");
     this.#source = adminOf(context, "source");
     this.#target = adminOf(context, "target");
-    this.#jobs = new RepeatedJobs(connector, logger);
+    this.#jobs = new RepeatedJobs(logger);
     const syncs = offsetSyncsPlace(settings);
     const [ofSyncs, ofCheckpoints] = [consumerOf(context, syncs.cluster), consumerOf(context, "target")];
     this.#consumers = [ofSyncs, ofCheckpoints];
@@ -129,7 +129,7 @@ export class MirrorCheckpointTask implements SourceTask {
   /** Sets the offsets of those groups that have no members at the target. A group with members there commits its offsets itself. */
   async #commitOffsets(): Promise<void> {
     const { signal } = this.#jobs;
-    const { connector, logger } = this.#context;
+    const { logger } = this.#context;
     for (const { error, groupId, state } of await this.#target.describeGroups(this.#groups, { signal })) {
       const isMissing = error?.code === "GROUP_ID_NOT_FOUND" || state === "Dead";
       if (!isMissing && error !== null) throw error;
@@ -141,7 +141,7 @@ export class MirrorCheckpointTask implements SourceTask {
         signal,
       }))
         if (refusal !== null)
-          logger.warn({ connector, groupId, topic, partition, error: refusal.message }, "a group's offset was not set");
+          logger.warn({ groupId, topic, partition, error: refusal.message }, "a group's offset was not set");
     }
   }
 

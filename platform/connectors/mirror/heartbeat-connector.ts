@@ -36,6 +36,7 @@ const bytes = schemaOf("bytes", { isOptional: true });
 
 async function createTopic(context: ConnectorContext<typeof heartbeatSettings>): Promise<StartedConnector> {
   const { settings } = context;
+  if (context.isDryRun === true) return { taskConfigs: () => [{}] };
   const admin = adminOf(context, "target");
   try {
     const copiesSetting = "heartbeats.topic.replication.factor";

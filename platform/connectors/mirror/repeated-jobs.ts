@@ -7,12 +7,10 @@ const waitMsMax = 2 ** 31 - 1;
 
 export class RepeatedJobs {
   readonly #logger: NonNullable<ClientOptions["logger"]>;
-  readonly #connector: string;
   readonly #stop = new AbortController();
   readonly #running: Promise<void>[] = [];
 
-  constructor(connector: string, logger: NonNullable<ClientOptions["logger"]>) {
-    this.#connector = connector;
+  constructor(logger: NonNullable<ClientOptions["logger"]>) {
     this.#logger = logger;
   }
 
@@ -41,7 +39,7 @@ export class RepeatedJobs {
       try {
         await job();
       } catch (error) {
-        if (!this.signal.aborted) this.#logger.warn({ connector: this.#connector, err: error }, failure);
+        if (!this.signal.aborted) this.#logger.warn({ err: error }, failure);
       }
       await pause(waitMs, this.signal);
     }

@@ -2,6 +2,7 @@
 import { type ConnectorContext, defineSource, type StartedConnector, type TopicPartition } from "@blumfeld/connect";
 import { partitionsText, spread } from "./assignment.ts";
 import { choiceFrom, offsetSyncsPlace } from "./choice.ts";
+import { isMirrored } from "./chosen-topics.ts";
 import { adminOf, readsCommitted } from "./clients.ts";
 import { ensureCompactedTopic } from "./compacted-topic.ts";
 import { nameFilter } from "./name-filter.ts";
@@ -18,17 +19,33 @@ export const mirrorSource = defineSource({
   version: "4.3.1",
   settings: sourceSettings,
   validate: (settings, config) => mirrorProblems(settings, config),
-  start: (context) => (context.settings.get("enabled") ? watchTopics(context) : { taskConfigs: () => [] }),
+  start(context) {
+    if (!context.settings.get("enabled")) return { taskConfigs: () => [] };
+    return context.isDryRun === true ? findTopics(context) : watchTopics(context);
+  },
+  dryRunSettings: { "emit.offset-syncs.enabled": "false" },
   startTask: (context) => new MirrorSourceTask(context),
   // Exactly-once delivery needs a consumer that leaves out the records of aborted transactions. Otherwise these would be copied as valid ones.
   exactlyOnceSupport: (settings) => readsCommitted(Object.fromEntries(settings.givenTexts())),
   checkOffsets: checkSourceOffsets,
 });
 
+/** For a dry run: gives all partitions that would be mirrored to one task, and creates no topic at the target. */
+async function findTopics(context: ConnectorContext<typeof sourceSettings>): Promise<StartedConnector> {
+  const choice = choiceFrom(context.settings, false);
+  await using source = adminOf(context, "source");
+  const found = (await source.listTopics())
+    .filter(({ name }) => isMirrored(choice, name))
+    .flatMap(({ name, partitions }) =>
+      Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition })),
+    );
+  return { taskConfigs: () => (found.length === 0 ? [] : [{ [assignedPartitions]: partitionsText(found) }]) };
+}
+
 async function watchTopics(context: ConnectorContext<typeof sourceSettings>): Promise<StartedConnector> {
-  const { connector, logger, requestTaskReconfiguration, settings } = context;
+  const { logger, requestTaskReconfiguration, settings } = context;
   const [source, target] = [adminOf(context, "source"), adminOf(context, "target")];
-  const jobs = new RepeatedJobs(connector, logger);
+  const jobs = new RepeatedJobs(logger);
   const close = async (): Promise<void> => {
     const ended = jobs.close();
     // One of the repeated jobs may still be waiting for a broker's response. Closing the clients ends this wait, so close them before waiting for the jobs.

@@ -21,7 +21,14 @@ function changeSource({ connector, javaClass, name, settings }: Kind): SourceCon
     validate: (values, config) => settingProblems(values, config),
     start: () => ({ taskConfigs: () => [{}] }),
     exactlyOnceSupport: () => true,
-    async startTask({ config, logger, offsets, settings: values, signal, task }) {
+    // A dry run reads rows without locks. It does not follow the binlog, because its `database.server.id` would end the connection of a running connector.
+    dryRunSettings: {
+      "snapshot.mode": "initial_only",
+      "snapshot.locking.mode": "none",
+      "snapshot.delay.ms": "0",
+      "include.schema.changes": "false",
+    },
+    async startTask({ config, isDryRun = false, logger, offsets, settings: values, signal, task }) {
       const [{ startChangeTask }, { MysqlReader }] = await Promise.all([
         import("../cdc/task/change-task.ts"),
         import("./reader/change-reader.ts"),
@@ -36,6 +43,7 @@ function changeSource({ connector, javaClass, name, settings }: Kind): SourceCon
         settings: values,
         login: loginFrom(config, values.get("database.ssl.mode")),
         task,
+        isDryRun,
         logger,
         nowMs: Date.now,
         nowNs: () => startNs + process.hrtime.bigint(),

@@ -12,7 +12,7 @@ export const postgresCdc = defineSource({
   settings: postgresSettings,
   validate: (_, config) => postgresProblems(config),
   start: () => ({ taskConfigs: () => [{}] }),
-  async startTask({ config, logger, offsets, signal, task }) {
+  async startTask({ config, isDryRun = false, logger, offsets, signal, task }) {
     const [{ startChangeTask }, { PostgresReader }] = await Promise.all([
       import("../cdc/task/change-task.ts"),
       import("./reader.ts"),
@@ -20,7 +20,7 @@ export const postgresCdc = defineSource({
     const [from = null] = await offsets([{ server: config["topic.prefix"] }]);
     const unused = unusedSettings(config, unusedPostgresSettings);
     if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
-    const reader = new PostgresReader({ config, logger, task });
+    const reader = new PostgresReader({ config, logger, task, isDryRun });
     return startChangeTask({ reader, config, from, signal });
   },
   exactlyOnceSupport: () => true,

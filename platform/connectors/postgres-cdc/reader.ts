@@ -31,6 +31,8 @@ export interface PostgresReaderOptions {
   readonly config: Config;
   readonly task: number;
   readonly logger: Logger;
+  /** If true, the reader only reads the tables' rows. It neither creates, uses nor drops a replication slot or a publication. */
+  readonly isDryRun?: boolean;
 }
 
 /** If the creation of a replication slot takes longer than this, the task's status says why. */
@@ -74,6 +76,11 @@ export class PostgresReader implements ChangeReader {
     // lock. After that, the connections stay open when the task ends, so that the connector can still confirm to the database how far it has read the log.
     const stop = (): void => void session.close();
     signal.addEventListener("abort", stop, { once: true });
+    if (this.#options.isDryRun === true) {
+      run.connected();
+      await readFirst(running, await chosenTables(running), { created: null, slot: null });
+      return;
+    }
     const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
     if (outbox !== "") await new Outbox(session, outbox).create();
     const tables = await chosenTables(running);
@@ -193,7 +200,7 @@ export class PostgresReader implements ChangeReader {
 
   async close(): Promise<void> {
     await this.#disconnect();
-    if (!isOn(this.#options.config, "slot.drop.on.stop")) return;
+    if (this.#options.isDryRun === true || !isOn(this.#options.config, "slot.drop.on.stop")) return;
     const session = await this.#database.connect();
     try {
       await this.#dropSlot(session);

@@ -29,6 +29,15 @@ export function historyTopic(config: Config, logger: NonNullable<ClientOptions["
   return new KafkaHistoryTopic(config, logger);
 }
 
+/** The schema history of a dry run, which never continues from an offset: it is empty, and it keeps nothing. */
+export const noHistory: HistoryTopic = {
+  exists: async () => true,
+  create: async () => {},
+  async *read() {},
+  append: async () => {},
+  close: async () => {},
+};
+
 /** The settings of a Kafka client: those whose names begin with `schema.history.internal.producer.` or the like, without that beginning. */
 export function historyClientSettings(
   config: Config,

@@ -1,7 +1,7 @@
 // Reads the changes of a MySQL or MariaDB server for the Connect task. Each connection is a run of its own; after a lost connection, a new run begins.
 import type { TaskReport } from "@blumfeld/connect";
 import type { ChangeReader, ReaderRun } from "../../cdc/index.ts";
-import { type HistoryTopic, historyTopic } from "../history/history-topic.ts";
+import { type HistoryTopic, historyTopic, noHistory } from "../history/history-topic.ts";
 import type { LogStart } from "../position/log-position.ts";
 import { explained } from "./problems.ts";
 import { type MysqlReaderOptions, Run } from "./run.ts";
@@ -12,10 +12,6 @@ export class MysqlReader implements ChangeReader {
   readonly #serverId: number;
   #topic: HistoryTopic | null = null;
   #run: Run | null = null;
-  /**
-   * True until the first call of `run` has ended. With `snapshot.mode=always`, the first call takes a snapshot. Later calls, after a lost connection, take
-   * none.
-   */
   /** Whether a run of this task has got past its snapshot. Later runs only connect again, so `snapshot.mode=always` takes no further snapshot. */
   #hasStarted = false;
 
@@ -50,8 +46,8 @@ export class MysqlReader implements ChangeReader {
   }
 
   #history(): HistoryTopic {
-    const { config, logger } = this.#options;
-    this.#topic ??= historyTopic(config, logger);
+    const { config, isDryRun, logger } = this.#options;
+    this.#topic ??= isDryRun === true ? noHistory : historyTopic(config, logger);
     return this.#topic;
   }
 

@@ -43,6 +43,8 @@ export interface MysqlReaderOptions {
   readonly settings: MysqlSettings;
   readonly login: Login;
   readonly task: number;
+  /** If true, the schema history topic is neither read nor written. */
+  readonly isDryRun?: boolean;
   readonly logger: Logger;
   readonly nowMs: () => number;
   readonly nowNs: () => bigint;
