@@ -201,10 +201,10 @@ function connectionOptions({ database, parameters }: DatabaseUrl): ConnectionOpt
 }
 
 /**
- * The error numbers after which the same statement may work in a moment: too many connections, shutdown, lock wait timeout, deadlock, killed, read-only while a
- * replica takes over, idle for too long.
+ * The error numbers after which the same statement may work in a moment: a full disk or table, too many connections, shutdown, lock wait timeout, deadlock,
+ * killed, read-only while a replica takes over, idle for too long.
  */
-const awayNumbers = new Set([1040, 1053, 1205, 1213, 1290, 1836, 1927, 4031]);
+const awayNumbers = new Set([1021, 1040, 1053, 1114, 1205, 1213, 1290, 1836, 1927, 4031]);
 /**
  * These error numbers mean that the database has refused a value, although their SQLSTATE does not show it: no default, wrong value, out of range, cut off, a
  * failed CHECK.
@@ -219,7 +219,7 @@ const keyMessage =
 function refused(error: unknown, { address }: DatabaseUrl): DatabaseError {
   const { code = "", errno = 0, fatal, sqlState = "" } = error as QueryError & { sqlState?: string };
   const message = code === "PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED" ? keyMessage : (error as Error).message;
-  const isLost = isNetworkError(error) || /closed state|Connection lost/i.test(message);
+  const isLost = isNetworkError(error) || (sqlState === "" && /closed state|Connection lost/i.test(message));
   const isFatal = fatal === true && sqlState === "" && !loginCodes.test(code);
   let refusal: Refusal = "statement";
   if (isLost || awayNumbers.has(errno) || isFatal) refusal = "away";

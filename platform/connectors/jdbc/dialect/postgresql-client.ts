@@ -80,7 +80,9 @@ const dataStates = /^(21|22|23)/;
 export function refused(error: unknown, { address }: DatabaseUrl): DatabaseError {
   if (error instanceof DatabaseError) return error;
   const state = (error as { code?: string }).code ?? "";
-  const isLost = isNetworkError(error) || /terminated|not queryable|timeout/i.test(messageOf(error));
+  // The message about a refused value or statement may quote any word, such as the name of a column `timeout`. So its words say nothing about the connection.
+  const isAboutText = dataStates.test(state) || state.startsWith("42");
+  const isLost = !isAboutText && (isNetworkError(error) || /terminated|not queryable|timeout/i.test(messageOf(error)));
   const refusal: Refusal = awayStates.test(state) || isLost ? "away" : dataStates.test(state) ? "data" : "statement";
   const detail = (error as { detail?: string }).detail;
   const text = detail === undefined ? messageOf(error) : `${messageOf(error)}. ${detail}`;

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { type DatabaseUrl, parseDatabaseUrl } from "../base/url.ts";
 import { postgresql } from "./postgresql.ts";
+import { refused } from "./postgresql-client.ts";
 
 const { tried } = vi.hoisted(() => ({ tried: [] as boolean[] }));
 vi.mock("pg", () => {
@@ -28,4 +29,15 @@ test("a server that takes no connections with TLS gets one without, unless the U
   expect(tried.splice(0)).toEqual([true, false]);
   await expect(connect("jdbc:postgresql://127.0.0.1/shop?sslmode=require")).rejects.toThrow("no pg_hba.conf entry");
   expect(tried).toEqual([true]);
+});
+
+test.each([
+  ["22P02", 'invalid input syntax for type integer: "terminated"', "data"],
+  ["23502", 'null value in column "timeout" violates not-null constraint', "data"],
+  ["42703", 'column "timeout" does not exist', "statement"],
+  ["57014", "canceling statement due to statement timeout", "away"],
+  [undefined, "Connection terminated unexpectedly", "away"],
+])("SQLSTATE %s with the message %s is a refusal of the kind %s", (code, message, refusal) => {
+  const url = parseDatabaseUrl("jdbc:postgresql://127.0.0.1/shop") as DatabaseUrl;
+  expect(refused(Object.assign(new Error(message), { code }), url).refusal).toBe(refusal);
 });
