@@ -207,6 +207,23 @@ test("refused records go to the dead letter queue with their bytes, time and rea
     expect(metrics).toMatch(new RegExp(`kafka_connect_${line}{connector="picky",task="0"} [1-4]\\b`));
 });
 
+test("on one broker, the dead letter queue gets one replica, unless the user has asked for more", async () => {
+  const sink = new ListSink();
+  await using worker = await TestWorker.start(broker.bootstrap, [sink.connector]);
+  const topic = await newTopic(["bad", "a"]);
+  const config = { "connector.class": "ListSink", topics: topic, "errors.tolerance": "all" };
+  await worker.run("modest", { ...config, "errors.deadletterqueue.topic.name": `${topic}-dead` });
+  await vi.waitFor(async () => expect(await committed("modest")).toEqual([2]), soon);
+  await worker.run("demanding", {
+    ...config,
+    "errors.deadletterqueue.topic.name": `${topic}-safe`,
+    "errors.deadletterqueue.topic.replication.factor": "3",
+    "blumfeld.task.restarts.max": "0",
+  });
+  const nextStep = "set errors.deadletterqueue.topic.replication.factor";
+  await vi.waitFor(() => expect(worker.stateOf("demanding-0")?.trace).toContain(nextStep), soon);
+});
+
 test("a dead letter that cannot be written fails the task, and its record is not committed", async () => {
   const sink = new ListSink();
   await using worker = await TestWorker.start(broker.bootstrap, [sink.connector]);

@@ -19,13 +19,15 @@ export class Secrets {
     return hidden;
   };
 
-  /** Returns the error as text, with its stack and its causes, but without secrets. */
+  /** Returns the error as text, with its stack, its causes and what to do about it, but without secrets. */
   trace(error: unknown): string {
     const lines: string[] = [];
     let cause = error;
     for (let depth = 0; cause !== undefined && cause !== null && depth < 10; depth++) {
       const text = cause instanceof Error ? (cause.stack ?? String(cause)) : String(cause);
       lines.push(depth === 0 ? text : `Caused by: ${text}`);
+      const { nextStep } = cause as { readonly nextStep?: unknown };
+      if (depth === 0 && typeof nextStep === "string" && !text.includes(nextStep)) lines.push(nextStep);
       cause = cause instanceof Error ? cause.cause : undefined;
     }
     return this.hide(lines.join("\n"));

@@ -60,8 +60,16 @@ export class DeadLetters {
   }
 }
 
-/** Creates the topic for dead letters if it is missing. */
-export async function ensureDeadLetterTopic(admin: Admin, topic: string, replicationFactor: number): Promise<void> {
+/**
+ * Creates the topic for dead letters if it is missing. `isChosen`: the user has set the replication factor. If not, and the cluster is too small for it, the
+ * topic gets the cluster's default.
+ */
+export async function ensureDeadLetterTopic(
+  admin: Admin,
+  topic: string,
+  replicationFactor: number,
+  isChosen: boolean,
+): Promise<void> {
   const [described] = await admin.describeTopics([topic]);
   if (described!.error === null) return;
   if (described!.error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw described!.error;
@@ -69,6 +77,7 @@ export async function ensureDeadLetterTopic(admin: Admin, topic: string, replica
   const [created] = await admin.createTopics([{ name: topic, partitions: 1, ...replicas }]);
   const { error } = created!;
   if (error === null || error.code === "TOPIC_ALREADY_EXISTS") return;
+  if (error.code === "INVALID_REPLICATION_FACTOR" && !isChosen) return ensureDeadLetterTopic(admin, topic, -1, true);
   throw new KafkaError({
     code: error.code,
     message: `the dead letter queue ${topic} cannot be created: ${error.message}`,

@@ -1,5 +1,6 @@
 // Calls a task again after a RetriableError, which says that another system is not available but may come back. The waits between the calls grow. The task's
-// status shows that it waits.
+// status shows that it waits, and also if a single call takes long.
+import type { TimerHandle } from "@blumfeld/core/base";
 import { RetriableError } from "../../api/connector.ts";
 import { pause, type TaskControl } from "../base/task-control.ts";
 import { RetrySchedule } from "../errors/retry-schedule.ts";
@@ -7,11 +8,18 @@ import { RetrySchedule } from "../errors/retry-schedule.ts";
 /** The wait before the first retry. It is short, because many systems are unavailable only for a moment. */
 const delayMsFirst = 300;
 const delayMsMax = 60_000;
+/** If a call of the task takes this long, its status says that the other system is slow. */
+export const slowCallMs = 30_000;
 
 export class Patience {
   readonly #control: TaskControl;
   readonly #timeoutMs: number;
   readonly #retries: RetrySchedule;
+  /** When the current call of the task began. Null between calls. */
+  #beganMs: number | null = null;
+  /** One timer serves many calls, so that a quick call costs none. */
+  #timer: TimerHandle | null = null;
+  #isSlow = false;
 
   /** `timeoutMs`: for how long a failed operation of the task is tried again (`blumfeld.task.retry.timeout.ms`). */
   constructor(control: TaskControl, timeoutMs: number) {
@@ -25,6 +33,7 @@ export class Patience {
    * fails after `blumfeld.task.retry.timeout.ms`.
    */
   async call<Result>(work: () => Promise<Result> | Result): Promise<Result | null> {
+    this.begin();
     try {
       const result = await work();
       this.succeeded();
@@ -36,8 +45,34 @@ export class Patience {
     }
   }
 
+  /** Call this before a call of the task, and `succeeded` or `failed` after it. */
+  begin(): void {
+    this.#beganMs = this.#control.clock.monotonicMs();
+    this.#timer ??= this.#control.timers.after(slowCallMs, () => this.#lookAtCall());
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  #lookAtCall(): void {
+    const { clock, id, logger, timers } = this.#control;
+    this.#timer = null;
+    if (this.#beganMs === null) return;
+    const leftMs = this.#beganMs + slowCallMs - clock.monotonicMs();
+    if (leftMs > 0) {
+      this.#timer = timers.after(leftMs, () => this.#lookAtCall());
+      return;
+    }
+    this.#isSlow = true;
+    logger.warn(id, "the other system is slow; the task waits");
+    this.#control.waiting(`Has waited for the other system for more than ${slowCallMs / 1000} s.`);
+  }
+
   succeeded(): void {
-    if (this.#retries.failureCount === 0) return;
+    this.#beganMs = null;
+    if (this.#retries.failureCount === 0 && !this.#isSlow) return;
+    this.#isSlow = false;
     this.#retries.succeeded();
     this.#control.waiting(null);
   }
@@ -48,6 +83,7 @@ export class Patience {
    */
   failed(error: unknown): number {
     const { clock, id, logger, signal } = this.#control;
+    this.#beganMs = null;
     // The task has to end, and may therefore break off its work with any error. That does not count as a failure.
     if (signal.aborted) return 0;
     if (!(error instanceof RetriableError)) throw error;

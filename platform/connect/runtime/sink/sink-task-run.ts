@@ -179,6 +179,7 @@ export class SinkTaskRun {
     const records = await batch.records(pipeline, errors, this.#turns);
     if (records === null) return 0;
     const beganMs = control.clock.monotonicMs();
+    patience.begin();
     try {
       await task.put(records);
     } catch (error) {

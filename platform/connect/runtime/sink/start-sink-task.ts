@@ -43,13 +43,15 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       sinkConsumerOptions(taskClient(parts, config, "consumer", id, logger), sinkGroupId(id.connector, config)),
     );
     closers.add(() => consumer.close());
+    const patience = new Patience(control, settings.get("blumfeld.task.retry.timeout.ms"));
+    closers.add(() => patience.close());
     const run = new SinkTaskRun({
       control,
       consumer,
       subscription: subscriptionOf(settings),
       pipeline,
       errors: errorsOf(settings, control, counts, deadLetters),
-      patience: new Patience(control, settings.get("blumfeld.task.retry.timeout.ms")),
+      patience,
       counts,
       commitIntervalMs: parts.settings.get("offset.flush.interval.ms"),
     });
@@ -100,7 +102,8 @@ async function deadLettersOf(
   const topic = settings.get("errors.deadletterqueue.topic.name");
   if (topic === "") return null;
   await using admin = new Admin(adminOptions(taskClient(parts, config, "adminclient", id, logger)));
-  await ensureDeadLetterTopic(admin, topic, settings.get("errors.deadletterqueue.topic.replication.factor"));
+  const factor = "errors.deadletterqueue.topic.replication.factor";
+  await ensureDeadLetterTopic(admin, topic, settings.get(factor), config[factor] !== undefined);
   const producer = new Producer(deadLetterProducerOptions(taskClient(parts, config, "dlq-producer", id, logger)));
   closers.add(() => producer.close({ timeoutMs: 0 }));
   const hasContextHeaders = settings.get("errors.deadletterqueue.context.headers.enable");

@@ -6,7 +6,7 @@ import type { SourceRecord } from "../../api/record.ts";
 import { type SourcePipeline, StageError } from "../../pipeline/pipeline.ts";
 import { nextTurn, pause, type TaskControl, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
-import type { Patience } from "../errors/patience.ts";
+import { type Patience, slowCallMs } from "../errors/patience.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
 import type { ConvertedBatch, SourceDelivery } from "./delivery.ts";
 import type { SourceTopics } from "./source-topics.ts";
@@ -74,8 +74,10 @@ export class SourceTaskRun {
       this.#notice = null;
       return;
     }
-    this.#tellNotice();
     const tookMs = control.clock.monotonicMs() - beganMs;
+    // A slow poll has replaced the notice in the task's status too.
+    if (tookMs >= slowCallMs) this.#notice = null;
+    this.#tellNotice();
     if (polled.length === 0) return pause(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);

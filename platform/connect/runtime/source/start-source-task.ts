@@ -92,6 +92,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     const topics = topicsOf(start, control, producer, closers);
     const errors = errorsOf(settings, control, counts);
     const patience = new Patience(control, settings.get("blumfeld.task.retry.timeout.ms"));
+    closers.add(() => patience.close());
     control.started();
     await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, patience, counts }).run();
   } finally {

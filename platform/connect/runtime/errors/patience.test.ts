@@ -1,0 +1,42 @@
+import { silentLogger } from "@blumfeld/host/logging";
+import { expect, test } from "vitest";
+import type { TaskControl } from "../base/task-control.ts";
+import { Patience, slowCallMs } from "./patience.ts";
+
+test("the status says that a call takes long until it returns, and many quick calls are no slow one", () => {
+  let nowMs = 0;
+  const timers = new Set<{ readonly atMs: number; readonly run: () => void }>();
+  const statuses: (string | null)[] = [];
+  const control = {
+    id: { connector: "slow", task: 0 },
+    logger: silentLogger,
+    clock: { monotonicMs: () => nowMs },
+    timers: {
+      after(delayMs: number, run: () => void) {
+        const timer = { atMs: nowMs + delayMs, run };
+        timers.add(timer);
+        return { cancel: () => timers.delete(timer) };
+      },
+    },
+    waiting: (reason: string | null) => statuses.push(reason),
+  } as unknown as TaskControl;
+  const pass = (ms: number): void => {
+    nowMs += ms;
+    for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.run();
+  };
+  const patience = new Patience(control, -1);
+  for (let call = 0; call < 5; call++) {
+    patience.begin();
+    pass(slowCallMs - 1);
+    patience.succeeded();
+  }
+  expect(statuses).toEqual([]);
+  patience.begin();
+  pass(slowCallMs);
+  expect(statuses).toEqual(["Has waited for the other system for more than 30 s."]);
+  patience.succeeded();
+  expect(statuses.at(-1)).toBeNull();
+  patience.begin();
+  patience.close();
+  expect(timers.size).toBe(0);
+});
