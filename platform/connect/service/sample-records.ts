@@ -1,11 +1,12 @@
 // Records on which a configuration can be tried before a connector is created: what a source reads first, or what is first in a sink's topics. Nothing is
 // written.
-import { setTimeout } from "node:timers/promises";
 import { Admin, type ClientOptions, Consumer, type Message } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { Config, SourceConnector, SourceTask } from "../api/connector.ts";
 import type { SourceRecord } from "../api/record.ts";
 import { javaRegExp } from "../java/regular-expression.ts";
+import { pause } from "../runtime/base/task-control.ts";
 import { readSettings } from "../runtime/base/worker-parts.ts";
 import { sinkConnectorSettings } from "../settings/connector-settings.ts";
 
@@ -59,19 +60,19 @@ export async function sourceSamples(
 
 /** Polls the task for a while, and closes it. `ending` aborts the task's signal. */
 async function firstRecords(task: SourceTask, ending: AbortController): Promise<readonly SourceRecord[]> {
-  const endAfter = (ms: number) => globalThis.setTimeout(() => ending.abort(), ms);
+  const endAfter = (ms: number) => systemTimers.after(ms, () => ending.abort());
   const timers = [endAfter(sampleMsMax)];
   const records: SourceRecord[] = [];
   try {
     while (records.length < samplesMax && !ending.signal.aborted) {
       const polled = (await task.poll()).filter(({ isOffsetOnly }) => isOffsetOnly !== true);
-      if (polled.length === 0) await setTimeout(emptyPollMs);
+      if (polled.length === 0) await pause(systemTimers, emptyPollMs, ending.signal);
       else timers.push(endAfter(moreMsMax));
       records.push(...polled.slice(0, samplesMax - records.length));
     }
     return records;
   } finally {
-    for (const timer of timers) clearTimeout(timer);
+    for (const timer of timers) timer.cancel();
     ending.abort();
     await task.close?.();
   }

@@ -21,23 +21,11 @@ import type { TableCatalog } from "../catalog/tables.ts";
 import { decodeMessage, type Message, type TextRow } from "../replication/pgoutput.ts";
 import { markPrefix } from "./chunks.ts";
 import { LogicalMessages } from "./logical-messages.ts";
+import type { Relation } from "./relation.ts";
 import type { PostgresSource } from "./source.ts";
 import type { UnseenCommits } from "./unseen-commits.ts";
 
 type MessageOf<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;
-
-interface Relation {
-  readonly table: Table;
-  /** Whether the settings choose the table, so that its changes become records. */
-  readonly isChosen: boolean;
-  readonly isSignal: boolean;
-  /** Whether this is the outbox table (`blumfeld.outbox.table`). The connector itself deletes its rows, so deletes give no records. */
-  readonly isOutbox: boolean;
-  /** For each column: whether it belongs to the table's replica identity, so that the write-ahead log has its old value. */
-  readonly isLogged: readonly boolean[];
-  /** The indexes of those key columns whose old values are not in the write-ahead log. Null until they are needed. */
-  unloggedKey: readonly number[] | null;
-}
 
 interface OpenTransaction {
   readonly xid: number;
