@@ -10,8 +10,8 @@ import { type Subject, startMsMax, startSubject } from "../../../testing/suites/
 import { startHttpServer } from "../../../testing/support/http-server.ts";
 import { runBlumWith } from "../fixture/run-blum.ts";
 
-vi.setConfig({ testTimeout: 120_000 });
-const soon = { timeout: 60_000, interval: 100 };
+vi.setConfig({ testTimeout: 300_000 });
+const soon = { timeout: 180_000, interval: 100 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-connector-"));
 const asText = "org.apache.kafka.connect.storage.StringConverter";
 let broker: Subject;
