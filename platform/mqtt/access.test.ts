@@ -50,10 +50,13 @@ beforeAll(async () => {
     { ...allow, resourceName: "open", principal: "User:writer", operation: "write" },
     { ...allow, resourceName: "open", principal: "User:reader", operation: "read" },
     { ...allow, resourceName: "open", principal: "User:slow", operation: "write" },
+    { ...allow, resourceName: "open", principal: "User:slow", operation: "read" },
     { ...allow, resourceName: "secret", principal: "User:writer", operation: "write" },
   ]);
   await admin.setUserPasswords([{ name: "reader", password: "scram-secret", mechanism: "SCRAM-SHA-256" }]);
-  await admin.alterQuotas([{ entity: { user: "slow" }, values: { producer_byte_rate: 1_000 } }]);
+  await admin.alterQuotas([
+    { entity: { user: "slow" }, values: { producer_byte_rate: 1_000, consumer_byte_rate: 1_000 } },
+  ]);
   gateway = await startMqtt({
     bootstrapServers: broker.bootstrap,
     port: 0,
@@ -111,6 +114,18 @@ test("a client above its user's quota is read more slowly, and others are not", 
   const writerMs = performance.now() - startMs;
   await slow.take(2);
   expect(performance.now() - startMs).toBeGreaterThan(writerMs + 1_000);
+});
+
+test("a subscriber above its user's quota gets its messages more slowly", async () => {
+  const [slow] = await logIn("slow");
+  slow.send(subscribe(5, 1, { "open/quota": 0 }));
+  await slow.next();
+  const [writer] = await logIn("writer");
+  const startMs = performance.now();
+  // The first message is 3,000 bytes more than the quota allows in ten seconds, so the second one has to wait for three seconds.
+  for (const payload of ["x".repeat(13_000), "next"]) writer.send(publish(5, { topic: "open/quota", payload }));
+  expect((await slow.take(2))[1]).toMatchObject({ payload: "next" });
+  expect(performance.now() - startMs).toBeGreaterThan(2_000);
 });
 
 test("with TLS, clients that trust the gateway's certificate publish, and others do not connect", async () => {

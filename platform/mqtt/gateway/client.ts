@@ -58,6 +58,8 @@ export class Client {
   private blocks = 0;
   private isReading = false;
   private isThrottled = false;
+  /** Whether the connection has ended. Packets that arrived before may still wait to be handled. */
+  private isPeerGone = false;
   /** `bytes`: how many bytes the client has received. `sinceMs`: since when this number has not changed although more bytes wait to be sent. */
   private taken = { bytes: 0, sinceMs: 0 };
   private packetBytesMax = Number.POSITIVE_INFINITY;
@@ -75,7 +77,7 @@ export class Client {
 
   /** Whether messages may be sent to the client now. `Gateway.pump` is called when that becomes true again. */
   get isReady(): boolean {
-    return this.stage === "open" && !this.isThrottled && !this.channel.isFull;
+    return this.stage === "open" && !this.isThrottled && !this.isPeerGone && !this.channel.isFull;
   }
 
   /** Closes the connection if the client sends nothing, or reads nothing, for too long. Called every second. */
@@ -91,7 +93,8 @@ export class Client {
 
   onBytes(chunk: Buffer): void {
     if (this.stage === "closed") return;
-    this.receivedMs = this.gateway.nowMs();
+    // The time for the CONNECT counts from the beginning of the connection, however slowly its bytes arrive.
+    if (this.stage !== "new") this.receivedMs = this.gateway.nowMs();
     this.stream.push(chunk);
     this.read();
   }
@@ -100,9 +103,13 @@ export class Client {
     if (this.session !== null && this.stage === "open") this.gateway.pump(this.session);
   }
 
-  /** Called when the connection has ended, whatever the cause. */
+  /**
+   * Called when the connection has ended, whatever the cause. A client may send a message and its DISCONNECT, and close the connection without waiting for
+   * anything. If these packets still wait, for example for a permission, they are handled first.
+   */
   onClose(): void {
-    this.close(false);
+    this.isPeerGone = true;
+    if (this.blocks === 0 || (this.stage !== "open" && !this.stream.hasBytes)) this.close(false);
   }
 
   /** Reads nothing more from the client until the returned function is called. */
@@ -137,6 +144,7 @@ export class Client {
     } finally {
       this.isReading = false;
     }
+    if (this.isPeerGone && this.blocks === 0) this.close(false);
   }
 
   private onPacket(packet: ClientPacket): void {
@@ -233,9 +241,7 @@ export class Client {
     session.outbox.remove(delivery);
     session.isChanged = true;
     delivery.settle?.(true);
-    const next = session.unrepeated.shift();
-    if (next !== undefined) gateway.sending.repeat(session, next);
-    gateway.pump(session);
+    gateway.sendNext(session);
   }
 
   private onDisconnect(session: Session, { code, properties }: DisconnectPacket): void {

@@ -10,7 +10,7 @@ import type { Session, Subscription } from "../session/session.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
 import { limits } from "./limits.ts";
 import { AttributesReader, type Message } from "./message.ts";
-import { copyOf, laterOf, type Places } from "./places.ts";
+import { copyOf, isBehind, laterOf, type Places } from "./places.ts";
 import type { History, RecordBatch } from "./ports.ts";
 import { RecentBatches } from "./recent-batches.ts";
 import type { Sending } from "./sending.ts";
@@ -30,6 +30,8 @@ export interface DistributorParts {
    * topics.
    */
   readonly start: Float64Array;
+  /** Called when a partition continues at an earlier offset than it had reached, before its records are given to the sessions. */
+  readonly onRewound: (place: number, offset: number) => void;
 }
 
 const namesMax = 10_000;
@@ -71,6 +73,7 @@ export class Distributor {
       this.head = copyOf(this.head, this.parts.places.all.length);
       this.recent.grow(this.head.length);
     }
+    if (batch.nextOffset <= this.head[place]!) this.rewind(batch);
     // No client has a subscription, so the records need neither be decoded nor kept.
     if (this.parts.index.size === 0) {
       this.recent.skip(batch);
@@ -93,8 +96,8 @@ export class Distributor {
       if (targets.length === 0) continue;
       const message = this.messageOf(name, place, cursor);
       for (const { session, subscriptions } of targets) {
-        if (session.isLive && !this.parts.sending.offer(session, message, subscriptions))
-          this.fallBehind(session, message);
+        if (!session.isLive || (session.ahead !== null && offset < (session.ahead[place] ?? 0))) continue;
+        if (!this.parts.sending.offer(session, message, subscriptions)) this.fallBehind(session, message);
       }
     }
     if (cursor.problem !== null)
@@ -117,7 +120,7 @@ export class Distributor {
 
   /** For each partition, the offset below which the session has taken every record. */
   positionsOf(session: Session): Float64Array {
-    if (session.positions === null) return this.head;
+    if (session.positions === null) return session.ahead === null ? this.head : laterOf(this.head, session.ahead);
     const positions = copyOf(session.positions, this.head.length);
     for (const { message } of session.backlog)
       positions[message.place] = Math.min(positions[message.place]!, message.offset);
@@ -158,8 +161,19 @@ export class Distributor {
     return name;
   }
 
+  /** Called with a batch whose offsets this gateway has read before: the topic was created anew, or the partition was truncated. Its records are new ones. */
+  private rewind(batch: RecordBatch): void {
+    const { place } = batch;
+    const cursor = batch.cursor();
+    const offset = cursor.next() ? cursor.offset : batch.nextOffset;
+    this.parts.logger.warn({ ...this.parts.places.all[place], offset }, "a partition continues at an earlier offset");
+    this.head[place] = offset;
+    this.recent.rewind(place, offset);
+    this.parts.onRewound(place, offset);
+  }
+
   private fallBehind(session: Session, { offset, place }: Message): void {
-    const positions = copyOf(this.head);
+    const positions = copyOf(this.positionsOf(session));
     positions[place] = offset;
     session.positions = positions;
     session.batchNumber = this.recent.last;
@@ -222,6 +236,7 @@ export class Distributor {
       positions[place] = batch.nextOffset;
     }
     session.positions = null;
+    session.ahead = isBehind(this.head, positions) ? positions : null;
     session.isChanged = true;
   }
 

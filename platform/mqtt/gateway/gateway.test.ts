@@ -218,6 +218,7 @@ test("a session becomes live although the last offsets of a partition have no re
     },
     later: (callback) => timers.nextTurn(callback),
     start: Float64Array.of(1, 0, 0),
+    onRewound: () => expect.unreachable("no batch is read"),
   });
   const session = gateway.sessions.get("reader")!;
   session.client = { isReady: true } as Client;
@@ -245,7 +246,7 @@ test("a shared subscription delivers messages that are older than its member", (
   // The gateway notes that it has written a message at offset 99. An ordinary subscription that begins now would get only messages after that one. The shared
   // subscription must also get the message "old" at offset 0.
   const { gateway } = cluster.running.get("one")!;
-  gateway.noteWritten([{ topic: "messages", partition: 0, offset: 99 } as never]);
+  gateway.progress.noteWritten([{ topic: "messages", partition: 0, offset: 99 } as never]);
   worker.exchange(subscribe(5, 1, { "$share/workers/jobs": 1 }));
   let isSettled = false;
   const record = { topic: "messages", partition: 0, offset: 0, key: "jobs", value: Buffer.from("old"), headers: [] };

@@ -1,19 +1,18 @@
 // The gateway's core: all sessions, and what happens to them when clients connect or disconnect, and when time passes. It never waits and does no IO: it
 // reaches Kafka, clients and time through the interfaces in ports.ts.
-import type { RecordMetadata } from "@blumfeld/client";
-import type { ConnectPacket, Will } from "../packets/packet.ts";
-import { reason } from "../packets/reason-codes.ts";
+import type { ConnectPacket } from "../packets/packet.ts";
+import { MqttProblem, reason } from "../packets/reason-codes.ts";
 import type { Delivery } from "../session/outbox.ts";
 import { neverExpires, Session, type SessionLimits } from "../session/session.ts";
-import { sessionKey, storedSession, willBytes } from "../session/session-row.ts";
+import { storedSession, willBytes } from "../session/session-row.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
 import { Client } from "./client.ts";
 import { Distributor } from "./distributor.ts";
 import { limits } from "./limits.ts";
-import { headersOf } from "./message.ts";
 import { Ownership } from "./ownership.ts";
-import { copyOf, isBehind, laterOf, type Places } from "./places.ts";
+import type { Places } from "./places.ts";
 import type { Channel, ClientUser, GatewayPorts } from "./ports.ts";
+import { Progress } from "./progress.ts";
 import { Publishing } from "./publishing.ts";
 import { ReadRights } from "./read-rights.ts";
 import { repeatDeliveries } from "./repeating.ts";
@@ -24,6 +23,7 @@ import { Shares } from "./shares.ts";
 import { StateWriter } from "./state-writer.ts";
 import { Subscribing } from "./subscribing.ts";
 import { SubscriptionIndex } from "./subscription-index.ts";
+import { Wills } from "./wills.ts";
 
 export interface GatewaySettings {
   /** The gateway's name, which stays the same when it starts again. */
@@ -59,16 +59,12 @@ export class Gateway {
   readonly publishing: Publishing;
   readonly subscribing: Subscribing;
   readonly ownership: Ownership;
+  readonly progress: Progress;
+  private readonly wills = new Wills(this);
   private readonly rights: ReadRights;
   readonly counts = { received: [0, 0, 0], sent: [0, 0, 0], tooLarge: 0, refused: 0 };
   /** Sessions without a connection that have to end at a known later time, or whose will has to be published then. */
   private readonly due = new Set<Session>();
-  /**
-   * For each partition, the offset after the last message that this gateway has written. The index is the partition's number in `Places`, which numbers the
-   * partitions of all topics.
-   */
-  private written: Float64Array;
-  private storedHead: Float64Array;
 
   constructor(
     settings: GatewaySettings,
@@ -80,8 +76,7 @@ export class Gateway {
     this.ports = ports;
     this.rules = rules;
     this.places = places;
-    this.written = copyOf(start);
-    this.storedHead = copyOf(start);
+    this.progress = new Progress(this, start);
     this.retained = new Retained(settings.retained, rules);
     this.ownership = new Ownership(this);
     this.rights = new ReadRights(this);
@@ -89,16 +84,28 @@ export class Gateway {
     const { clock, groups, history, ledger, logger, timers } = ports;
     const atTurnEnd = (callback: () => void): void => timers.atTurnEnd(callback);
     const rowOf = (session: Session): string => this.rowOf(session);
-    this.state = new StateWriter({ ledger, logger, topic: settings.sessionsTopic, atTurnEnd, rowOf });
-    this.sending = new Sending({ places, state: this.state, clock });
-    const { index, sending } = this;
     const later = (callback: () => void): void => timers.nextTurn(callback);
-    this.distributor = new Distributor({ places, rules, index, sending, history, logger, later, start });
+    this.state = new StateWriter({
+      ledger,
+      logger,
+      topic: settings.sessionsTopic,
+      atTurnEnd,
+      rowOf,
+      onRefused: ({ client }, { code }) => client?.refuse(new MqttProblem(code, "Kafka does not store the session")),
+    });
+    const onSkipped = (session: Session, client: Client): void =>
+      later(() => {
+        if (session.client === client) this.sendNext(session);
+      });
+    this.sending = new Sending({ places, state: this.state, clock, onSkipped });
+    const { index, sending } = this;
+    const onRewound = (place: number, offset: number): void => this.progress.rewind(place, offset);
+    this.distributor = new Distributor({ places, rules, index, sending, history, logger, later, start, onRewound });
     const isUsedElsewhere = (text: string): boolean => this.table.hasSubscription(text, ports.members.self);
-    this.shares = new Shares({ groups, places, rules, sending, isUsedElsewhere });
+    this.shares = new Shares({ clock, groups, places, rules, sending, isUsedElsewhere });
     this.publishing = new Publishing(this);
     this.subscribing = new Subscribing(this);
-    this.writeGatewayRow();
+    this.progress.writeRow();
   }
 
   /** Called when a client has opened a connection. */
@@ -167,7 +174,8 @@ export class Gateway {
       session.client = client;
       client.session = session;
       const opened = (): void => done({ session, isSessionPresent: known !== undefined });
-      if (session.isPersistent) return this.state.save(session, opened);
+      // Many clients publish "online" to the topic of their will as soon as they are connected. Kafka must have the will of the earlier connection before that.
+      if (session.isPersistent || this.wills.isUnderWay(clientId)) return this.state.save(session, opened);
       this.state.save(session);
       opened();
     });
@@ -193,7 +201,9 @@ export class Gateway {
       this.open(client, packet, done);
     });
     if (allowed === null) return false;
-    this.subscribing.restrict(session, new Set(topics.filter((_, index) => !allowed[index])));
+    const hidden = new Set(topics.filter((_, index) => !allowed[index]));
+    this.subscribing.restrict(session, hidden);
+    this.subscribing.dropDeliveries(session, hidden);
     return true;
   }
 
@@ -208,6 +218,13 @@ export class Gateway {
     repeatDeliveries(session, { distributor, retained, sending, history: this.ports.history }, () =>
       this.pump(session),
     );
+  }
+
+  /** Called when a message is no longer under way to the client. Repeats the next message of the earlier connection, or sends new ones. */
+  sendNext(session: Session): void {
+    const next = session.unrepeated.shift();
+    if (next !== undefined) this.sending.repeat(session, next);
+    this.pump(session);
   }
 
   /** Sends the client more of the messages that wait for it. Called when the client can take more messages. */
@@ -263,7 +280,7 @@ export class Gateway {
       session.willAtMs = will === null ? Number.POSITIVE_INFINITY : nowMs + delaySeconds * 1_000;
       session.endsAtMs = expirySeconds === neverExpires ? Number.POSITIVE_INFINITY : nowMs + expirySeconds * 1_000;
     }
-    if (session.willAtMs <= nowMs) this.publishWill(session);
+    if (session.willAtMs <= nowMs) this.wills.publish(session);
     if (session.endsAtMs <= nowMs) return this.end(session);
     if (Number.isFinite(Math.min(session.willAtMs, session.endsAtMs))) this.due.add(session);
     this.state.save(session);
@@ -271,7 +288,7 @@ export class Gateway {
 
   /** Ends a session, and deletes what is stored of it. */
   private end(session: Session): void {
-    if (session.will !== null) this.publishWill(session);
+    if (session.will !== null) this.wills.publish(session);
     this.forget(session, true);
     this.ownership.onRemoved(session.clientId);
     this.state.remove(session, this.table.receiptsOf(session.clientId));
@@ -284,24 +301,6 @@ export class Gateway {
     for (const subscription of [...session.subscriptions.values()]) this.subscribing.remove(subscription, isEnded);
   }
 
-  /** Publishes the will. The same transaction stores the session without the will, so that it is published only once, even if this gateway is lost now. */
-  private publishWill(session: Session): void {
-    const will = session.will as Will;
-    session.will = null;
-    session.willAtMs = Number.POSITIVE_INFINITY;
-    const place = this.publishing.placeOf(will.topic);
-    if (place === null) return;
-    const headers = headersOf(will, session.clientId, this.ports.clock.wallMs());
-    const records = this.publishing.recordsOf(will.topic, place, will.payload, headers, will.retain);
-    const row = { topic: this.settings.sessionsTopic, key: sessionKey(session.clientId), value: this.rowOf(session) };
-    this.ports.ledger.commit([...records, row], (failure, placed) => {
-      this.noteWritten(placed);
-      if (failure !== null)
-        this.ports.logger.warn({ clientId: session.clientId, error: failure.message }, "a will could not be published");
-      else if (will.retain) this.retained.note(records[1]!, placed[1]!.offset);
-    });
-  }
-
   /** Does what is due at this time, for clients, sessions and lost gateways. Call this every second. */
   tick(): void {
     const nowMs = this.nowMs();
@@ -311,74 +310,21 @@ export class Gateway {
       // Another gateway is taking over this session. That gateway publishes the session's will and ends the session.
       if (session.nextOwner !== null) continue;
       if (session.willAtMs <= wallMs) {
-        this.publishWill(session);
+        this.wills.publish(session);
         this.state.save(session);
       }
       if (session.endsAtMs <= wallMs) this.end(session);
     }
     this.ownership.tick(nowMs);
     this.rights.tick();
-    this.storePositions();
+    this.shares.tick();
+    this.progress.store();
   }
 
-  /**
-   * Stores the sessions that have changed. Also stores up to which offsets this gateway has given records to its live sessions, which get each record as soon
-   * as it arrives. After a crash the sessions continue from there.
-   */
-  private storePositions(): void {
-    const connected = (): Session[] =>
-      [...this.clients].flatMap(({ session }) => (session?.isPersistent === true ? [session] : []));
-    const isDue = (session: Session): boolean => session.isChanged || !session.isLive;
-    const sessions = connected();
-    if (sessions.length === 0 || !(sessions.some(isDue) || isBehind(this.storedHead, this.distributor.head))) return;
-    this.writeGatewayRow(() => connected().filter(isDue));
-  }
-
-  private writeGatewayRow(changed: () => readonly Session[] = () => [], onStopped?: () => void): void {
-    const { name, sessionsTopic: topic, transactionalId } = this.settings;
-    const isStopped = onStopped !== undefined;
-    this.state.write("gateway", onStopped, () => {
-      this.storedHead = copyOf(this.distributor.head);
-      const value = JSON.stringify({
-        name,
-        transactionalId,
-        positions: this.places.stored(this.storedHead),
-        isStopped,
-      });
-      const rows = changed().map((session) => {
-        session.isChanged = false;
-        return { topic, key: sessionKey(session.clientId), value: this.rowOf(session) };
-      });
-      return [{ topic, key: `gateway:${this.ports.members.self}`, value }, ...rows];
-    });
-  }
-
-  deleteGatewayRow(run: string): void {
-    const record = { topic: this.settings.sessionsTopic, key: `gateway:${run}`, value: null };
-    this.state.write(`gateway ${run}`, undefined, () => [record]);
-  }
-
-  private rowOf(session: Session): string {
+  /** The session as it is stored. */
+  rowOf(session: Session): string {
     const owner = session.nextOwner ?? this.ports.members.self;
     return storedSession(session, { owner, positions: this.distributor.positionsOf(session), places: this.places });
-  }
-
-  noteWritten(placed: readonly RecordMetadata[]): void {
-    for (const { offset, partition, topic } of placed) {
-      if (offset < 0 || topic === this.settings.sessionsTopic || topic === this.settings.retainedTopic) continue;
-      const place = this.places.numberOf(topic, partition);
-      if (place >= this.written.length) this.written = copyOf(this.written, this.places.all.length);
-      this.written[place] = Math.max(this.written[place]!, offset + 1);
-    }
-  }
-
-  /**
-   * The positions at which a new subscription begins. Every message that was acknowledged to its sender before the subscription is before these positions, so
-   * the subscription gets none of them. Null: the subscription begins with the next record that the session gets.
-   */
-  startFor(session: Session): Float64Array | null {
-    const { head } = this.distributor;
-    return session.isLive && !isBehind(head, this.written) ? null : laterOf(head, this.written);
   }
 
   noteRefusal(client: Client, code: number, message: string): void {
@@ -391,6 +337,6 @@ export class Gateway {
   /** Disconnects all clients and stores their sessions. Calls back when that is done. */
   close(done: () => void): void {
     for (const client of [...this.clients]) client.disconnect(reason.serverShuttingDown);
-    this.writeGatewayRow(() => [], done);
+    this.progress.writeRow(() => [], done);
   }
 }

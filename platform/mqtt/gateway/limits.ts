@@ -15,6 +15,13 @@ export const limits = {
   outboxBytesMax: 256 * 1024,
   /** How many subscriptions a client may have. */
   subscriptionsMax: 1_000,
+  /** How many shared subscriptions a client (`clientSharesMax`) and a gateway (`sharesMax`) may have. Each of them needs a consumer of its own. */
+  clientSharesMax: 100,
+  sharesMax: 1_000,
+  /** How long a member of a shared subscription may leave a message unacknowledged before the group goes on without it. */
+  sharedAckMsMax: 10_000,
+  /** How long a shared subscription waits before it reads again after its consumer has failed. */
+  sharedRetryMs: 10_000,
   /**
    * How many bytes a client's stored session may have for the filters of its subscriptions (`filterBytesMax`), and for its will with the will's properties
    * (`willBytesMax`). A session must fit into one record of Kafka, which has at most 1 MB.

@@ -12,7 +12,7 @@ import { restoreSession } from "../session/session-row.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
 import { limits } from "./limits.ts";
-import { laterOf } from "./places.ts";
+import { earlierOf, laterOf } from "./places.ts";
 
 /** Called with null when the session can be opened on this gateway, or with a reason code if the client is refused. */
 type Taken = (code: number | null) => void;
@@ -37,12 +37,15 @@ export class Ownership {
   /** For each gateway that is not in the group, since when it has been missing. `seen` has the gateways that were in the group before. */
   private readonly missing = new Map<string, number>();
   private readonly seen = new Set<string>();
+  /** The gateways whose sessions this gateway adopts. A gateway stays here until the deletion of its record has been read back. */
   private readonly adopting = new Set<string>();
   /**
    * Client identifiers whose sessions have ended and whose records are being deleted. Until that is done, this gateway may still read older records of these
    * sessions, which must not bring the sessions back.
    */
   private readonly removed = new Set<string>();
+  /** Client identifiers whose sessions name an owner that has no record. This happens if a session is handed over to a gateway that is already gone. */
+  private readonly orphans = new Set<string>();
 
   constructor(gateway: Gateway) {
     this.gateway = gateway;
@@ -72,6 +75,7 @@ export class Ownership {
     const { ports, sessions, table } = this.gateway;
     const owner = table.ownerOf(clientId);
     if (owner !== ports.members.self) this.removed.delete(clientId);
+    if (this.isUnknown(owner)) this.orphans.add(clientId);
     const own = sessions.get(clientId);
     // The new owner has the session now. This gateway has kept the session until now, and forgets it here.
     if (own !== undefined && own.nextOwner !== null && own.nextOwner === owner) this.gateway.forget(own);
@@ -128,8 +132,27 @@ export class Ownership {
       this.arrivals.delete(clientId);
       done(reason.serverUnavailable);
     }
+    const lost = this.lostRuns(nowMs);
+    if (this.gateway.ports.members.isLeader)
+      for (const run of lost)
+        if (!this.hasSuccessor(run, lost) || nowMs - this.missing.get(run)! > joiningMsMax) this.adopt(run);
+    this.adoptOrphans();
+  }
+
+  /** The gateways that count as gone. */
+  private lostRuns(nowMs: number): ReadonlySet<string> {
     const { members } = this.gateway.ports;
-    for (const [run, { isStopped }] of this.gateway.table.gateways) {
+    const { gateways } = this.gateway.table;
+    for (const run of [...this.seen, ...this.missing.keys(), ...this.adopting]) {
+      if (gateways.has(run)) continue;
+      this.seen.delete(run);
+      this.missing.delete(run);
+      this.adopting.delete(run);
+      // A session may have been handed over to that gateway while its other sessions were being adopted.
+      for (const clientId of this.gateway.table.ownedBy(run)) this.orphans.add(clientId);
+    }
+    const lost = new Set<string>();
+    for (const [run, { isStopped }] of gateways) {
       const isAlive = run === members.self ? true : members.isAlive(run);
       if (isAlive === null) continue;
       if (isAlive) {
@@ -139,7 +162,34 @@ export class Ownership {
       }
       const sinceMs = this.missing.get(run) ?? nowMs;
       this.missing.set(run, sinceMs);
-      if (members.isLeader && (isStopped || this.seen.has(run) || nowMs - sinceMs > joiningMsMax)) this.adopt(run);
+      if (isStopped || this.seen.has(run) || nowMs - sinceMs > joiningMsMax) lost.add(run);
+    }
+    return lost;
+  }
+
+  /**
+   * Whether a lost gateway has started again. The new process continues the sessions itself. It has the same transactional id as the old one, so fencing that
+   * id would stop it.
+   */
+  private hasSuccessor(run: string, lost: ReadonlySet<string>): boolean {
+    const { ports, table } = this.gateway;
+    const { name } = table.gateways.get(run)!;
+    return [...table.gateways].some(
+      ([other, row]) => row.name === name && other !== ports.members.self && !lost.has(other),
+    );
+  }
+
+  private isUnknown(owner: string | null): boolean {
+    return owner !== null && owner !== this.gateway.ports.members.self && !this.gateway.table.gateways.has(owner);
+  }
+
+  /** The leader continues the sessions whose owner has no record. That owner was fenced before its record was deleted. */
+  private adoptOrphans(): void {
+    const { ports, sessions, table } = this.gateway;
+    for (const clientId of this.orphans) {
+      if (!this.isUnknown(table.ownerOf(clientId))) this.orphans.delete(clientId);
+      else if (ports.members.isLeader && !sessions.has(clientId) && !this.removed.has(clientId))
+        this.restore(clientId, null);
     }
   }
 
@@ -150,17 +200,18 @@ export class Ownership {
     if (row === undefined || this.adopting.has(run)) return;
     this.adopting.add(run);
     ports.members.seal(row.transactionalId, (error) => {
-      this.adopting.delete(run);
       if (error !== null) {
+        this.adopting.delete(run);
         ports.logger.warn({ gateway: row.name, err: error }, "the sessions of a lost gateway cannot be adopted yet");
         return;
       }
       const clientIds = table.ownedBy(run);
       const positions = this.gateway.places.positionsOf(table.gateways.get(run)?.positions ?? row.positions);
-      for (const clientId of clientIds) if (!this.gateway.sessions.has(clientId)) this.restore(clientId, positions);
-      this.gateway.deleteGatewayRow(run);
-      this.missing.delete(run);
-      this.seen.delete(run);
+      // A gateway that this one has never seen had ended before this one began to read. If its positions are later all the same, a topic was created anew.
+      const latest = this.seen.has(run) ? null : this.gateway.distributor.head;
+      for (const clientId of clientIds)
+        if (!this.gateway.sessions.has(clientId)) this.restore(clientId, positions, latest);
+      this.gateway.progress.deleteRow(run);
       ports.logger.info(
         { gateway: row.name, sessions: clientIds.length },
         "continues the sessions of a gateway that is gone",
@@ -171,9 +222,9 @@ export class Ownership {
   /**
    * Makes a session from its stored form. `livePositions` is null, unless this gateway takes the session over from a gateway that is gone. Then it contains the
    * offsets up to which the lost gateway had passed records on to its live sessions, that is, those that get each record as soon as it arrives. A live session
-   * goes on from there.
+   * goes on from there. `latest`: the session's positions are moved back to these, where they are later.
    */
-  private restore(clientId: string, livePositions: Float64Array | null): void {
+  private restore(clientId: string, livePositions: Float64Array | null, latest: Float64Array | null = null): void {
     const { places, sessions, settings, subscribing, table } = this.gateway;
     const stored = table.get(clientId)!;
     const receipts = table.receiptsOf(clientId);
@@ -183,6 +234,7 @@ export class Ownership {
       receipts,
     });
     if (stored.isLive && livePositions !== null) session.positions = laterOf(session.positions!, livePositions);
+    if (latest !== null) session.positions = earlierOf(session.positions!, latest);
     sessions.set(clientId, session);
     for (const subscription of subscriptions) subscribing.restore(subscription);
     // It is not stored which retained messages the client has already got, so all of them are sent.

@@ -38,15 +38,12 @@ export class Places {
   }
 
   positionsOf(stored: StoredPositions): Float64Array {
+    // A Kafka topic to which the gateway's rules no longer map any MQTT topic is not read. But a partition that this gateway has not found yet will be read.
+    const known = Object.entries(stored)
+      .filter(([topic]) => this.byTopic.has(topic))
+      .flatMap(([topic, offsets]) => offsets.map((offset, partition) => [this.numberOf(topic, partition), offset]));
     const positions = new Float64Array(this.all.length);
-    for (const [topic, offsets] of Object.entries(stored)) {
-      // The gateway's rules no longer map any MQTT topic to this Kafka topic, so it is not read.
-      if (!this.byTopic.has(topic)) continue;
-      for (const [partition, offset] of offsets.entries()) {
-        const number = this.byTopic.get(topic)![partition];
-        if (number !== undefined) positions[number] = offset;
-      }
-    }
+    for (const [number, offset] of known) positions[number!] = offset!;
     return positions;
   }
 }
@@ -68,4 +65,9 @@ export function laterOf(one: Float64Array, other: Float64Array): Float64Array {
 export function isBehind(one: Float64Array, other: Float64Array): boolean {
   for (let place = 0; place < other.length; place++) if ((one[place] ?? 0) < other[place]!) return true;
   return false;
+}
+
+/** For each partition, the smaller of two positions. */
+export function earlierOf(one: Float64Array, other: Float64Array): Float64Array {
+  return one.map((offset, place) => Math.min(offset, other[place] ?? 0));
 }

@@ -77,11 +77,13 @@ export interface Groups {
   prepare(group: string, topics: readonly string[], done: (isReady: boolean) => void): void;
   /**
    * Reads the group's records and passes them to `onRecord`, until the returned function is called. A record counts as processed when its `settle` was called.
+   * Further calls of `settle` have no effect. After `onFailure`, no more records come.
    */
   read(
     group: string,
     topics: readonly string[],
     onRecord: (record: SharedRecord, settle: () => void) => void,
+    onFailure: () => void,
   ): () => void;
   /** Deletes the consumer group, unless another gateway still reads records as a member of it. */
   forget(group: string): void;

@@ -10,6 +10,7 @@ import { packetType } from "../packets/packet.ts";
 import { noProperties, type Properties } from "../packets/properties.ts";
 import { MqttProblem, protocolError, reason } from "../packets/reason-codes.ts";
 import { ackOf, type PendingAck } from "../session/inbox.ts";
+import { propertyBytes } from "../session/message-bytes.ts";
 import type { Session } from "../session/session.ts";
 import { receiptKey } from "../session/session-row.ts";
 import type { KafkaPlace } from "../topics/topic-rules.ts";
@@ -20,6 +21,10 @@ import { headersOf, type PublishedMessage } from "./message.ts";
 import type { WriteFailure } from "./ports.ts";
 
 const rememberedMax = 10_000;
+/** The Kafka topic and key of a longer topic name are not remembered, because 10,000 long names would take much memory. */
+const rememberedCharsMax = 512;
+/** The time between two warnings about refused messages whose clients cannot be told. */
+const warningMs = 10_000;
 type Headers = ProducerRecord["headers"];
 
 export class Publishing {
@@ -27,6 +32,7 @@ export class Publishing {
   private readonly places = new Map<string, KafkaPlace | null>();
   /** The record headers for messages without properties, by client and QoS. */
   private readonly plainHeaders = new WeakMap<Client, Headers[]>();
+  private warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(gateway: Gateway) {
     this.gateway = gateway;
@@ -54,7 +60,8 @@ export class Publishing {
       }
       this.store(client, session, packet, topic, place);
     };
-    const waitMs = user.use("WRITE", session.clientId, topic.length + packet.payload.length);
+    const bytes = topic.length + packet.payload.length + propertyBytes(packet.properties);
+    const waitMs = user.use("WRITE", session.clientId, bytes);
     if (waitMs > 0) this.gateway.after(Math.min(waitMs, limits.throttleMsMax), client.block());
     if (ports.log.isFull) ports.log.whenRoom(client.block());
     if (qos === 2 && session.isPersistent) ports.ledger.whenWritable(client.block());
@@ -107,6 +114,7 @@ export class Publishing {
     let place = this.places.get(topic);
     if (place === undefined) {
       place = this.gateway.rules.placeOf(topic);
+      if (topic.length > rememberedCharsMax) return place;
       if (this.places.size >= rememberedMax) this.places.clear();
       this.places.set(topic, place);
     }
@@ -150,14 +158,14 @@ export class Publishing {
       session.inbox.storing.delete(packetId);
       if (failure === null) session.inbox.receipts.add(packetId);
     }
-    this.gateway.noteWritten(placed);
+    this.gateway.progress.noteWritten(placed);
     const { client } = session;
     if (failure !== null && !failure.isFinal) {
       // The message is not acknowledged, so the client connects again and repeats it.
       client?.disconnect(reason.serverBusy, failure.message);
       return;
     }
-    if (failure !== null && client !== null) this.gateway.noteRefusal(client, failure.code, failure.message);
+    if (failure !== null && client !== null) this.noteRefusal(client, failure.code, failure.message, true);
     for (const one of waiting) this.acknowledge(session, one, failure?.code ?? reason.success);
   }
 
@@ -178,9 +186,18 @@ export class Publishing {
     code: number,
     message: string,
   ): void {
-    this.gateway.noteRefusal(client, code, message);
+    this.noteRefusal(client, code, message, qos > 0);
     if (qos === 0) return;
     this.acknowledge(session, session.inbox.expect(ackOf(qos), packetId), code);
+  }
+
+  /** Counts a refused message. Warns in the log if no reason code tells the client, because nobody else would then learn that the message is lost. */
+  private noteRefusal(client: Client, code: number, message: string, isAnswered: boolean): void {
+    const { gateway } = this;
+    gateway.noteRefusal(client, code, message);
+    if ((isAnswered && client.version === 5) || gateway.nowMs() - this.warnedMs < warningMs) return;
+    this.warnedMs = gateway.nowMs();
+    gateway.ports.logger.warn({ clientId: client.session?.clientId }, `a message was dropped: ${message}`);
   }
 
   private checkWindow(client: Client, { inbox }: Session): void {

@@ -52,6 +52,12 @@ export class RecentBatches {
     this.start[place] = Math.max(this.start[place]!, nextOffset);
   }
 
+  /** Called when a partition continues at an earlier offset. Drops all batches, because those of this partition have offsets that are now used again. */
+  rewind(place: number, offset: number): void {
+    while (this.firstNumber <= this.last) this.removeFirst();
+    this.start[place] = offset;
+  }
+
   /** Makes room for the positions of new partitions. */
   grow(count: number): void {
     this.start = copyOf(this.start, count);

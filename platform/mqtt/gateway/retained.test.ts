@@ -27,3 +27,10 @@ test("the latest record of a topic name counts, although answers and records com
   read("fifth", 4);
   expect(present()).toBeUndefined();
 });
+
+test("names with very many levels count for the limit of bytes with the memory that their levels take", () => {
+  const rules = TopicRules.from({ rules: [], expressions: [], defaultTopic: "messages" }) as TopicRules;
+  const retained = new Retained({ countMax: 100, bytesMax: 10_000 }, rules);
+  expect(retained.hasRoom("a".repeat(128), Buffer.from("x"), {})).toBe(true);
+  expect(retained.hasRoom("/".repeat(127), Buffer.from("x"), {})).toBe(false);
+});

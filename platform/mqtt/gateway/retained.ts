@@ -6,7 +6,7 @@ import type { Properties } from "../packets/properties.ts";
 import { bytesOf, propertyBytes } from "../session/message-bytes.ts";
 import type { Subscription } from "../session/session.ts";
 import { NameTree } from "../topics/name-tree.ts";
-import { nameProblem } from "../topics/topic-name.ts";
+import { levelCount, nameProblem } from "../topics/topic-name.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
 import { attributesOf, type Message } from "./message.ts";
 
@@ -17,6 +17,12 @@ export interface RetainedLimits {
 
 /** Roughly how many bytes a retained message takes in addition to its payload, its name and its properties. */
 const overheadBytes = 300;
+/** The tree of names has a node of about `levelBytes` for each level. Names mostly share their first levels, so only the levels after `sharedLevels` count. */
+const levelBytes = 250;
+const sharedLevels = 8;
+
+const overheadOf = (topic: string): number =>
+  overheadBytes + levelBytes * Math.max(0, levelCount(topic) - sharedLevels);
 
 export class Retained {
   private readonly limits: RetainedLimits;
@@ -45,7 +51,7 @@ export class Retained {
   hasRoom(topic: string, payload: Buffer, properties: Properties): boolean {
     const earlier = this.messages.get(topic);
     if (earlier === undefined && this.messages.size >= this.limits.countMax) return false;
-    const bytes = payload.length + topic.length + propertyBytes(properties) + overheadBytes;
+    const bytes = payload.length + topic.length + propertyBytes(properties) + overheadOf(topic);
     return this.bytes - sizeOf(earlier) + bytes <= this.limits.bytesMax;
   }
 
@@ -106,5 +112,5 @@ export class Retained {
 }
 
 function sizeOf(message: Message | undefined): number {
-  return message === undefined ? 0 : bytesOf(message) + overheadBytes;
+  return message === undefined ? 0 : bytesOf(message) + overheadOf(message.topic);
 }

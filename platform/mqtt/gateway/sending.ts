@@ -4,6 +4,7 @@ import type { Qos } from "../packets/packet.ts";
 import type { Properties } from "../packets/properties.ts";
 import type { Delivery } from "../session/outbox.ts";
 import type { Session, Subscription } from "../session/session.ts";
+import type { Client } from "./client.ts";
 import type { Message } from "./message.ts";
 import type { Places } from "./places.ts";
 import type { StateWriter } from "./state-writer.ts";
@@ -12,6 +13,8 @@ export interface SendingParts {
   readonly places: Places;
   readonly state: StateWriter;
   readonly clock: Clock;
+  /** Called when a message was not sent because it is too large for the client. No acknowledgement will come for it, but the next message may be sent. */
+  readonly onSkipped: (session: Session, client: Client) => void;
 }
 
 interface Choice {
@@ -143,7 +146,9 @@ export class Sending {
     // The packet is larger than the client takes. MQTT counts the message as sent and acknowledged.
     if (!isSent) {
       session.outbox.remove(delivery);
+      session.isChanged = true;
       delivery.settle?.(true);
+      this.parts.onSkipped(session, client);
     }
   }
 

@@ -1,14 +1,19 @@
 // Shared subscriptions. All subscriptions with the same text `$share/NAME/FILTER` are a consumer group of Kafka with this name. Kafka divides the partitions
-// among the gateways that have connected members, and each gateway gives the messages to its members in turn.
+// among the gateways that have connected members, and each gateway gives a message to its member with the fewest unacknowledged messages, or in turn.
+//
+// Kafka can commit a group's offset only up to the first unacknowledged message. So if a member is late with an acknowledgement, the group goes on without it.
+import type { Clock } from "@blumfeld/core/base";
 import type { Session, Subscription } from "../session/session.ts";
 import { matches } from "../topics/topic-name.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
+import { limits } from "./limits.ts";
 import { attributesOf, type Message } from "./message.ts";
 import type { Places } from "./places.ts";
 import type { Groups, SharedRecord } from "./ports.ts";
 import type { Sending } from "./sending.ts";
 
 export interface SharesParts {
+  readonly clock: Clock;
   readonly groups: Groups;
   readonly places: Places;
   readonly rules: TopicRules;
@@ -22,6 +27,15 @@ interface Waiting {
   readonly settle: () => void;
 }
 
+/** A message that a member has got and not acknowledged. */
+interface Held {
+  readonly waiting: Waiting;
+  readonly member: Subscription;
+  readonly sinceMs: number;
+  /** Whether the group has gone on without this member's acknowledgement. */
+  isPassed: boolean;
+}
+
 class Group {
   readonly members: Subscription[] = [];
   private readonly text: string;
@@ -30,7 +44,13 @@ class Group {
   private readonly parts: SharesParts;
   /** Messages that no member can take now. There are never many, because only a limited number is read ahead. */
   private waiting: Waiting[] = [];
+  /** The unacknowledged messages, the oldest first. */
+  private readonly held = new Set<Held>();
+  /** The sessions that are late with an acknowledgement. They get messages only if no other member is connected. */
+  private readonly late = new Set<Session>();
   private nextMember = 0;
+  /** When to read again after the consumer has failed. Infinity if it has not. */
+  private retryAtMs = Number.POSITIVE_INFINITY;
   private stopReading: (() => void) | null = null;
 
   constructor({ filter, text }: Subscription, parts: SharesParts) {
@@ -51,16 +71,46 @@ class Group {
   refresh(): void {
     const isWanted = this.members.some(({ session }) => session.client !== null);
     if (isWanted === (this.stopReading !== null)) return;
-    if (isWanted) {
-      this.stopReading = this.parts.groups.read(this.text, this.topics, (record, settle) =>
-        this.onRecord(record, settle),
-      );
-      return;
-    }
-    this.stopReading!();
+    if (!isWanted) return this.stop();
+    const { clock, groups } = this.parts;
+    const onRecord = (record: SharedRecord, settle: () => void): void => this.onRecord(record, settle);
+    this.stopReading = groups.read(this.text, this.topics, onRecord, () => {
+      this.stop();
+      this.retryAtMs = clock.monotonicMs() + limits.sharedRetryMs;
+    });
+  }
+
+  private stop(): void {
+    this.stopReading?.();
     this.stopReading = null;
-    // No client has taken the waiting messages, so Kafka delivers them again.
+    // No client has acknowledged these messages, so Kafka delivers them again.
     this.waiting = [];
+    this.held.clear();
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.retryAtMs) {
+      this.retryAtMs = Number.POSITIVE_INFINITY;
+      this.refresh();
+    }
+    const overdue = [...this.held].filter(({ sinceMs }) => nowMs - sinceMs >= limits.sharedAckMsMax);
+    this.late.clear();
+    for (const { member } of overdue) this.late.add(member.session);
+    for (const held of overdue) held.isPassed ||= this.pass(held);
+    this.pump();
+  }
+
+  /** Lets the group go on without a late acknowledgement. Returns false if it cannot do that now. */
+  private pass({ member, waiting }: Held): boolean {
+    // A message of QoS 2 must not go to a second client.
+    if (Math.min(member.qos, waiting.message.attributes.qos) === 2) {
+      // A session that outlives its connection settles the message when Kafka has stored the session.
+      if (member.session.isPersistent) return false;
+      waiting.settle();
+      return true;
+    }
+    const punctual = this.readersOf(waiting.message).filter(({ session }) => !this.late.has(session));
+    return this.offer(waiting, punctual);
   }
 
   pump(): void {
@@ -81,30 +131,43 @@ class Group {
     if (this.waiting.length > 0 || !this.dispatch(waiting)) this.waiting.push(waiting);
   }
 
-  /** Gives the message to the next member of the shared subscription that can take it. Returns false if the message has to wait for one. */
+  /** Gives the message to a member of the shared subscription that can take it. Returns false if the message has to wait for one. */
   private dispatch(waiting: Waiting): boolean {
-    const { message, settle } = waiting;
-    let isOver = false;
-    const settled = (isTaken: boolean): void => {
-      if (isOver) return;
-      isOver = true;
-      if (isTaken) settle();
-      else if (this.stopReading !== null) this.give(waiting);
-    };
-    const { topic } = this.parts.places.all[message.place]!;
-    const mayRead = ({ hiddenTopics }: Subscription): boolean => hiddenTopics?.has(topic) !== true;
-    const connected = this.members.filter(({ session }) => session.client !== null);
-    if (connected.length > 0 && !connected.some(mayRead)) {
-      settle();
+    const readers = this.readersOf(waiting.message);
+    if (readers.length === 0 && this.members.some(({ session }) => session.client !== null)) {
+      waiting.settle();
       return true;
     }
-    for (let tries = 0; tries < this.members.length; tries++) {
-      const member = this.members[this.nextMember++ % this.members.length]!;
-      if (!mayRead(member)) continue;
-      if (!this.parts.sending.canTake(member.session)) continue;
-      if (this.parts.sending.offerShared(member, message, settled)) return true;
+    const punctual = this.late.size === 0 ? readers : readers.filter(({ session }) => !this.late.has(session));
+    return this.offer(waiting, punctual.length > 0 ? punctual : readers);
+  }
+
+  /** The connected members that may read the message. */
+  private readersOf({ place }: Message): readonly Subscription[] {
+    const { topic } = this.parts.places.all[place]!;
+    return this.members.filter(({ hiddenTopics, session }) => session.client !== null && !hiddenTopics?.has(topic));
+  }
+
+  /** Sends the message to the member with the fewest unacknowledged messages. Returns false if none of the members can take it now. */
+  private offer(waiting: Waiting, members: readonly Subscription[]): boolean {
+    const { clock, sending } = this.parts;
+    let member: Subscription | null = null;
+    for (let tries = 0; tries < members.length; tries++) {
+      const one = members[(this.nextMember + tries) % members.length]!;
+      if (sending.canTake(one.session) && (member === null || one.session.outbox.size < member.session.outbox.size))
+        member = one;
     }
-    return false;
+    if (member === null) return false;
+    this.nextMember = members.indexOf(member) + 1;
+    const held: Held = { waiting, member, sinceMs: clock.monotonicMs(), isPassed: false };
+    this.held.add(held);
+    const isSent = sending.offerShared(member, waiting.message, (isTaken) => {
+      if (!this.held.delete(held)) return;
+      if (isTaken) waiting.settle();
+      else if (!held.isPassed) this.give(waiting);
+    });
+    if (!isSent) this.held.delete(held);
+    return isSent;
   }
 }
 
@@ -120,6 +183,18 @@ export class Shares {
 
   get count(): number {
     return this.groups.size;
+  }
+
+  /** Whether the session may have one more shared subscription with this text. */
+  hasRoom(session: Session, text: string): boolean {
+    if (!this.groups.has(text) && this.groups.size >= limits.sharesMax) return false;
+    return [...this.of(session)].length < limits.clientSharesMax;
+  }
+
+  /** Looks for late acknowledgements, and reads again for groups whose consumers have failed. Called every second. */
+  tick(): void {
+    const nowMs = this.parts.clock.monotonicMs();
+    for (const group of this.groups.values()) group.tick(nowMs);
   }
 
   add(subscription: Subscription): void {

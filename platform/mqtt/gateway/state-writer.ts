@@ -4,7 +4,7 @@ import type { ProducerRecord } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import type { Session } from "../session/session.ts";
 import { receiptKey, sessionKey } from "../session/session-row.ts";
-import type { Ledger } from "./ports.ts";
+import type { Ledger, WriteFailure, Written } from "./ports.ts";
 
 export interface StateWriterParts {
   readonly ledger: Ledger;
@@ -15,11 +15,20 @@ export interface StateWriterParts {
   readonly atTurnEnd: (callback: () => void) => void;
   /** Returns the session's present state in its stored form. */
   readonly rowOf: (session: Session) => string;
+  /** Called when Kafka refuses to store the session, for example because its record is too large. */
+  readonly onRefused: (session: Session, failure: WriteFailure) => void;
 }
 
 interface Pending {
   readonly records: () => readonly ProducerRecord[];
   readonly done: (() => void)[];
+  readonly written: Written | undefined;
+}
+
+/** What is being written for one name. */
+interface Flushed {
+  readonly pending: Pending;
+  readonly records: readonly ProducerRecord[];
 }
 
 export class StateWriter {
@@ -34,9 +43,13 @@ export class StateWriter {
 
   /** Stores the session. Calls `done` when Kafka has the state that the session has at the end of this turn of the event loop, or a newer state of it. */
   save(session: Session, done?: () => void): void {
-    this.write(`session ${session.clientId}`, done, () => {
+    const { onRefused, rowOf, topic } = this.parts;
+    const records = (): ProducerRecord[] => {
       session.isChanged = false;
-      return [{ topic: this.parts.topic, key: sessionKey(session.clientId), value: this.parts.rowOf(session) }];
+      return [{ topic, key: sessionKey(session.clientId), value: rowOf(session) }];
+    };
+    this.write(`session ${session.clientId}`, done, records, (failure) => {
+      if (failure !== null) onRefused(session, failure);
     });
   }
 
@@ -59,15 +72,18 @@ export class StateWriter {
     this.pending.delete(`session ${clientId}`);
   }
 
-  /** Writes records together with the sessions that have changed. If records with the same `name` still wait to be written, the new ones replace them. */
-  write(name: string, done: (() => void) | undefined, records: () => readonly ProducerRecord[]): void {
+  /**
+   * Writes records together with the sessions that have changed. If records with the same `name` still wait to be written, the new ones replace them. `done` is
+   * called only if Kafka has taken the records, and `written` in any case.
+   */
+  write(name: string, done: (() => void) | undefined, records: Pending["records"], written?: Written): void {
     const earlier = this.pending.get(name);
     const callbacks = earlier?.done ?? [];
     if (done !== undefined) callbacks.push(done);
     // Delete the earlier entry first, so that the new one comes last in the map. Otherwise the new records would take the earlier entry's place, and be written
     // before the records of other calls that were made before this one.
     this.pending.delete(name);
-    this.pending.set(name, { records, done: callbacks });
+    this.pending.set(name, { records, done: callbacks, written });
     this.schedule();
   }
 
@@ -81,19 +97,32 @@ export class StateWriter {
   }
 
   private flush(): void {
-    const written = [...this.pending.values()];
+    const all = [...this.pending.values()].map((pending) => ({ pending, records: pending.records() }));
     this.pending = new Map();
     this.isWriting = true;
-    const records = written.flatMap((one) => one.records());
-    this.parts.ledger.commit(records, (failure) => {
+    this.commit(all, () => {
       this.isWriting = false;
       this.schedule();
-      if (failure !== null) {
-        // The callbacks are not called, so nothing that depends on this state goes on. The clients get no answer, and repeat what they have sent.
-        this.parts.logger.error({ error: failure.message }, "the state of sessions was not stored");
+    });
+  }
+
+  /** Writes all records in one transaction. If Kafka refuses that, writes those of each name by themselves, so that one client cannot harm the others. */
+  private commit(all: readonly Flushed[], onEnd: () => void): void {
+    const { ledger, logger } = this.parts;
+    const together = all.flatMap(({ records }) => records);
+    ledger.commit(together, (failure, placed) => {
+      if (failure !== null && all.length > 1) {
+        for (const one of all) this.commit([one], one === all.at(-1) ? onEnd : () => {});
         return;
       }
-      for (const { done } of written) for (const callback of done) callback();
+      onEnd();
+      if (failure !== null) logger.error({ key: together[0]?.key, error: failure.message }, "a state was not stored");
+      let at = 0;
+      for (const { pending, records } of all) {
+        pending.written?.(failure, placed.slice(at, at + records.length));
+        at += records.length;
+        if (failure === null) for (const callback of pending.done) callback();
+      }
     });
   }
 }

@@ -37,8 +37,8 @@ export class Subscribing {
       const hidden = new Set(topics.filter((_, index) => allowed[index] !== true));
       const id = packet.properties.subscriptionIds?.[0] ?? 0;
       const codes = planned.map((one) => this.subscribe(client, session, one, hidden, id));
-      const shared = packet.filters
-        .map(({ filter }) => session.subscriptions.get(filter))
+      const shared = [...new Set(packet.filters.map(({ filter }) => filter))]
+        .map((filter) => session.subscriptions.get(filter))
         .filter((one) => one?.share != null);
       const answer = (): void => this.answer(client, session, encodeSuback(client.version, packet.packetId, codes));
       if (shared.length === 0) return answer();
@@ -86,7 +86,7 @@ export class Subscribing {
    * perhaps as another user, and from time to time while it is connected, because its permissions may change.
    */
   restrict(session: Session, hidden: ReadonlySet<string>): void {
-    const { places, rules } = this.gateway;
+    const { rules } = this.gateway;
     for (const subscription of session.subscriptions.values()) {
       const topics = rules.topicsFor(subscription.filter).filter((topic) => hidden.has(topic));
       const known = subscription.hiddenTopics;
@@ -94,11 +94,17 @@ export class Subscribing {
       subscription.hiddenTopics = topics.length === 0 ? null : new Set(topics);
       session.isChanged = true;
     }
+  }
+
+  /** Drops the unacknowledged messages of these Kafka topics, so that they are not repeated to a new connection whose user may not read them. */
+  dropDeliveries(session: Session, hidden: ReadonlySet<string>): void {
+    const { places, rules } = this.gateway;
     for (const delivery of [...session.outbox.all()]) {
       const { phase, place, retainedTopic } = delivery;
       const topic = retainedTopic === null ? places.all[place]?.topic : rules.placeOf(retainedTopic)?.topic;
-      if (topic !== undefined && hidden.has(topic) && (phase === "storing" || phase === "sent"))
-        session.outbox.remove(delivery);
+      if (topic === undefined || !hidden.has(topic) || (phase !== "storing" && phase !== "sent")) continue;
+      session.outbox.remove(delivery);
+      delivery.settle?.(delivery.qos === 2);
     }
   }
 
@@ -165,6 +171,10 @@ export class Subscribing {
       return reason.quotaExceeded;
     }
     const { filter, share } = parseFilter(text)!;
+    if (earlier === undefined && share !== null && !this.gateway.shares.hasRoom(session, text)) {
+      this.gateway.noteRefusal(client, reason.quotaExceeded, "there are too many shared subscriptions");
+      return reason.quotaExceeded;
+    }
     const subscription: Subscription = {
       session,
       text,
@@ -177,7 +187,7 @@ export class Subscribing {
       retainHandling,
       hiddenTopics: hiddenTopics.length === 0 ? null : new Set(hiddenTopics),
       // A shared subscription has no start of its own: it begins at the positions that its group has in Kafka.
-      start: share !== null ? null : earlier === undefined ? this.gateway.startFor(session) : earlier.start,
+      start: share !== null ? null : earlier === undefined ? this.gateway.progress.startFor(session) : earlier.start,
     };
     // The new subscription is added before the earlier one is removed, so that a shared subscription always has a member.
     this.restore(subscription);

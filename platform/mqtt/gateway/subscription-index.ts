@@ -10,7 +10,9 @@ export interface Target {
   readonly subscriptions: Subscription[];
 }
 
-const rememberedMax = 10_000;
+/** How much memory the remembered results may take, and roughly how much a name and each of its subscriptions take in addition to the name's text. */
+const rememberedBytesMax = 16 * 1024 * 1024;
+const entryBytes = 200;
 /**
  * `subscriptionsOf` returns the subscriptions of one session that match a topic name. If at most this many sessions match the name, it searches for the session
  * among them. If there are more, it compares each subscription of the session with the name instead.
@@ -20,6 +22,7 @@ const searchedMax = 16;
 export class SubscriptionIndex {
   private readonly tree = new FilterTree<Subscription>();
   private remembered = new Map<string, readonly Target[]>();
+  private rememberedBytes = 0;
   private rememberedRevision = 0;
   private count = 0;
 
@@ -40,14 +43,17 @@ export class SubscriptionIndex {
   }
 
   targetsOf(name: string): readonly Target[] {
-    if (this.rememberedRevision !== this.tree.revision || this.remembered.size >= rememberedMax) {
+    if (this.rememberedRevision !== this.tree.revision || this.rememberedBytes >= rememberedBytesMax) {
       this.remembered.clear();
+      this.rememberedBytes = 0;
       this.rememberedRevision = this.tree.revision;
     }
     let targets = this.remembered.get(name);
     if (targets === undefined) {
       targets = this.find(name);
       this.remembered.set(name, targets);
+      this.rememberedBytes += name.length + entryBytes;
+      for (const { subscriptions } of targets) this.rememberedBytes += subscriptions.length * entryBytes;
     }
     return targets;
   }

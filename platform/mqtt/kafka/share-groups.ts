@@ -2,6 +2,7 @@
 import { type Admin, type ClientOptions, Consumer } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import type { Groups, SharedRecord } from "../gateway/ports.ts";
+import { ReadAhead } from "./read-ahead.ts";
 
 export interface ShareGroupsOptions {
   readonly client: ClientOptions;
@@ -11,6 +12,14 @@ export interface ShareGroupsOptions {
 
 /** How many messages of a consumer group the gateway handles at the same time. A message counts until a client has taken it. */
 const unsettledMax = 256;
+/** The memory for fetched records of one consumer group. */
+const bufferBytes = 4 * 1024 * 1024;
+/** How many bytes of records a consumer group may read beyond its oldest unacknowledged message. */
+const aheadBytesMax = 16 * 1024 * 1024;
+/** Roughly how much memory a record takes in addition to its key, its value and its headers. */
+const recordBytes = 300;
+/** Errors of a commit from outside the group which mean that the group has members. Another gateway has then prepared it already. */
+const hasMembers: ReadonlySet<string> = new Set(["UNKNOWN_MEMBER_ID", "REBALANCE_IN_PROGRESS"]);
 
 export class ShareGroups implements Groups {
   private readonly options: ShareGroupsOptions;
@@ -39,6 +48,7 @@ export class ShareGroups implements Groups {
     group: string,
     topics: readonly string[],
     onRecord: (record: SharedRecord, settle: () => void) => void,
+    onFailure: () => void,
   ): () => void {
     const consumer = new Consumer({
       ...this.options.client,
@@ -46,12 +56,17 @@ export class ShareGroups implements Groups {
       autoOffsetReset: "earliest",
       isolationLevel: "read_committed",
       autoCommitIntervalMs: 1_000,
+      bufferBytes,
     });
     this.consumers.add(consumer);
     consumer.subscribe([...topics]);
     /** For each message of which it is not known yet whether a client has taken it: the function that gives it back to Kafka. */
     const unsettled = new Set<() => void>();
     let isClosing = false;
+    const ahead = new ReadAhead(aheadBytesMax, {
+      pause: () => consumer.pause(),
+      resume: () => consumer.resume(consumer.paused()),
+    });
     const running = consumer.run({
       concurrency: unsettledMax,
       orderBy: "none",
@@ -61,14 +76,23 @@ export class ShareGroups implements Groups {
           if (isClosing) return giveBack();
           unsettled.add(giveBack);
           const { headers, offset, partition, topic, value } = message;
-          onRecord({ topic, partition, offset, key: message.keyText(), value, headers }, () => {
-            unsettled.delete(giveBack);
-            resolve();
-          });
+          const key = message.keyText();
+          const own = (key?.length ?? 0) + (value?.length ?? 0) + recordBytes;
+          const bytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), own);
+          ahead.add(bytes, (done) =>
+            onRecord({ topic, partition, offset, key, value, headers }, () => {
+              if (isClosing) return;
+              unsettled.delete(giveBack);
+              resolve();
+              done();
+            }),
+          );
         }),
     });
     running.catch((error: unknown) => {
-      if (!isClosing) this.options.logger.error({ group, err: error }, "a shared subscription is no longer read");
+      if (isClosing) return;
+      this.options.logger.error({ group, err: error }, "a shared subscription cannot be read, and is tried again");
+      onFailure();
     });
     return () => {
       isClosing = true;
@@ -127,9 +151,11 @@ export class ShareGroups implements Groups {
     const missing = partitions.filter(isNew);
     if (missing.length === 0) return;
     const ends = await admin.listOffsets(missing.map((one) => ({ ...one, spec: "latest" as const })));
-    await admin.alterGroupOffsets(
+    const altered = await admin.alterGroupOffsets(
       group,
       ends.map(({ offset, partition, topic }) => ({ topic, partition, offset })),
     );
+    // Without its offset, a partition would be read from its beginning.
+    for (const { error } of altered) if (error !== null && !hasMembers.has(error.code)) throw error;
   }
 }

@@ -33,8 +33,16 @@ const retryMs = 200;
 /** While more bytes than this wait to be written, nothing is read from clients whose messages of QoS 2 go through transactions. */
 const waitingBytesMax = 24 * 1024 * 1024;
 
+/** The memory that the records take, roughly. The properties of a message are headers, and may be larger than its payload. */
 function bytesOf(records: readonly ProducerRecord[]): number {
-  return records.reduce((bytes, { value }) => bytes + (value?.length ?? 0), 0);
+  const lengthOf = (part: unknown): number =>
+    typeof part === "string" || part instanceof Uint8Array ? part.length : 0;
+  let bytes = 0;
+  for (const { headers, key, value } of records) {
+    bytes += lengthOf(key) + lengthOf(value);
+    if (Array.isArray(headers)) for (const part of headers.flat()) bytes += lengthOf(part);
+  }
+  return bytes;
 }
 
 export class TransactionWriter implements Ledger {
@@ -72,9 +80,7 @@ export class TransactionWriter implements Ledger {
     if (this.isClosed) return;
     this.queue.push({ records, done });
     this.waitingBytes += bytesOf(records);
-    this.running ??= this.run().finally(() => {
-      this.running = null;
-    });
+    this.running ??= this.run().catch((error: unknown) => this.fail(error));
   }
 
   /** Writes the records that still wait, and closes the producer. */
@@ -98,19 +104,15 @@ export class TransactionWriter implements Ledger {
       for (const { records } of entries) this.waitingBytes -= bytesOf(records);
       if (this.waitingBytes < waitingBytesMax) for (const callback of this.forRoom.splice(0)) callback();
     }
+    this.running = null;
   }
 
   /** Writes the entries together. If Kafka refuses a record, writes each entry by itself to find out which one it is. */
   private async write(entries: readonly Entry[]): Promise<void> {
     for (;;) {
+      let placed: RecordMetadata[];
       try {
-        const placed = await this.transaction(entries.flatMap(({ records }) => records));
-        let at = 0;
-        for (const { done, records } of entries) {
-          done(null, placed.slice(at, at + records.length));
-          at += records.length;
-        }
-        return;
+        placed = await this.transaction(entries.flatMap(({ records }) => records));
       } catch (error) {
         if (this.isClosed) return;
         if (error instanceof KafkaError && (error as { fate?: string }).fate === "fatal") return this.fail(error);
@@ -122,7 +124,15 @@ export class TransactionWriter implements Ledger {
         if (failure.isFinal) return entries[0]!.done(failure, []);
         this.options.logger.warn({ error: failure.message }, "a transaction failed and is tried again");
         await new Promise<void>((resolve) => this.options.timers.after(retryMs, resolve));
+        continue;
       }
+      // The callbacks run outside the `try`: if one of them threw there, the committed records would be written a second time.
+      let at = 0;
+      for (const { done, records } of entries) {
+        done(null, placed.slice(at, at + records.length));
+        at += records.length;
+      }
+      return;
     }
   }
 

@@ -23,6 +23,11 @@ export class PacketStream {
     this.packetBytesMax = packetBytesMax;
   }
 
+  /** Whether bytes have arrived that are not decoded yet. */
+  get hasBytes(): boolean {
+    return this.position < this.end;
+  }
+
   push(chunk: Buffer): void {
     const leftBytes = this.end - this.position;
     if (leftBytes === 0) {

@@ -55,6 +55,11 @@ export class Session {
    * arrives.
    */
   positions: Float64Array | null = null;
+  /**
+   * If the session came from a gateway that had read further than this one: for each partition, the offset below which the session already has all records. A
+   * live session skips those. Null if there are none.
+   */
+  ahead: Float64Array | null = null;
   /** If the client reads a little more slowly than messages arrive: the number of the next batch for it in `RecentBatches`. */
   batchNumber = 0;
   /** Retained messages that new subscriptions still have to get. */

@@ -9,7 +9,7 @@ export function nameProblem(name: string): string | null {
   return levelCount(name) > levelsMax ? `a topic name has more than ${levelsMax} levels` : null;
 }
 
-function levelCount(name: string): number {
+export function levelCount(name: string): number {
   let count = 1;
   for (let at = name.indexOf("/"); at >= 0; at = name.indexOf("/", at + 1)) count++;
   return count;

@@ -40,9 +40,14 @@ export class PacketClient {
     return [client, connack];
   }
 
+  /** Sends the packets. No simulated time passes. */
+  send(...packets: readonly Buffer[]): void {
+    for (const packet of packets) this.server.onBytes(packet);
+  }
+
   /** Sends the packets, and runs the simulation until all responses must have come. Returns the packets that the client got. */
   exchange(...packets: readonly Buffer[]): readonly ServerPacket[] {
-    for (const packet of packets) this.server.onBytes(packet);
+    this.send(...packets);
     this.cluster.clock.run(exchangeMs);
     return this.got.splice(0);
   }

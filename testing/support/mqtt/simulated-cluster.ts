@@ -24,6 +24,8 @@ export class SimulatedCluster {
   readonly random;
   readonly kafka: SimulatedKafka;
   readonly running = new Map<string, { readonly run: string; readonly gateway: Gateway; readonly process: Process }>();
+  /** How long it takes to fence a gateway that is gone, and to read what it has written. */
+  sealMs = 20;
   private readonly ports: SimulatedPorts;
   private runCount = 0;
 
@@ -67,7 +69,7 @@ export class SimulatedCluster {
           get isLeader() {
             return isFirst();
           },
-          seal: (_, done) => void this.clock.at(20, process, () => done(null)),
+          seal: (_, done) => void this.clock.at(this.sealMs, process, () => done(null)),
         },
         logIn: ({ username }, done) =>
           void this.clock.at(1, process, () => done(this.ports.userOf?.(username) ?? anybody, 0)),

@@ -35,6 +35,11 @@ export class SimulatedKafka {
     return this.topics.get(topic)!.flat();
   }
 
+  /** Deletes a topic and creates it again, so that its offsets begin at 0. */
+  createAnew(topic: string): void {
+    for (const records of this.topics.get(topic)!) records.length = 0;
+  }
+
   /** Returns the connection through which one gateway writes and reads. The connection ends when the process `owner` ends. */
   connect(owner: Process, places: Places): MessageLog & Ledger & History {
     const queues = new Map<string, number>();
@@ -76,6 +81,8 @@ export class SimulatedKafka {
       isDue = false;
       for (const [place, { partition, topic }] of places.all.entries()) {
         const end = this.topics.get(topic)![partition]!.length;
+        // A consumer whose position is out of range continues at the beginning of the partition.
+        if (next[place]! > end) next[place] = 0;
         if (next[place]! >= end) continue;
         const from = next[place]!;
         next[place] = end;
