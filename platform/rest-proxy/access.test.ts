@@ -8,7 +8,7 @@ import { type RestAnswer, RestClient } from "../../testing/support/service/rest-
 import { startRestProxy } from "./index.ts";
 
 const loginModule = "org.apache.kafka.common.security.plain.PlainLoginModule";
-const users = { proxy: "proxy-secret", writer: "writer-secret", reader: "reader-secret" };
+const users = { proxy: "proxy-secret", writer: "writer-secret", reader: "reader-secret", slow: "slow-secret" };
 type Name = keyof typeof users;
 let broker: Subject;
 let registry: RunningService;
@@ -27,10 +27,13 @@ beforeAll(async () => {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:proxy;User:ANONYMOUS",
     "group.initial.rebalance.delay.ms": 0,
+    "quota.window.num": 2,
   });
   const sasl = { mechanism: "PLAIN", username: "proxy", password: users.proxy } as const;
   await using admin = new Admin({ bootstrapServers: broker.bootstrap, sasl });
-  await admin.createTopics(["orders", "secret"].map((name) => ({ name, partitions: 1, replicationFactor: 1 })));
+  await admin.createTopics(
+    ["orders", "secret", "limited"].map((name) => ({ name, partitions: 1, replicationFactor: 1 })),
+  );
   const allow = {
     patternType: "literal",
     host: "*",
@@ -42,6 +45,11 @@ beforeAll(async () => {
     { ...allow, principal: "User:writer", operation: "write" },
     { ...allow, principal: "User:reader", operation: "read" },
     { ...allow, resourceType: "group", resourceName: "readers", principal: "User:reader", operation: "read" },
+    { ...allow, resourceName: "limited", principal: "User:slow", operation: "all" },
+    { ...allow, resourceType: "group", resourceName: "slow", principal: "User:slow", operation: "read" },
+  ]);
+  await admin.alterQuotas([
+    { entity: { user: "slow" }, values: { producer_byte_rate: 10_000, consumer_byte_rate: 10_000 } },
   ]);
   const login = (prefix: string) => ({
     [`${prefix}security.protocol`]: "SASL_PLAINTEXT",
@@ -109,6 +117,40 @@ test("a consumer instance reads as its creator, and only he may use it", async (
   expect(seen).toMatchObject([{ value: 1 }]);
   expect((await ask("reader", "DELETE", path)).status).toBe(204);
 });
+
+test("a stream of a topic that the user may write to but not read is refused with 403", async () => {
+  const { body: clusters } = await ask("writer", "GET", "/v3/clusters");
+  const id = (clusters as { data: { cluster_id: string }[] }).data[0]!.cluster_id;
+  const headers = { authorization: `Basic ${btoa(`writer:${users.writer}`)}` };
+  expect(await rest.ask("GET", `/v3/clusters/${id}/topics/orders/records`, { headers })).toMatchObject({
+    status: 403,
+    body: { error_code: 40301 },
+  });
+});
+
+test("the cluster's quotas for a user slow down its writes and its reads", async () => {
+  // The quotas allow 20,000 bytes in the broker's window of two seconds. After this record, the user has to wait for at least a second.
+  const large = { records: [{ value: "x".repeat(30_000) }] };
+  const writtenFromMs = performance.now();
+  for (const body of [large, { records: [{ value: 1 }] }])
+    expect((await ask("slow", "POST", "/topics/limited", body)).body).toMatchObject({ offsets: [{ error: null }] });
+  expect(performance.now() - writtenFromMs).toBeGreaterThan(900);
+
+  const settings = { format: "json", "auto.offset.reset": "earliest", "fetch.min.bytes": 0 };
+  const created = await ask("slow", "POST", "/consumers/slow", settings);
+  const path = new URL((created.body as { base_uri: string }).base_uri).pathname;
+  await ask("slow", "POST", `${path}/assignments`, { partitions: [{ topic: "limited", partition: 0 }] });
+  const readFromMs = performance.now();
+  const seen: unknown[] = [];
+  const readUntil = async (count: number): Promise<void> => {
+    while (seen.length < count) seen.push(...((await ask("slow", "GET", `${path}/records`)).body as unknown[]));
+  };
+  await readUntil(2);
+  await ask("proxy", "POST", "/topics/limited", { records: [{ value: 2 }] });
+  await readUntil(3);
+  expect(performance.now() - readFromMs).toBeGreaterThan(900);
+  expect((await ask("slow", "DELETE", path)).status).toBe(204);
+}, 60_000);
 
 async function subjects(): Promise<unknown> {
   const headers = { authorization: `Basic ${btoa(`proxy:${users.proxy}`)}` };

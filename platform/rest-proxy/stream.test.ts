@@ -1,5 +1,6 @@
 // Tests topics as streams: server-sent events and WebSockets.
-import { request } from "node:http";
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
 import { Admin, Producer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -17,10 +18,13 @@ let cluster: string;
 
 beforeAll(async () => {
   broker = await startSubject({});
-  proxy = await startRestProxy({ bootstrapServers: broker.bootstrap, port: 0 });
+  const properties = { "consumer.metadata.max.age.ms": 200 };
+  proxy = await startRestProxy({ bootstrapServers: broker.bootstrap, port: 0, properties });
   producer = new Producer({ bootstrapServers: broker.bootstrap });
   await using admin = new Admin({ bootstrapServers: broker.bootstrap });
-  await admin.createTopics(["events", "sockets", "credit"].map((name) => ({ name, partitions: 2 })));
+  await admin.createTopics(
+    ["events", "sockets", "credit", "growing", "uneven"].map((name) => ({ name, partitions: 2 })),
+  );
   cluster = `/v3/clusters/${(await admin.describeCluster()).clusterId}`;
 }, startMsMax);
 afterAll(async () => {
@@ -110,6 +114,58 @@ test("a stream ends if its WebSocket was closed before it began", async () => {
   const socket = { signal: AbortSignal.abort(), onText: () => {}, send: () => Promise.resolve(), close: () => {} };
   await expect(sendRecords(stream, socket, new AbortController().signal, null)).resolves.toBeUndefined();
 });
+
+/** Opens a WebSocket. `place`: where its stream begins. `values` has the values of the records that it has got so far. */
+async function opened(path: string) {
+  const socket = new WebSocket(`${proxy.url.replace("http:", "ws:")}${cluster}${path}`);
+  const values: unknown[] = [];
+  const place = await new Promise<string>((resolve, reject) => {
+    socket.on("error", reject).on("message", (text) => {
+      const message = JSON.parse(String(text)) as { place: string; records: { value: { data: unknown } }[] };
+      values.push(...message.records.map(({ value }) => value.data));
+      resolve(message.place);
+    });
+  });
+  return { place, values, [Symbol.dispose]: () => socket.close() };
+}
+
+test("no record of a partition that is added later is missed, by a running stream or by the next one", async () => {
+  using running = await opened("/topics/growing/records");
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await admin.createPartitions([{ name: "growing", count: 3 }]);
+  await send("growing", ["in the new one"], 2);
+  await expect.poll(() => running.values, { timeout: 30_000 }).toEqual(["in the new one"]);
+  using next = await opened(`/topics/growing/records?place=${running.place}`);
+  expect(next.place).toBe("0:0,1:0,2:0");
+}, 40_000);
+
+test("a stream from an offset begins at the end of a partition that has not reached this offset", async () => {
+  await send("uneven", ["a", "b", "c", "d"], 0);
+  await send("uneven", ["old"], 1);
+  using stream = await opened("/topics/uneven/records?from=3");
+  expect(stream.place).toBe("0:3,1:1");
+  await send("uneven", ["new"], 1);
+  await expect.poll(() => stream.values.toSorted(), { timeout: 30_000 }).toEqual(["d", "new"]);
+}, 40_000);
+
+test("a reader that takes nothing holds up nobody, and a reader that is gone frees its stream", async () => {
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await admin.createTopic({ name: "stuck", partitions: 1 });
+  const count = 24;
+  await send(
+    "stuck",
+    Array.from({ length: count }, () => "x".repeat(500_000)),
+  );
+  const path = "/topics/stuck/records?from=beginning";
+  const stuck = request(`${proxy.url}${cluster}${path}`, { agent: false }).end();
+  const [response] = (await once(stuck, "response")) as [IncomingMessage];
+  using other = await opened(path);
+  await expect.poll(() => other.values.length, { timeout: 30_000 }).toBe(count);
+  const metrics = async (): Promise<string> => (await fetch(`${proxy.url}/metrics`)).text();
+  await expect.poll(metrics, { timeout: 30_000 }).toMatch(/^blumfeld_rest_streams 2$/m);
+  response.destroy();
+  await expect.poll(metrics, { timeout: 30_000 }).toMatch(/^blumfeld_rest_streams 1$/m);
+}, 60_000);
 
 test("a stream waits for new records", async () => {
   const waiting = events("/topics/events/records", 1);

@@ -125,7 +125,7 @@ export class ConsumerInstance {
         await this.follow();
       } else {
         this.#subscription = { topics: topics! };
-        feed.consumer.subscribe(topics!, this.#listener(feed));
+        feed.subscribe(topics!, this.#listener(feed));
       }
     });
   }
@@ -143,7 +143,7 @@ export class ConsumerInstance {
     if (topics.join() === this.#matched.join()) return;
     this.#matched = topics;
     const feed = await this.feed();
-    feed.consumer.subscribe(topics, this.#listener(feed));
+    feed.subscribe(topics, this.#listener(feed));
   }
 
   subscribedTopics(): readonly string[] {
@@ -167,7 +167,7 @@ export class ConsumerInstance {
       if (this.#subscription !== null)
         throw refusal(restCodes.illegalState, "Subscription to topics, partitions and pattern are mutually exclusive");
       this.#isAssigned = partitions.length > 0;
-      feed.consumer.assign(partitions);
+      feed.assign(partitions);
     });
   }
 

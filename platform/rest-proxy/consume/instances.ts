@@ -41,6 +41,7 @@ export class Instances {
     const found = this.#instances.get(keyOf(group, name));
     if (found === undefined || found.parts.user.name !== user.name) throw notFound();
     found.user = user;
+    found.usedMs = found.parts.clock.monotonicMs();
     return found;
   }
 

@@ -1,6 +1,6 @@
 // Returns a consumer's records one by one, and remembers which was the last. So a read can end in the middle of a batch, and only the offsets of returned
 // records are committed. Only one read may run at a time.
-import type { CommittedOffset, Consumer, MessageBatch, TopicPartitionInput } from "@blumfeld/client";
+import type { CommittedOffset, Consumer, MessageBatch, RebalanceListener, TopicPartitionInput } from "@blumfeld/client";
 import type { RecordCursor } from "@blumfeld/core/model";
 
 const keyOf = ({ partition, topic }: TopicPartitionInput): string => `${topic}-${partition}`;
@@ -102,6 +102,20 @@ export class RecordFeed {
     this.#openNext = next.value.firstOffset;
     this.#isHeld = false;
     this.#isNoted = false;
+  }
+
+  /** Subscribes the consumer to these topics. If the open batch is of another topic, its records that were not handed out count as not read. */
+  subscribe(topics: readonly string[], listener: RebalanceListener): void {
+    const open = this.#open?.batch;
+    if (open !== undefined && !topics.includes(open.topic)) this.seek(open, this.#openNext);
+    this.consumer.subscribe(topics, listener);
+  }
+
+  /** Assigns these partitions to the consumer. Drops the open batch if its partition is not among them. */
+  assign(partitions: readonly TopicPartitionInput[]): void {
+    const kept = new Set(partitions.map(keyOf));
+    this.forget(this.consumer.assignment().filter((where) => !kept.has(keyOf(where))));
+    this.consumer.assign(partitions);
   }
 
   seek(where: TopicPartitionInput, offset: number): void {

@@ -1,10 +1,14 @@
 // Limits how much may be produced with the v3 API in a second. An unused allowance is saved up, but only that of one second. So a short burst is possible.
 import type { Clock } from "@blumfeld/core/base";
+import { HttpError } from "@blumfeld/service";
 
 export interface RateLimits {
   readonly recordsPerSecond: number;
   readonly bytesPerSecond: number;
 }
+
+export const rateExceeded = (): HttpError =>
+  new HttpError(429, "More is produced than api.v3.produce.rate.limit allows");
 
 export class RateLimit {
   readonly #limits: RateLimits;

@@ -19,7 +19,7 @@ import { ObjectSplitter } from "../json/object-splitter.ts";
 import { AnswerQueue } from "./answer-queue.ts";
 import { packedAnswers, sendPacked } from "./packed-stream.ts";
 import { type EncodedPart, nothing, type PartEncoder } from "./part-encoder.ts";
-import type { RateLimit } from "./rate-limit.ts";
+import { type RateLimit, rateExceeded } from "./rate-limit.ts";
 import { refusedText, resultsOf, storedText } from "./record-answer.ts";
 import type { RecordRequest } from "./record-request.ts";
 import { SimilarRecords } from "./similar-records.ts";
@@ -232,8 +232,7 @@ class RecordStream {
     try {
       const size = end - reader.at;
       const request = this.#records.read(reader, end);
-      if (limit?.takes(size) === false)
-        return refused(new HttpError(429, "More is produced than api.v3.produce.rate.limit allows"));
+      if (limit?.takes(size) === false) return refused(rateExceeded());
       const key = encoder.encode(reader, request.key, "key");
       // If the value is refused at once, nothing waits for the key. Without this, an error in the key would then end the process.
       if (key instanceof Promise) key.catch(() => {});

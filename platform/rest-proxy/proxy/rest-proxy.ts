@@ -21,6 +21,8 @@ import { RequestRates } from "./request-rates.ts";
 
 export type RestContext = ServiceContext<typeof restSettings>;
 
+const partitionCheckMsMax = 30_000;
+
 export class RestProxy {
   readonly clusterId: string;
   readonly ports: { readonly clock: Clock; readonly timers: Timers; readonly logger: Logger };
@@ -36,6 +38,8 @@ export class RestProxy {
   readonly rates: RequestRates;
   readonly streamMsMax: number;
   readonly instanceMsMax: number;
+  /** How often a stream of records looks for new partitions of its topic. */
+  readonly partitionCheckMs: number;
   readonly readMsMax: number;
   readonly readBytesMax: number;
   readonly readBytesMin: number;
@@ -57,6 +61,7 @@ export class RestProxy {
     this.longAnswers = new LongAnswers(timers);
     this.rateLimit = rateLimitFrom(settings, clock);
     this.streamMsMax = settings.get("streaming.connection.max.duration.ms");
+    this.partitionCheckMs = Math.min(partitionCheckMsMax, clients.consumer.metadataAgeMsMax ?? partitionCheckMsMax);
     this.readMsMax = settings.get("consumer.request.timeout.ms");
     this.readBytesMax = settings.get("consumer.request.max.bytes");
     this.readBytesMin = settings.get("fetch.min.bytes");

@@ -27,7 +27,10 @@ function startOf(text: string): StartAt {
   return { timestamp };
 }
 
-/** `lastPlace`: where the client's earlier stream has ended; null if there was none. It takes precedence over `from` in the query. */
+/**
+ * `lastPlace`: where the client's earlier stream has ended; null if there was none. It takes precedence over `from` in the query. A stream of all partitions
+ * names each of them in its place. So a partition after those in the place was added later, and is read from its beginning.
+ */
 export function assignmentsFor(
   topic: string,
   partitionCount: number,
@@ -46,5 +49,7 @@ export function assignmentsFor(
       400,
       `A stream reads up to ${restLimits.streamPartitionsMax} partitions: choose some with partitions=0,1`,
     );
-  return [...new Set(partitions)].map((partition) => ({ topic, partition, startAt: known.get(partition) ?? from }));
+  const wasOfAll = wanted === null && known.size > 0 && [...known.keys()].every((id) => id < known.size);
+  const other = wasOfAll ? "beginning" : from;
+  return [...new Set(partitions)].map((partition) => ({ topic, partition, startAt: known.get(partition) ?? other }));
 }

@@ -1,7 +1,11 @@
 // The records of a topic as a stream for one client. Records are read only as fast as the client takes them. Each event or message of the stream names the
 // place where a later stream can continue.
 
+import { type Assignment, aclOperations, type Consumer } from "@blumfeld/client";
+import type { TimerHandle } from "@blumfeld/core/base";
 import { HttpError } from "@blumfeld/service";
+import { refusal, restCodes } from "../base/errors.ts";
+import { restLimits } from "../base/limits.ts";
 import type { ChunkWriter } from "../consume/chunk-writer.ts";
 import { RecordFeed } from "../consume/record-feed.ts";
 import type { RestCall } from "../proxy/route.ts";
@@ -31,6 +35,8 @@ export class TopicStream {
   readonly #json: RecordJson;
   readonly #next: Map<number, number>;
   readonly #close: () => Promise<void>;
+  #timer: TimerHandle | null = null;
+  #isClosed = false;
 
   private constructor(feed: RecordFeed, json: RecordJson, next: Map<number, number>, close: () => Promise<void>) {
     this.#feed = feed;
@@ -46,26 +52,46 @@ export class TopicStream {
     const format = query.get("format") ?? "auto";
     if (format !== "auto" && format !== "binary")
       throw new HttpError(400, `format is ${format.slice(0, 40)}; it may be auto or binary`);
-    const [found] = await (await call.admin()).describeTopics([topic]);
-    if (found!.error !== null) throw found!.error;
-    const assignments = assignmentsFor(topic, found!.partitions.length, query, lastPlace);
+    const assignments = assignmentsFor(topic, await readablePartitionCount(call, topic), query, lastPlace);
     const { close, consumer } = await proxy.consumers.open(user, { autoOffsetReset: "earliest" });
     try {
-      consumer.assign(assignments);
+      // Only the offset in `from` is limited. If a place is beyond the end, the topic was created anew, and all its records are new to the client.
+      consumer.assign(lastPlace === null || lastPlace === "" ? await withinEnds(consumer, assignments) : assignments);
       const places = assignments.map(
         async (where) => [where.partition, await consumer.position(where, { signal })] as const,
       );
       const next = new Map(await Promise.all(places));
-      return new TopicStream(
-        new RecordFeed(consumer),
-        new RecordJson(format satisfies StreamFormat, proxy.schemas, topic),
-        next,
-        close,
-      );
+      const json = new RecordJson(format satisfies StreamFormat, proxy.schemas, topic);
+      const stream = new TopicStream(new RecordFeed(consumer), json, next, close);
+      if (!query.has("partitions")) stream.#watchPartitions(topic, proxy);
+      return stream;
     } catch (error) {
       await close();
       throw error;
     }
+  }
+
+  /** Looks for new partitions of the topic from time to time, and reads them from their beginning. */
+  #watchPartitions(topic: string, proxy: RestCall["proxy"]): void {
+    const { consumer } = this.#feed;
+    const look = async (): Promise<void> => {
+      const count = Math.min((await consumer.partitionsFor(topic)).length, restLimits.streamPartitionsMax);
+      const known = consumer.assignment();
+      if (this.#isClosed || count <= known.length) return;
+      const added = Array.from({ length: count - known.length }, (_, index) => known.length + index);
+      // The place names the new partitions at once, because it must have no gap if only the last of them gets a record.
+      for (const partition of added) this.#next.set(partition, 0);
+      consumer.assign([...known, ...added.map((partition) => ({ topic, partition, startAt: "beginning" as const }))]);
+    };
+    this.#timer = proxy.ports.timers.after(proxy.partitionCheckMs, () => {
+      void look()
+        .catch((err: unknown) => {
+          if (!this.#isClosed) proxy.ports.logger.warn({ err, topic }, "a stream could not look for new partitions");
+        })
+        .then(() => {
+          if (!this.#isClosed) this.#watchPartitions(topic, proxy);
+        });
+    });
   }
 
   /** The position of this stream as text. A client can send this text to continue at the same position in another stream. */
@@ -108,6 +134,29 @@ export class TopicStream {
   }
 
   close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
     return this.#close();
   }
+}
+
+/** Returns the number of the topic's partitions. Rejects if the user may not read the topic: once the response has begun, it can have no error status. */
+async function readablePartitionCount(call: RestCall, topic: string): Promise<number> {
+  const [found] = await (await call.admin()).describeTopics([topic]);
+  const { authorizedOperations: bits, error, partitions } = found!;
+  if (error !== null) throw error;
+  if (bits !== null && ((bits >> aclOperations.read) & 1) === 0)
+    throw refusal(restCodes.kafkaAuthorization, `The user may not read the topic ${topic}`);
+  return partitions.length;
+}
+
+/** Moves offsets that are beyond the end of their partition back to that end. The consumer would otherwise read the partition from its beginning. */
+async function withinEnds(consumer: Consumer, assignments: readonly Assignment[]): Promise<readonly Assignment[]> {
+  if (!assignments.some(({ startAt }) => typeof startAt === "number")) return assignments;
+  const ends = await consumer.endOffsets(assignments);
+  return assignments.map((one, index) =>
+    typeof one.startAt === "number" && one.startAt > ends[index]!.offset
+      ? { ...one, startAt: ends[index]!.offset }
+      : one,
+  );
 }

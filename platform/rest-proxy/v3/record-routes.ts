@@ -5,6 +5,7 @@ import { refusal, restCodes } from "../base/errors.ts";
 import { restLimits } from "../base/limits.ts";
 import { JsonReader } from "../json/json-reader.ts";
 import { type EncodedPart, nothing } from "../produce/part-encoder.ts";
+import { rateExceeded } from "../produce/rate-limit.ts";
 import { refusedText, resultsOf, storedText } from "../produce/record-answer.ts";
 import { type RecordRequest, readRecordRequest, unknownField } from "../produce/record-request.ts";
 import { produceStream } from "../produce/record-stream.ts";
@@ -85,8 +86,10 @@ async function batch(call: RestCall): Promise<unknown> {
   const requests = readEntries(reader);
   const encoder = proxy.encoderFor(user, topic);
   const entries: Entry[] = [];
+  const entryBytes = (call.body as Buffer).length / requests.length;
   for (const { headers, id, key, partition, timestamp, value } of requests) {
     try {
+      if (proxy.rateLimit?.takes(entryBytes) === false) throw rateExceeded();
       const [encodedKey, encodedValue] = [
         await encoder.encode(reader, key, "key"),
         await encoder.encode(reader, value, "value"),
