@@ -268,3 +268,22 @@ test("the will of a client's earlier connection is in Kafka before the messages 
   client.exchange();
   expect(cluster.kafka.records("retained").map(({ value }) => String(value))).toEqual(["offline", "online"]);
 });
+
+test.each([true, false])("a subscriber is disconnected only if its login is no longer valid: %s", (isLoginRefused) => {
+  let isKnown = true;
+  const user: ClientUser = {
+    name: "reader",
+    use: () => 0,
+    allows(_, topics, done) {
+      if (isKnown) return topics.map(() => true);
+      cluster.clock.at(1, { isAlive: true }, () => done(null, isLoginRefused));
+      return null;
+    },
+  };
+  const cluster = started(17, { userOf: () => user });
+  const [client] = PacketClient.open(cluster, "one", {});
+  client.exchange(subscribe(5, 1, { a: 1 }));
+  isKnown = false;
+  cluster.clock.run(20_000);
+  expect(client.exchange().map(({ code }) => code)).toEqual(isLoginRefused ? [reason.notAuthorized] : []);
+});

@@ -96,12 +96,12 @@ export interface ClientUser {
   readonly name: string;
   /**
    * Returns whether the cluster allows the operation on each of the topics, in their order. Returns null if the cluster has to be asked first. `done` then gets
-   * the answer, or null if the cluster cannot be asked.
+   * the answer, or null if the cluster cannot be asked. `isLoginRefused`: that is because the user's password or token is no longer valid.
    */
   allows(
     operation: Operation,
     topics: readonly string[],
-    done: (allowed: readonly boolean[] | null) => void,
+    done: (allowed: readonly boolean[] | null, isLoginRefused?: boolean) => void,
   ): readonly boolean[] | null;
   /** Counts bytes for the user's quota, and returns how long the client must wait, in ms. */
   use(operation: Operation, clientId: string, bytes: number): number;

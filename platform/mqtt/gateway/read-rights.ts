@@ -1,5 +1,6 @@
 // Checks from time to time which Kafka topics the users of all connected clients may read, because permissions may change while clients are subscribed. A
 // client gets no messages of the topics that its user may not read, until the user has the permission again.
+import { reason } from "../packets/reason-codes.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
 
@@ -36,7 +37,9 @@ export class ReadRights {
     if (session === null || user === null || session.subscriptions.size === 0) return;
     const { subscribing } = this.gateway;
     const topics = subscribing.topicsOf(session);
-    const allowed = user.allows("READ", topics, (later) => {
+    const allowed = user.allows("READ", topics, (later, isLoginRefused) => {
+      // Without a valid login the permissions can never be checked again, so the client could go on reading after they were withdrawn.
+      if (isLoginRefused === true) return client.disconnect(reason.notAuthorized, "the login is no longer valid");
       // The cluster has answered. Check the client's subscriptions once more, because they may have changed meanwhile. The answer is remembered, so the cluster
       // is not asked for it again. If the cluster could not answer (`later` is null), the client may read the same topics as before, until it is checked again
       // about `roundSeconds` later.

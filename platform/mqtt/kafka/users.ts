@@ -1,6 +1,6 @@
 // The Kafka users of MQTT clients. The cluster checks their logins, says what they may read and write, and sets their quotas. Answers about permissions are
 // remembered for a short time, and clients with the same user share them.
-import type { Admin } from "@blumfeld/client";
+import { type Admin, KafkaError } from "@blumfeld/client";
 import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
 import { QuotasImage, quotaEntityKey } from "@blumfeld/core/controller";
 import { RateQuotas } from "@blumfeld/core/security";
@@ -37,6 +37,10 @@ const quotaWindow = { sampleCount: 11, sampleMs: 1_000 };
 /** The bit that each operation has in the authorized operations that a broker reports. */
 const operationBits: Readonly<Record<Operation, number>> = { READ: 1 << 3, WRITE: 1 << 4 };
 
+const isRefusedLogin = (error: unknown): boolean =>
+  (error instanceof HttpError && error.status === 401) ||
+  (error instanceof KafkaError && error.code === "SASL_AUTHENTICATION_FAILED");
+
 interface Permission {
   readonly operations: number;
   readonly askedMs: number;
@@ -63,7 +67,7 @@ class KafkaUser implements ClientUser {
   allows(
     operation: Operation,
     topics: readonly string[],
-    done: (allowed: readonly boolean[] | null) => void,
+    done: (allowed: readonly boolean[] | null, isLoginRefused?: boolean) => void,
   ): readonly boolean[] | null {
     const nowMs = this.users.nowMs();
     const ageMs = (topic: string): number => nowMs - (this.permissions.get(topic)?.askedMs ?? Number.NEGATIVE_INFINITY);
@@ -83,7 +87,7 @@ class KafkaUser implements ClientUser {
       () => done(topics.map(isAllowed)),
       (error: unknown) => {
         this.users.noteFailure(error);
-        done(null);
+        done(null, isRefusedLogin(error));
       },
     );
     return null;
@@ -191,7 +195,7 @@ export class Users {
 
   /** The reason code for a login that has failed. Logs the error if it is not the client's fault. */
   private codeOf(error: unknown): number {
-    if (error instanceof HttpError && error.status === 401) return reason.badLogin;
+    if (isRefusedLogin(error)) return reason.badLogin;
     this.noteFailure(error);
     return reason.serverUnavailable;
   }
