@@ -261,6 +261,8 @@ test("access control entries are created, found and deleted", async () => {
   expect(found.body).toMatchObject({ kind: "KafkaAclList", data: [acl] });
   expect((await rest.ask("DELETE", `${cluster}/acls`)).status).toBe(400);
   const query = "resource_type=topic&pattern_type=ANY&operation=ANY&permission=ANY";
+  expect((await rest.ask("DELETE", `${cluster}/acls?${query.replace("=topic", "=")}`)).status).toBe(400);
+  expect((await rest.ask("DELETE", `${cluster}/acls?${query}&resource_name=any`)).body).toEqual({ data: [] });
   const deleted = (await rest.ask("DELETE", `${cluster}/acls?${query}`)).body as { data: unknown[] };
   expect(deleted.data).toHaveLength(2);
 });

@@ -33,6 +33,8 @@ export interface SchemaReader {
 const newestMsMax = 5_000;
 /** How long the proxy remembers that no registry has answered. */
 const absentMsMax = 60_000;
+/** How long the proxy remembers that it has found no schema for the first bytes of a key or value in a stream. */
+const unreadableMsMax = 5_000;
 
 interface Found {
   readonly schema: Schema;
@@ -51,6 +53,8 @@ export class SchemaStore {
   readonly #running = new Map<string, Promise<unknown>>();
   /** Subjects that the registry does not have. The value is the time until which this is remembered. */
   readonly #missing = new RecentMap<string, number>(restLimits.schemaCountMax);
+  /** Schema ids in fetched data for which no schema was found. The value is the time until which this is remembered. */
+  readonly #unreadable = new RecentMap<string, number>(restLimits.schemaCountMax);
   /** Whether the settings name the registry's address. */
   readonly isNamed: boolean;
 
@@ -120,6 +124,21 @@ export class SchemaStore {
       const reader = { type: schema.type, decode: framedReader(schema) };
       this.#readers.set(key, reader);
       return reader;
+    });
+  }
+
+  /**
+   * Like `readerFor`, for data that only look as if they had a schema, such as a number of eight bytes. Returns null if the schema cannot be found. That is
+   * remembered for a short time, so that the registry is not asked for each record.
+   */
+  guessedReader(id: number, topic: string, part: "key" | "value"): SchemaReader | null | Promise<SchemaReader | null> {
+    const key = `${id} ${topic}-${part}`;
+    if (this.#clock.monotonicMs() < (this.#unreadable.get(key) ?? Number.NEGATIVE_INFINITY)) return null;
+    const reader = this.readerFor(id, topic, part);
+    if (!(reader instanceof Promise)) return reader;
+    return reader.catch(() => {
+      this.#unreadable.set(key, this.#clock.monotonicMs() + unreadableMsMax);
+      return null;
     });
   }
 

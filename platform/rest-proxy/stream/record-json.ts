@@ -89,8 +89,7 @@ export class RecordJson {
     part: Part,
   ): SchemaReader | null | Promise<SchemaReader | null> {
     if (this.#format !== "auto" || length < frameBytes || buffer[start] !== 0 || !this.#schemas.isNamed) return null;
-    const reader = this.#schemas.readerFor(buffer.readInt32BE(start + 1), this.#topic, part);
-    return reader instanceof Promise ? reader.catch(() => null) : reader;
+    return this.#schemas.guessedReader(buffer.readInt32BE(start + 1), this.#topic, part);
   }
 }
 

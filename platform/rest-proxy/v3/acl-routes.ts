@@ -81,7 +81,7 @@ export const aclRoutes: readonly RestRoute[] = [
     query: queryOf(requiredToDelete),
     response: "DeletedAcls",
     async handle(call) {
-      const missing = requiredToDelete.find((name) => !call.query.has(name));
+      const missing = requiredToDelete.find((name) => !call.query.get(name));
       if (missing !== undefined) throw new HttpError(400, `The query needs ${missing}`);
       const [deleted] = await (await call.admin()).deleteAcls([filterOf(call)]);
       if (deleted!.error !== null) throw deleted!.error;
@@ -115,7 +115,10 @@ function readAcl(fields: Fields): Acl {
 function filterOf({ query }: RestCall): AclFilter {
   const given = (name: (typeof fieldNames)[number]): string | undefined => {
     const text = query.get(name);
-    return text === null || text === "" || text.toUpperCase() === "ANY" ? undefined : clientValueOf(name, text, true);
+    if (text === null || text === "") return undefined;
+    // Only the fixed values may be written in any case. `any` is also a name that a topic or a group can have.
+    const isAny = (values[name] === undefined ? text : text.toUpperCase()) === "ANY";
+    return isAny ? undefined : clientValueOf(name, text, true);
   };
   const filter = {
     resourceType: given("resource_type"),
