@@ -3,11 +3,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Admin } from "@blumfeld/client";
 import { type Config, runSource, type SourceOffset } from "@blumfeld/connect";
 import { mariadbCdc } from "@blumfeld/connectors/mysql-cdc";
 import { startBroker } from "blumfeld";
 import mysql from "mysql2/promise";
 import { expect, test } from "vitest";
+import { sourceSamples } from "../../../../platform/connect/service/sample-records.ts";
+import { silentLogger } from "../../../support/connect/connector-lab.ts";
 import { databasePassword, startMariadb } from "../connect/databases.ts";
 
 const isWanted = process.env.BLUMFELD_CDC_MYSQL !== undefined;
@@ -68,3 +71,27 @@ test.skipIf(!isWanted)(
     rmSync(folder, { recursive: true, force: true });
   },
 );
+
+test.skipIf(!isWanted)("a dry run shows rows, and writes no schema history", { timeout: 120_000 }, async () => {
+  await using broker = await startBroker({ storage: "memory", port: 0 });
+  await using server = await startMariadb(options);
+  const login = { host: "127.0.0.1", port: server.port, user: "blumfeld", password: databasePassword };
+  const client = await mysql.createConnection(login);
+  await client.query("CREATE DATABASE shop");
+  await client.query("CREATE TABLE shop.items (id int PRIMARY KEY) SELECT 1 AS id");
+  await client.end();
+  const config: Config = {
+    "topic.prefix": "my",
+    "database.hostname": login.host,
+    "database.port": String(login.port),
+    "database.user": login.user,
+    "database.password": login.password,
+    "table.include.list": "shop.items",
+    "schema.history.internal.kafka.topic": "my-history",
+    "schema.history.internal.kafka.bootstrap.servers": broker.bootstrap,
+  };
+  const records = await sourceSamples(mariadbCdc, config, silentLogger);
+  expect(records).toMatchObject([{ topic: "my.shop.items", value: { op: "r", after: { id: 1 } } }]);
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  expect(await admin.listTopics()).toEqual([]);
+});

@@ -10,6 +10,8 @@ import { checkPostgres, postgresCdc } from "@blumfeld/connectors/postgres-cdc";
 import { startBroker } from "blumfeld";
 import type pg from "pg";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { sourceSamples } from "../../../../platform/connect/service/sample-records.ts";
+import { silentLogger } from "../../../support/connect/connector-lab.ts";
 import { databasePassword } from "../connect/databases.ts";
 import { type Fields, PostgresRuns, run, shown } from "./postgres-runs.ts";
 
@@ -41,6 +43,20 @@ describe.skipIf(!isWanted)("PostgresCdc on a real database", { timeout: 120_000 
       seen.push(...shown(next.records));
     }
     expect(seen).toEqual([...Array.from({ length: 20 }, (_, index) => `c ${index + 1}`), "d 1", "- 1", "c 100"]);
+  });
+
+  test("a dry run shows rows, and neither creates nor drops a slot or a publication", async () => {
+    await client.query("CREATE TABLE tried (id int PRIMARY KEY); INSERT INTO tried VALUES (1), (2)");
+    const config = configOf("tried", "public.tried", { "slot.drop.on.stop": "true" });
+    const made = async (): Promise<number | null> => {
+      const slots = "SELECT 1 FROM pg_replication_slots WHERE slot_name = 'tried'";
+      return (await client.query(`${slots} UNION ALL SELECT 1 FROM pg_publication WHERE pubname = 'tried'`)).rowCount;
+    };
+    expect(shown(await sourceSamples(postgresCdc, config, silentLogger))).toEqual(["r 1", "r 2"]);
+    expect(await made()).toBe(0);
+    await run({ ...config, "slot.drop.on.stop": "false" });
+    expect(shown(await sourceSamples(postgresCdc, config, silentLogger))).toEqual(["r 1", "r 2"]);
+    expect(await made()).toBe(2);
   });
 
   test("partitions have their own topics, or that of their table", async () => {
