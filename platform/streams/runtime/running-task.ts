@@ -10,8 +10,9 @@ import type { TopologyDefinition } from "../topology/definition.ts";
 import type { TaskPart } from "./group-topology.ts";
 import type { LoggedStore } from "./restore.ts";
 import type { StateDirectory } from "./state-directory.ts";
-import type { ChangelogOffsets, TaskOutput } from "./task-output.ts";
+import type { TaskOutput } from "./task-output.ts";
 import { metadataOf, progressOf } from "./task-progress.ts";
+import type { ChangelogOffsets } from "./task-record.ts";
 
 export interface RunningTaskOptions extends Pick<TaskOptions, "streams" | "cache" | "globalStores"> {
   readonly topology: TopologyDefinition;

@@ -13,7 +13,7 @@ import { StreamsError } from "../errors.ts";
 import type { StoreType } from "../stores/options.ts";
 
 /** All stores of a thread share this memory: `cacheBytes` for data that was read from disk, and `changesBytes` for their newest changes. */
-const cacheBytes = 64 * 1024 * 1024;
+const cacheBytes = 32 * 1024 * 1024;
 const changesBytes = 32 * 1024 * 1024;
 const usedFile = "last-used";
 /** The file `last-used` of a task is written again after this time at the earliest. */

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { type ProducerRecord, type RecordMetadata, string } from "@blumfeld/client";
 import { MemoryStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
@@ -42,6 +43,78 @@ test("tasks wait while the cluster is too slow for what they write", async () =>
   sent[0]!.resolve([]);
   await room;
   expect(hasRoom).toBe(true);
+});
+
+/** Writes very many records of every kind at once, as the flush of a cache does. Returns what each record must be when the producer gets it. */
+function writeBurst(output: TaskOutput, offsets: Map<string, number>): unknown[][] {
+  const { log, send } = output.collector(3, offsets);
+  const expected: unknown[][] = [];
+  for (let number = 0; number < 15_000; number++) {
+    const key = Buffer.from(`key ${number}`);
+    const value = [null, Buffer.alloc(0), Buffer.alloc(number % 100, number)][number % 3]!;
+    const headers = number % 7 === 0 ? [{ key: "n", value: key }] : [];
+    const partition = number % 5 === 0 ? number % 2 : null;
+    log("changes", { key, value, timestamp: number, headers: [] });
+    send("out", `text ${number}`, value, number, headers, number % 11 === 0 ? () => 0 : partition);
+    expected.push(
+      ["changes", 3, key.toString(), value?.toString("hex"), number, undefined],
+      [
+        "out",
+        number % 11 === 0 ? 0 : (partition ?? undefined),
+        `text ${number}`,
+        value?.toString("hex"),
+        number,
+        headers[0],
+      ],
+    );
+  }
+  return expected;
+}
+
+test("very many records that are written at once reach the producer unchanged and in order, a few lists at a time", async () => {
+  const written: unknown[][] = [];
+  let openCount = 0;
+  let openCountMax = 0;
+  const output = new TaskOutput(async (records) => {
+    const results = records.map(({ headers, key, partition, timestamp, topic, value }) => {
+      const header = (headers as readonly unknown[] | undefined)?.[0];
+      const count = written.push([
+        topic,
+        partition,
+        String(key),
+        (value as Buffer | null)?.toString("hex"),
+        timestamp,
+        header,
+      ]);
+      return { topic, partition: 0, offset: count - 1, timestamp: 0 };
+    });
+    openCountMax = Math.max(openCountMax, ++openCount);
+    await setImmediate();
+    openCount--;
+    return results;
+  }, onePartition);
+  const offsets = new Map<string, number>();
+  const expected = writeBurst(output, offsets);
+  expect(output.isEmpty).toBe(false);
+  output.flush();
+  await output.written();
+  expect(JSON.stringify(written)).toBe(JSON.stringify(expected));
+  expect(offsets.get("changes")).toBe(expected.length - 1);
+  expect(openCountMax).toBeLessThanOrEqual(5);
+});
+
+test("records that still wait for the producer are not sent after the tasks have begun again", async () => {
+  const { output, sent } = newOutput();
+  writeBurst(output, new Map());
+  output.flush();
+  await setImmediate();
+  const sentCount = sent.length;
+  const discarded = output.discard();
+  for (const { resolve } of sent) resolve([]);
+  await discarded;
+  expect(sent).toHaveLength(sentCount);
+  expect(output.isEmpty).toBe(true);
+  await output.room();
 });
 
 test("the partitioner of a sink gets the record and chooses one partition, several or none, or leaves that to the key", async () => {

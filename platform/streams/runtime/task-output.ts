@@ -7,55 +7,10 @@ import {
   SendListError,
 } from "@blumfeld/client";
 import { partitionOfKey } from "@blumfeld/core/protocol";
-import type { Headers } from "@blumfeld/flow";
 import { noTimestamp } from "../stores/context.ts";
-import type { ChoosePartition, EncodedPart, RecordCollector } from "../task/sink-operator.ts";
+import type { EncodedPart, RecordCollector } from "../task/sink-operator.ts";
 import type { SentRecord } from "../task/unwritten-records.ts";
-
-/** For each changelog topic of a task, by its name: the offset after the last record that was written. */
-export type ChangelogOffsets = Map<string, number>;
-
-/** A record that a task writes. */
-class TaskRecord implements ProducerRecord {
-  readonly topic: string;
-  readonly key: Buffer | string | null;
-  readonly value: Buffer | string | null;
-  readonly timestamp: number | undefined;
-  readonly headers: Headers | undefined;
-  readonly partition: number | undefined;
-  /** The bytes whose hash determines the partition. Undefined: the whole key determines it. */
-  readonly partitionKey: Buffer | undefined;
-  /** The program's function that chooses the partition. Undefined: there is none. */
-  readonly choosePartition: ChoosePartition | undefined;
-  /** When the record has been written, the offset after it is stored in this map. Null: the record is not for a changelog. */
-  readonly changelog: ChangelogOffsets | null;
-
-  constructor(
-    topic: string,
-    key: Buffer | string | null,
-    value: Buffer | string | null,
-    timestamp: number | undefined,
-    headers: Headers,
-    partition: number | Buffer | ChoosePartition | undefined,
-    changelog: ChangelogOffsets | null,
-  ) {
-    this.topic = topic;
-    this.key = key;
-    this.value = value;
-    this.timestamp = timestamp;
-    this.headers = headers.length === 0 ? undefined : headers;
-    this.partition = typeof partition === "number" ? partition : undefined;
-    this.partitionKey = Buffer.isBuffer(partition) ? partition : undefined;
-    this.choosePartition = typeof partition === "function" ? partition : undefined;
-    this.changelog = changelog;
-  }
-
-  /** Returns the same record for another partition, or for one that another function chooses. */
-  withPartition(partition: number | ChoosePartition | undefined): TaskRecord {
-    const { changelog, headers = [], key, timestamp, topic, value } = this;
-    return new TaskRecord(topic, key, value, timestamp, headers, partition, changelog);
-  }
-}
+import { type ChangelogOffsets, TaskRecord, WaitingRecords } from "./task-record.ts";
 
 /** Converts a record that is written in the place of another one. Its key determines its partition. */
 const replacementOf = ({ headers = [], key, timestamp, topic, value }: SentRecord): TaskRecord =>
@@ -68,10 +23,17 @@ export const taskPartitioner: Partitioner = (record, partitionCount) => {
   return partitionKey === undefined ? null : partitionOfKey(partitionKey, partitionCount);
 };
 
-/** How many bytes may wait for the cluster's acknowledgement. If more wait, the tasks wait too. */
-const unwrittenBytesMax = 32 * 1024 * 1024;
+/**
+ * How many bytes may wait for the cluster's acknowledgement. If more wait, the tasks wait too. With a higher limit, records live so long that V8 moves them to
+ * the old generation of its heap, which then grows to several times its size.
+ */
+const unwrittenBytesMax = 4 * 1024 * 1024;
 /** Roughly how many bytes of memory a record takes in addition to its key and value. */
 const recordOverheadBytes = 200;
+/** If the tasks write more records than this between two flushes, the records are kept as `WaitingRecords`, in lists of this length. */
+const listRecordsMax = 4096;
+/** Such a list is given to the producer only when the cluster has acknowledged the list that is this many places before it. */
+const sentListsMax = 4;
 
 export type SendRecords = (records: readonly ProducerRecord[]) => Promise<readonly RecordMetadata[]>;
 
@@ -90,12 +52,14 @@ export class TaskOutput {
   readonly #send: SendRecords;
   readonly #chosen: ChosenPartitions;
   readonly #onRefused: OnRefused | null;
-  /** Resolves when the last list that waits for the number of partitions was given to the producer. Null if none waits. */
+  /** Resolves when the last list that waits, for the number of partitions or for earlier lists, was given to the producer. Null if none waits. */
   #turn: Promise<void> | null = null;
+  /** The full lists that were collected before the records in `#records`, each with the size of its records. */
+  #fullLists: { readonly list: WaitingRecords; readonly bytes: number }[] = [];
   #records: TaskRecord[] = [];
   #sending: Promise<void>[] = [];
   /**
-   * `#collectedBytes`: the size of the records in `#records`. `#unwrittenBytes`: the size of those that the producer has and the cluster has not acknowledged.
+   * `#collectedBytes`: the size of the records in `#records`. `#unwrittenBytes`: the size of those that were flushed and that the cluster has not acknowledged.
    */
   #collectedBytes = 0;
   #unwrittenBytes = 0;
@@ -125,16 +89,22 @@ export class TaskOutput {
   }
 
   get isEmpty(): boolean {
-    return this.#records.length === 0 && this.#sending.length === 0;
+    return this.#records.length === 0 && this.#fullLists.length === 0 && this.#sending.length === 0;
   }
 
   /** Gives the collected records to the producer. */
   flush(): void {
-    if (this.#records.length === 0) return;
+    for (const { bytes, list } of this.#fullLists) this.#track(this.#sendInTurn(list), bytes);
     const records = this.#records;
-    const mustWait = this.#turn !== null || records.some(({ choosePartition }) => choosePartition !== undefined);
-    const sent = mustWait ? this.#sendInTurn(records) : this.#sendNow(records);
-    const bytes = this.#collectedBytes;
+    if (records.length > 0) {
+      const mustWait = this.#turn !== null || records.some(({ choosePartition }) => choosePartition !== undefined);
+      this.#track(mustWait ? this.#sendInTurn(records) : this.#sendNow(records), this.#collectedBytes);
+    }
+    this.#forgetCollected();
+  }
+
+  /** Counts the bytes of a list as unwritten until `sent` has settled. */
+  #track(sent: Promise<void>, bytes: number): void {
     const settled = () => {
       this.#unwrittenBytes -= bytes;
       this.#onSettled?.();
@@ -143,7 +113,6 @@ export class TaskOutput {
     sent.then(settled, settled);
     this.#unwrittenBytes += bytes;
     this.#sending.push(sent);
-    this.#forgetCollected();
   }
 
   /** Resolves when the tasks may write more records, because few enough bytes wait for the cluster's acknowledgement. */
@@ -182,9 +151,13 @@ export class TaskOutput {
     }
   }
 
-  /** Sends records when their partitions are chosen. Lists that are flushed meanwhile wait, so that all records stay in their order. */
-  async #sendInTurn(records: readonly TaskRecord[]): Promise<void> {
+  /**
+   * Sends records when their partitions are chosen, and `WaitingRecords` when the producer has few lists. Lists that are flushed meanwhile wait, so that all
+   * records stay in their order.
+   */
+  async #sendInTurn(list: readonly TaskRecord[] | WaitingRecords): Promise<void> {
     const before = this.#turn;
+    const earlier = list instanceof WaitingRecords ? this.#sending.at(-sentListsMax) : undefined;
     const discardCount = this.#discardCount;
     let end = () => {};
     const turn = new Promise<void>((resolve) => {
@@ -194,7 +167,10 @@ export class TaskOutput {
     let sent: Promise<void>;
     try {
       await before;
-      const chosen = await this.#withPartitions(records);
+      // If an earlier list has failed, so does this one, without being sent: `written` throws the error, and the tasks begin again.
+      await earlier;
+      if (discardCount !== this.#discardCount) return;
+      const chosen = await this.#withPartitions(list instanceof WaitingRecords ? list.records() : list);
       // `discard` was called meanwhile: the tasks write these records again.
       if (discardCount !== this.#discardCount) return;
       sent = this.#sendNow(chosen);
@@ -254,6 +230,7 @@ export class TaskOutput {
   }
 
   #forgetCollected(): void {
+    this.#fullLists = [];
     this.#records = [];
     this.#collectedBytes = 0;
   }
@@ -261,6 +238,10 @@ export class TaskOutput {
   #add(record: TaskRecord): void {
     this.#records.push(record);
     this.#collectedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0) + recordOverheadBytes;
+    if (this.#records.length < listRecordsMax) return;
+    this.#fullLists.push({ list: new WaitingRecords(this.#records), bytes: this.#collectedBytes });
+    this.#records = [];
+    this.#collectedBytes = 0;
   }
 }
 

@@ -12,7 +12,7 @@ const turnMsMax = 50;
 /** The clock is read only once for this many records. */
 const recordsPerLook = 64;
 /** A commit comes early if the state has more uncommitted changes than this, because they are in memory. */
-const uncommittedBytesMax = 64 * 1024 * 1024;
+const uncommittedBytesMax = 32 * 1024 * 1024;
 
 export class TaskSet {
   readonly #clock: Clock;

@@ -31,6 +31,12 @@ import { TaskStates } from "../task-states.ts";
 import { TombstoneRetention } from "../tombstone-retention.ts";
 import type { TaskClaims } from "./task-claims.ts";
 
+/**
+ * How many bytes of a partition a consumer fetches at once, unless the program sets `partitionBytesMax`. This is a quarter of a plain consumer's default: fetched
+ * bytes that wait long for their task are freed only by a full garbage collection, and would take more memory than everything else in a small application.
+ */
+const partitionBytesMax = 256 * 1024;
+
 /** How a thread differs from the other threads of the application. */
 export interface ThreadPlace {
   readonly name: string;
@@ -104,7 +110,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     : new StreamsMember(membership);
   const isolationLevel = isExactlyOnce ? "read_committed" : "read_uncommitted";
   const newConsumer = (kind: Parameters<typeof consumerSettings>[1]) => {
-    const own = { pollRecordsMax: 1000, ...consumerSettings(clients, kind) };
+    const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(clients, kind) };
     return new Consumer({ ...client, ...own, isolationLevel, autoOffsetReset: "earliest" });
   };
   const consumer = newConsumer("mainConsumer");
