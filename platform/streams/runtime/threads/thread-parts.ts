@@ -32,8 +32,8 @@ import { TombstoneRetention } from "../tombstone-retention.ts";
 import type { TaskClaims } from "./task-claims.ts";
 
 /**
- * How many bytes of a partition a consumer fetches at once, unless the program sets `partitionBytesMax`. This is a quarter of a plain consumer's default: fetched
- * bytes that wait long for their task are freed only by a full garbage collection, and would take more memory than everything else in a small application.
+ * How many bytes of a partition a consumer fetches at once, unless the program sets `partitionBytesMax`. This is a quarter of a plain consumer's default:
+ * fetched bytes that wait long for their task are freed only by a full garbage collection, and would take much of a small application's memory.
  */
 const partitionBytesMax = 256 * 1024;
 
