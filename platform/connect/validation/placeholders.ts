@@ -6,6 +6,9 @@ import type { ConfigValidation } from "../service/parts.ts";
 
 /** The length of the shortest value that is replaced wherever it stands in a message. To replace shorter ones would also change ordinary words. */
 const valueCharactersMin = 4;
+/** The values of these settings become parts of other settings' names, which the answer shows. So their placeholders are not replaced. */
+const listsOfNames: ReadonlySet<string> = new Set(["transforms", "predicates"]);
+const placeholder = /\$\{[^}]+\}/g;
 
 export class Placeholders {
   /** The configuration with values in place of placeholders. A placeholder that this worker cannot replace stays as it is. */
@@ -15,12 +18,17 @@ export class Placeholders {
   readonly #replaced: readonly string[];
   /** For each setting with a placeholder that cannot be replaced, the reason. */
   readonly #reasons: ReadonlyMap<string, string>;
+  /** For each placeholder, its own value without the text around it. */
+  readonly #values: ReadonlyMap<string, string>;
 
   /** `worker` is the worker's configuration, which declares the config providers. */
   constructor(written: Config, worker: Config) {
     const options = { declarations: new Map(Object.entries(worker)), isSecret: () => true };
-    const { pairs, problems } = resolvePlaceholders(new Map(Object.entries(written)), options);
-    const config = Object.fromEntries(pairs);
+    const resolvable = Object.entries(written).filter(([name]) => !listsOfNames.has(name));
+    const { pairs, problems } = resolvePlaceholders(new Map(resolvable), options);
+    const config = { ...written, ...Object.fromEntries(pairs) };
+    const texts = resolvable.flatMap(([, text]) => text.match(placeholder) ?? []);
+    this.#values = resolvePlaceholders(new Map(texts.map((text) => [text, text])), options).pairs;
     this.config = config;
     this.#written = written;
     this.#replaced = [...pairs.keys()]
@@ -37,11 +45,23 @@ export class Placeholders {
     const configs = validation.configs.map(({ definition, value: checked }) => {
       const { name } = checked;
       const reason = this.#reasons.get(name);
-      const errors = checked.errors.map((error) => reason ?? this.#restored(error));
+      const errors = checked.errors.map((error) => reason ?? this.#withoutParts(name, this.#restored(error)));
       const isShown = this.#replaced.includes(name) && definition.type !== "PASSWORD";
       return { definition, value: { ...checked, errors, value: isShown ? this.#written[name]! : checked.value } };
     });
     return { ...validation, configs };
+  }
+
+  /** An error of the setting `name` may quote a part of its value, such as one entry of a list. Such an error is replaced by one that quotes nothing. */
+  #withoutParts(name: string, message: string): string {
+    if (!this.#replaced.includes(name)) return message;
+    const written = this.#written[name]!;
+    const shown = message.replaceAll(placeholder, " ").replaceAll(name, " ").toLowerCase();
+    const values = written.match(placeholder)!.map((text) => this.#values.get(text)!.toLowerCase());
+    for (let at = 0; at + valueCharactersMin <= shown.length; at++)
+      if (values.some((value) => value.includes(shown.slice(at, at + valueCharactersMin))))
+        return `${name}=${written} has a value that cannot be used. The reason would show a part of it; to see the reason, validate the value without a placeholder`;
+    return message;
   }
 
   #restored(message: string): string {

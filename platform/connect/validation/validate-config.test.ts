@@ -65,6 +65,16 @@ describe("a configuration with placeholders", () => {
     expect(errors.join()).not.toMatch(/sesame|=xy/);
   });
 
+  test.each([
+    { transforms: secret("word") },
+    { predicates: `first,${secret("word")}` },
+    { "connector.class": "JdbcSource", mode: "bulk", "table.include.list": `(${secret("word")},other` },
+  ])("shows no part of a value either: %j", async (settings) => {
+    const answer = await validateConfig(table, worker, { ...sink, ...(settings as Config) });
+    expect(answer.error_count).toBeGreaterThan(0);
+    expect(JSON.stringify(answer)).not.toContain("sesame");
+  });
+
   test("is refused for a placeholder without a value only where its text cannot be the value", async () => {
     const errors = await errorsOf({ ...sink, "batch.size": secret("none"), "connection.password": secret("none") });
     expect(errors).toEqual([expect.stringMatching(/^batch\.size has .* does not contain this key/)]);
