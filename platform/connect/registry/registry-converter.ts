@@ -131,17 +131,14 @@ class RegistryRunningConverter implements RunningConverter {
     if (known !== undefined) return known;
     const promise = make()
       .catch((error: unknown) => {
-        throw isOutage(error) ? new RegistryAway(error.message, { cause: error }) : error;
+        throw error instanceof RegistryCallError && error.isOutage
+          ? new RegistryAway(error.message, { cause: error })
+          : error;
       })
       .finally(() => this.#waiting.delete(key));
     this.#waiting.set(key, promise);
     return promise;
   }
-}
-
-function isOutage(error: unknown): error is RegistryCallError {
-  if (!(error instanceof RegistryCallError) || error.isFinal) return false;
-  return error.status === 0 || error.status === 429 || error.status >= 500;
 }
 
 /** Reads the schema's id at the beginning of a key or value. Throws a DataError if there is none. */

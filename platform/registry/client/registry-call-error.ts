@@ -27,6 +27,11 @@ export class RegistryCallError extends Error {
     this.isFinal = failure.isFinal ?? false;
     this.nextStep = failure.nextStep ?? nextSteps[this.code] ?? nextSteps[this.status] ?? "";
   }
+
+  /** Whether the registry is away or busy, so that the same request may succeed later. */
+  get isOutage(): boolean {
+    return !this.isFinal && (this.status === 0 || this.status === 429 || this.status >= 500);
+  }
 }
 
 /** What the caller can do about an error. The keys are the registry's error codes and, for errors whose code is not listed, HTTP statuses. */

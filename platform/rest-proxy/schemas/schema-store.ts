@@ -136,7 +136,9 @@ export class SchemaStore {
     if (this.#clock.monotonicMs() < (this.#unreadable.get(key) ?? Number.NEGATIVE_INFINITY)) return null;
     const reader = this.readerFor(id, topic, part);
     if (!(reader instanceof Promise)) return reader;
-    return reader.catch(() => {
+    return reader.catch((error: unknown) => {
+      // The registry may be back for the next record, which must then be decoded.
+      if (error instanceof RegistryCallError && error.isOutage) return null;
       this.#unreadable.set(key, this.#clock.monotonicMs() + unreadableMsMax);
       return null;
     });
