@@ -207,8 +207,10 @@ export class Ownership {
       }
       const clientIds = table.ownedBy(run);
       const positions = this.gateway.places.positionsOf(table.gateways.get(run)?.positions ?? row.positions);
-      // A gateway that this one has never seen had ended before this one began to read. If its positions are later all the same, a topic was created anew.
-      const latest = this.seen.has(run) ? null : this.gateway.distributor.head;
+      // An earlier process of this gateway was fenced before this one began to read. If its positions are later all the same, a topic was created anew.
+      // Another gateway may simply have read further than this one.
+      const isPredecessor = row.name === this.gateway.settings.name && !this.seen.has(run);
+      const latest = isPredecessor ? this.gateway.distributor.head : null;
       for (const clientId of clientIds)
         if (!this.gateway.sessions.has(clientId)) this.restore(clientId, positions, latest);
       this.gateway.progress.deleteRow(run);
