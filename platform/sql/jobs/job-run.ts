@@ -270,8 +270,8 @@ export class JobRun {
     try {
       await source.run(feed, AbortSignal.any([signal, enough]), this.#checkpoints.saved(number));
     } catch (error) {
-      // A source that is aborted fails. That is expected if the query has enough rows.
-      if (!enough.aborted) throw error;
+      // A source that is aborted fails. That is expected if the query has enough rows, unless one of this source's rows has caused the error.
+      if (!enough.aborted || feed.hasFailed) throw error;
     }
     await feed.endAll();
     await this.#settled();

@@ -32,6 +32,8 @@ export class SourceFeed implements SourceOutput {
   readonly #options: SourceFeedOptions;
   readonly #splits = new Map<string, OpenSplit>();
   #rows = 0;
+  /** Whether a row could not be read or processed. */
+  hasFailed = false;
 
   constructor(options: SourceFeedOptions) {
     this.#options = options;
@@ -65,7 +67,12 @@ export class SourceFeed implements SourceOutput {
       open.isIdle = false;
       open.input.onIdle(false);
     }
-    push(open.input);
+    try {
+      push(open.input);
+    } catch (error) {
+      this.hasFailed = true;
+      throw error;
+    }
     this.#options.positions.set(this.#keyOf(split), position);
     await this.#options.settled();
   }
