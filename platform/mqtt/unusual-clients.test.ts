@@ -4,7 +4,7 @@ import { Admin, Producer } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemTimers } from "@blumfeld/host/process";
 import type { RunningService } from "@blumfeld/service";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
 import { ack, connect, disconnect, publish, subscribe } from "../../testing/support/mqtt/client-packets.ts";
@@ -46,7 +46,13 @@ test("a client may publish and close its connection without waiting for anything
     Buffer.concat([connect(4, { will }), publish(4, { topic: "hasty/2", payload: "2" }), disconnect(4)]),
   );
   const got = new Set<string>();
-  while (got.size < 2) got.add((await reader.next())!.payload);
+  // The gateway may not have read the retained message back from Kafka yet. Each further SUBSCRIBE asks for it again.
+  const again = setInterval(() => reader.send(subscribe(5, 2, { "hasty/#": 0 })), 500);
+  onTestFinished(() => clearInterval(again));
+  while (got.size < 2) {
+    const { payload, type } = (await reader.next())!;
+    if (type === packetType.publish) got.add(payload);
+  }
   expect([...got].sort()).toEqual(["1", "2"]);
 });
 
