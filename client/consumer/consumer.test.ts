@@ -479,6 +479,19 @@ test("what is fetched and not yet read stays within the budget", async () => {
   expect(Math.max(...asked)).toBeLessThanOrEqual(40_000);
 });
 
+test.each([
+  [5_000, 1],
+  [25_000, 3],
+])("with partitionBufferBytes of %i, %i batches of 10 kB are in memory", async (partitionBufferBytes, count) => {
+  const values = range(3000).map((value) => value.padEnd(200, "."));
+  fill(0, values, 50);
+  make({ partitionBytesMax: 11_000, partitionBufferBytes, pollRecordsMax: 10 });
+  consumer.assign([{ ...here, startAt: "beginning" }]);
+  expect(await until(consumer.poll(1000))).toHaveLength(10);
+  await cluster.time.advance(1000);
+  expect(cluster.requestsOf(ApiKey.Fetch)).toHaveLength(count);
+});
+
 test("every record once and in order, whatever fails on the way", { timeout: 60_000 }, async () => {
   const plan = fc.record({
     seed: fc.integer({ min: 1, max: 1e6 }),

@@ -32,8 +32,6 @@ interface Flight {
 
 const versionWithTopicIds = 13;
 const noBytes = Buffer.alloc(0);
-/** How far a partition is fetched ahead: until its buffered bytes reach this many times `partitionBytesMax`. */
-const prefetchDepth = 2;
 /**
  * The second lane is a second connection to the same broker, for partitions whose records are needed soon. There, the broker waits for records only for
  * `fetchWaitMsMax` divided by this number.
@@ -180,7 +178,7 @@ export class Fetcher {
       partition.notBeforeMs = this.#cluster.context.clock.monotonicMs() + this.#cluster.context.options.retryBackoffMs;
       return false;
     }
-    return partition.bufferedBytes < this.#options.partitionBytesMax * prefetchDepth;
+    return partition.bufferedBytes < this.#options.partitionBufferBytes;
   }
 
   #lanesOf(nodeId: number): readonly [FetchLane, FetchLane] {

@@ -24,6 +24,11 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
   readonly fetchBytesMax?: number;
   /** The most bytes per partition in a fetch answer. Default 1 MiB. */
   readonly partitionBytesMax?: number;
+  /**
+   * A partition is fetched again while it has fewer fetched bytes than this. The bytes of a fetch count until all its records are handed out. Default: twice
+   * `partitionBytesMax`.
+   */
+  readonly partitionBufferBytes?: number;
   /** Memory for fetched records that are not handed out yet, for all partitions together. Default 64 MiB. */
   readonly bufferBytes?: number;
   /** The most messages that `poll` returns. Default 500. */
@@ -47,6 +52,7 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
   fetchWaitMsMax: true,
   fetchBytesMax: true,
   partitionBytesMax: true,
+  partitionBufferBytes: true,
   bufferBytes: true,
   pollRecordsMax: true,
   checkCrcs: true,
@@ -73,6 +79,7 @@ export interface ResolvedConsumerOptions {
   readonly fetchWaitMsMax: number;
   readonly fetchBytesMax: number;
   readonly partitionBytesMax: number;
+  readonly partitionBufferBytes: number;
   readonly bufferBytes: number;
   readonly pollRecordsMax: number;
   readonly checkCrcs: boolean;
@@ -103,6 +110,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
       `autoOffsetReset=${autoOffsetReset} is not earliest, latest, none or { byDurationMs }`,
     );
   }
+  const partitionBytesMax = checkedNumber("partitionBytesMax", options.partitionBytesMax, mebibyte, 1, int32Max);
   const fetchBytesMax = checkedNumber("fetchBytesMax", options.fetchBytesMax, 50 * mebibyte, 1, int32Max);
   return {
     autoOffsetReset,
@@ -110,7 +118,8 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
     fetchBytesMin: checkedNumber("fetchBytesMin", options.fetchBytesMin, 1, 0, int32Max),
     fetchWaitMsMax: checkedNumber("fetchWaitMsMax", options.fetchWaitMsMax, 500, 0, int32Max),
     fetchBytesMax,
-    partitionBytesMax: checkedNumber("partitionBytesMax", options.partitionBytesMax, mebibyte, 1, int32Max),
+    partitionBytesMax,
+    partitionBufferBytes: checkedNumber("partitionBufferBytes", options.partitionBufferBytes, 2 * partitionBytesMax, 1),
     bufferBytes: checkedNumber("bufferBytes", options.bufferBytes, 64 * mebibyte, 1),
     pollRecordsMax: checkedNumber("pollRecordsMax", options.pollRecordsMax, 500, 1),
     checkCrcs: options.checkCrcs ?? true,

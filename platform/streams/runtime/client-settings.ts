@@ -5,7 +5,14 @@ import type { ClientOptions, ConsumerOptions, ProducerOptions } from "@blumfeld/
 export type StreamsConsumerOptions = Partial<ClientOptions> &
   Pick<
     ConsumerOptions,
-    "checkCrcs" | "fetchBytesMax" | "fetchBytesMin" | "fetchWaitMsMax" | "partitionBytesMax" | "pollRecordsMax" | "rack"
+    | "checkCrcs"
+    | "fetchBytesMax"
+    | "fetchBytesMin"
+    | "fetchWaitMsMax"
+    | "partitionBufferBytes"
+    | "partitionBytesMax"
+    | "pollRecordsMax"
+    | "rack"
   >;
 
 /** What a program can set for the producers of the application. */
