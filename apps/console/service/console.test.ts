@@ -1,4 +1,7 @@
 // Tests the console's service with a real broker. The requests are those that the page sends.
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import * as consumers from "node:stream/consumers";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { isKafka, type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
@@ -34,7 +37,7 @@ describe("who may ask", () => {
     return [response.status, ((await response.json()) as { code?: string }).code ?? ""];
   };
 
-  test("a request that a foreign page could send gets nothing and changes nothing", async () => {
+  test("check 53: a request that a foreign page could send gets nothing and changes nothing", async () => {
     const post = { method: "POST", path: "api/plan", body: "{}" };
     const json = { "content-type": "application/json" };
     expect(await statusOf({ headers: { "sec-fetch-site": "same-origin" } })).toEqual([200, ""]);
@@ -54,10 +57,22 @@ describe("who may ask", () => {
     const starting = startConsole({ bootstrapServers: broker.bootstrap, host: "0.0.0.0", port: 0 });
     await expect(starting).rejects.toThrow("this cluster checks no logins");
   });
+
+  test("check 53: a request for another host's name gets 403 and nothing of the page or the cluster", async () => {
+    for (const path of ["/", "/api/topics"]) {
+      const [response] = (await once(get(`${web.url}${path}`, { headers: { host: "example.test" } }), "response")) as [
+        IncomingMessage,
+      ];
+      expect([response.statusCode, await consumers.json(response)]).toEqual([
+        403,
+        { code: "FOREIGN_HOST", message: expect.any(String), nextStep: expect.stringContaining("blumfeld.hosts") },
+      ]);
+    }
+  });
 });
 
 describe("records", () => {
-  test("the newest of twelve partitions stand in the order in which they were sent, and scrolling shows each once", async () => {
+  test("check 10: the newest of twelve partitions stand in the order in which they were sent, and scrolling shows each once", async () => {
     await admin.createTopic({ name: "turns", partitions: 12 });
     const startMs = Date.now() - 300_000;
     const sent = Array.from({ length: 300 }, (_, at) => ({
@@ -272,6 +287,21 @@ describe("records", () => {
     };
     expect((await fileOf("csv")).split("\r\n")[1]).toBe("sheet,0,0,2023-11-14T22:13:20.000Z,'=1+1,-5,");
     expect(JSON.parse(await fileOf("jsonl"))).toMatchObject({ key: "=1+1", value: "-5", headers: [] });
+  });
+
+  test("JSON Lines of a list that shows the newest first have the same records, the oldest first", async () => {
+    const { rows } = await page.records({ topics: ["turns"], limit: 500 });
+    const span = { topics: ["turns"], back: true, from: { timeMs: rows[250]!.timeMs }, untilMs: rows[100]!.timeMs };
+    for (const filter of [undefined, { text: "7" }]) {
+      const { path } = await page.post("api/downloads", { ...span, filter, format: "jsonl" });
+      const lines = (await (await fetch(`${web.url}/${path}`)).text()).trim().split("\n");
+      const written = lines.map((line) => JSON.parse(line) as { partition: number; value: string });
+      const wanted = rows.slice(100, 251).filter(({ value }) => value!.text.includes(filter?.text ?? ""));
+      // A search reads one partition after the other, so only the order within each partition is compared.
+      expect(written.sort((one, other) => one.partition - other.partition).map(({ value }) => value)).toEqual(
+        wanted.sort((one, other) => one.partition - other.partition).map(({ value }) => value!.text),
+      );
+    }
   });
 
   test("a link to a topic that was made anew is refused", async () => {

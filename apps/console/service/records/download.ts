@@ -77,12 +77,22 @@ export async function* downloadText(reading: Reading, request: DownloadRequest):
 
 async function* records({ decoder, signal, view }: Reading, request: DownloadRequest): AsyncGenerator<RawRecord> {
   const filter = new RecordFilter(request.filter ?? {}, decoder);
-  const isBack = request.back === true;
   // If the request names no place to begin, the file has everything from the beginning.
-  const scope = await scopeOf(view, { from: isBack ? "newest" : "oldest", ...request } as RecordsRequest);
+  const scope = await scopeOf(view, {
+    from: request.back === true ? "newest" : "oldest",
+    ...request,
+  } as RecordsRequest);
+  // `blum produce` writes the lines of a file in their order. So JSON Lines begin with the oldest record, also if the list shows the newest first. Otherwise a
+  // copy of a compacted topic would keep the oldest value of each key. A limit asks for the newest records, which are found only by reading backwards.
+  const isTurned = request.back === true && request.format === "jsonl" && request.limit === undefined;
+  const isBack = request.back === true && !isTurned;
   const limit = request.limit ?? Number.POSITIVE_INFINITY;
   let count = 0;
-  const partitions = scope.partitions.map((one) => ({ ...one, stop: isBack ? one.stop : Math.min(one.stop, one.end) }));
+  const partitions = scope.partitions.map((one) =>
+    isTurned
+      ? { ...one, position: one.stop, stop: one.position }
+      : { ...one, stop: isBack ? one.stop : Math.min(one.stop, one.end) },
+  );
   if (!filter.isEmpty) {
     const options = { isBack, filter, signal, choicesOf: (topic: string) => request.decode?.[topic] ?? {} };
     for await (const one of search(view.admin, partitions, options, new Map())) {
