@@ -99,7 +99,7 @@ function SearchEnd({ reader, state }: { reader: RecordReader; state: ReaderState
           ? "Searching …"
           : reader.isResumed
             ? "This search was stopped before"
-            : "Nothing found so far";
+            : "No hit so far";
   const facts = isComplete
     ? []
     : [until, total > 0 && `${bytes(total)} to read`, plan?.isSlow && isReading && "each record has to be decoded"];

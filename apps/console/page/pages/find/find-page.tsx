@@ -157,10 +157,10 @@ function Progress({ reader, state, found }: { reader: RecordReader; state: Reade
           ? "Nothing more found: the rest was read"
           : "Nothing found: everything was read"
         : isReading
-          ? "Nothing found yet"
+          ? "Searching …"
           : reader.isResumed
             ? "This search was stopped before"
-            : "Nothing found so far";
+            : "No hit so far";
   return (
     <section class="card search-progress">
       <div class="row wrap">
