@@ -34,7 +34,7 @@ describe.skipIf(findBrowser() === null)("the console's page with a login", () =>
   afterAll(() => lab?.[Symbol.asyncDispose]());
 
   test(
-    "a record that is being written outlives the session",
+    "check 55: a record that is being written outlives the session",
     async () => {
       const { page } = await lab.open("#/topics/orders");
       const logIn = async (password: string): Promise<void> => {

@@ -5,6 +5,8 @@ import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 
+/** How long a test waits for one thing on a page. It is long, so that a busy machine fails no test. */
+export const stepMsMax = 60_000;
 const names = ["chromium", "chromium-browser", "google-chrome"];
 
 /** The path of a browser, or null where there is none: tests are then skipped. */
@@ -51,6 +53,7 @@ export async function openPage(
     timezoneId: "Europe/Vienna",
     ...options,
   });
+  context.setDefaultTimeout(stepMsMax);
   const page = await context.newPage();
   const faults: string[] = [];
   page.on("pageerror", (error) => faults.push(`error: ${error.message}`));

@@ -1,15 +1,11 @@
-// What tests of the console's page need: a cluster with the data of a small shop, the console for this cluster, and a browser.
-import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+// What tests of the console's page need: a cluster, the console for this cluster, and a browser.
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { startConsole } from "@blumfeld/console";
-import { startService } from "@blumfeld/service";
-import { sqlServiceOf } from "@blumfeld/sql";
-import { type RunningBroker, type StartOptions, startBroker } from "blumfeld";
 import type { Browser, BrowserContextOptions } from "playwright-core";
 import { buildConsole } from "../../../tools/build/console.mjs";
 import { type OpenedPage, openPage, startBrowser } from "./browser.ts";
+import { LabCluster, type LabOptions, startParts } from "./lab-cluster.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -21,91 +17,18 @@ export async function buildPage(): Promise<void> {
   if (Math.max(...files.map(changedMs)) > changedMs(join(root, "dist/console/manifest.json"))) await buildConsole(root);
 }
 
-export interface LabOptions {
-  /** Settings of the broker and of the console. */
-  readonly broker?: Readonly<Record<string, string | number>>;
-  readonly console?: Readonly<Record<string, string>>;
-  /** Whether a SQL gateway runs beside the broker. */
-  readonly hasSql?: boolean;
-  /** Whether the broker keeps its data on disk, so that it can be stopped and started again. */
-  readonly isStored?: boolean;
-}
-
-/** The lab's broker. `stop` returns a function that starts it again, at the same address and with the same data. */
-class LabBroker {
-  readonly #options: StartOptions;
-  #broker: RunningBroker;
-
-  private constructor(options: StartOptions, broker: RunningBroker) {
-    this.#options = options;
-    this.#broker = broker;
-  }
-
-  static async start({ broker, isStored }: LabOptions): Promise<LabBroker> {
-    const properties = { "group.initial.rebalance.delay.ms": 0, ...broker };
-    const options: StartOptions =
-      isStored === true
-        ? { dataDirectory: mkdtempSync(join(tmpdir(), "blumfeld-console-")), port: 0, properties }
-        : { storage: "memory", port: 0, properties };
-    return new LabBroker(options, await startBroker(options));
-  }
-
-  get bootstrap(): string {
-    return this.#broker.bootstrap;
-  }
-
-  async stop(): Promise<() => Promise<void>> {
-    const { port } = this.#broker;
-    await this.#broker.close();
-    return async () => {
-      this.#broker = await startBroker({ ...this.#options, port });
-    };
-  }
-
-  async close(): Promise<void> {
-    await this.#broker.close();
-    const { dataDirectory } = this.#options;
-    if (dataDirectory !== undefined) rmSync(dataDirectory, { recursive: true, force: true });
-  }
-}
-
-export class ConsoleLab implements AsyncDisposable {
-  readonly broker: LabBroker;
-  readonly bootstrapServers: string;
-  readonly url: string;
+export class ConsoleLab extends LabCluster {
   readonly browser: Browser;
-  readonly #closers: readonly (() => PromiseLike<unknown>)[];
   readonly #pages: OpenedPage[] = [];
 
-  private constructor(
-    broker: LabBroker,
-    url: string,
-    browser: Browser,
-    closers: readonly (() => PromiseLike<unknown>)[],
-  ) {
-    this.broker = broker;
-    this.bootstrapServers = broker.bootstrap;
-    this.url = url;
+  private constructor(parts: Awaited<ReturnType<typeof startParts>>, browser: Browser) {
+    super(parts);
     this.browser = browser;
-    this.#closers = closers;
   }
 
-  static async start(options: LabOptions = {}): Promise<ConsoleLab> {
+  static override async start(options: LabOptions = {}): Promise<ConsoleLab> {
     await buildPage();
-    const broker = await LabBroker.start(options);
-    const bootstrapServers = broker.bootstrap;
-    const gateway =
-      options.hasSql === true ? await startService(sqlServiceOf([]), { bootstrapServers, port: 0 }) : null;
-    const services: Readonly<Record<string, string>> = gateway === null ? {} : { "blumfeld.sql.url": gateway.url };
-    const web = await startConsole({ bootstrapServers, port: 0, properties: { ...services, ...options.console } });
-    const browser = await startBrowser();
-    const closers = [
-      () => browser.close(),
-      () => web[Symbol.asyncDispose](),
-      async () => gateway?.close(),
-      () => broker.close(),
-    ];
-    return new ConsoleLab(broker, web.url, browser, closers);
+    return new ConsoleLab(await startParts(options), await startBrowser());
   }
 
   /** Opens a page of the console in a new browser profile. `hash`: the page's address, which begins with `#`. */
@@ -123,7 +46,8 @@ export class ConsoleLab implements AsyncDisposable {
     return pages.flatMap((opened) => opened.faults);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const close of this.#closers) await close();
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await this.browser.close();
+    await super[Symbol.asyncDispose]();
   }
 }

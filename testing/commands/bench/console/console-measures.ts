@@ -35,6 +35,7 @@ const noteTimes = `{
   }).observe(document, { subtree: true, childList: true });
 }`;
 
+/** The first two figures belong to acceptance check 2, the next two to check 6, and the two about following to check 13. */
 export const consoleFigures: readonly Figure[] = [
   { name: "loaded for the first page", unit: "KB", better: "lower", bound: 300 },
   { name: "first words from the cluster", unit: "ms", better: "lower", bound: 1000 },

@@ -1,42 +1,18 @@
-// Checks every page of the console, light and dark, wide and narrow: axe-core must find nothing, no page may have to be scrolled sideways, no link or button
-// may be too small, and the content security policy must have nothing to report. `npm run compat -- console` runs this test.
-import { writeFileSync } from "node:fs";
+// Checks every page of the console, light and dark, wide and narrow: it must look like its stored screenshot, axe-core must find nothing, it must not have to be
+// scrolled sideways, no link or button may be too small, and the content security policy must have nothing to report. `npm run compat -- console` runs this test.
+import { mkdirSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Consumer, Producer } from "@blumfeld/client";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { accessibilityFindings, pictureOf } from "../../../support/console/browser.ts";
-import { ConsoleLab } from "../../../support/console/lab.ts";
-import { fillShop, longName } from "../../../support/console/shop.ts";
+import type { Page } from "playwright-core";
+import { describe, expect, test } from "vitest";
+import { accessibilityFindings, stepMsMax } from "../../../support/console/browser.ts";
+import { fillAll, type ShownPage, show } from "./every-page.ts";
+import { differingPixelsMax, makeSteady, Screenshots } from "./screenshots.ts";
+import { isAsked, labFor, patiently, testMsMax } from "./suite.ts";
 
-const pictures = fileURLToPath(new URL("../../../../docs/console", import.meta.url));
-
-/** For each page: its address after the `#`, and a selector for something that is there when the page is complete. */
-const pages: readonly (readonly [hash: string, ready: string])[] = [
-  ["#/", ".findings li"],
-  ["#/checks", ".findings li"],
-  ["#/topics", "td .opener"],
-  ["#/compare?topics=orders,payments,users", "tbody tr:nth-child(3)"],
-  ["#/topics/orders", "td .opener"],
-  ["#/topics/odd?open=0@0", ".panel .headers"],
-  ["#/topics/empty", ".empty"],
-  [`#/topics/${longName}`, ".empty"],
-  ["#/topics/orders/partitions", "td .opener"],
-  ["#/topics/orders/settings", "td .opener"],
-  ["#/topics/orders/used-by", ".card .lines li"],
-  ["#/groups", "td .opener"],
-  ["#/group?id=billing", "td .opener"],
-  ["#/find?q=ord-1100", "td .opener"],
-  ["#/changes", ".page-head .facts:not(:empty)"],
-  ["#/access", ".cards .card"],
-  ["#/cluster", "td .opener"],
-  ["#/cluster/quorum", "td"],
-  ["#/cluster/moves", ".empty"],
-  ["#/cluster/transactions", ".empty"],
-  ["#/cluster/settings", "td .opener"],
-  ["#/cluster/features", ".lines li"],
-  ["#/nowhere", ".empty"],
-];
+const stored = fileURLToPath(new URL("screenshots", import.meta.url));
+const isStoring = process.env.BLUMFELD_SCREENSHOTS === "1";
 
 /** Finds links and buttons that are smaller than 24 × 24 pixels. WCAG 2.5.8 allows smaller ones only within text. */
 const smallTargets = `[...document.querySelectorAll("button, a, input, select")].filter((element) => {
@@ -46,87 +22,95 @@ const smallTargets = `[...document.querySelectorAll("button, a, input, select")]
   return isShown && Math.min(width, target.getBoundingClientRect().height) < 23.5;
 }).map((element) => element.outerHTML.slice(0, 120))`;
 
-describe.skipIf(process.env.BLUMFELD_CONSOLE !== "1")("every page of the console", () => {
-  let lab: ConsoleLab;
-  beforeAll(async () => {
-    const names = { "blumfeld.cluster.label": "shop", "blumfeld.cluster.environment": "test" };
-    lab = await ConsoleLab.start({ console: names });
-    await fillShop(lab.bootstrapServers);
-  }, 120_000);
-  afterEach(async () => expect(await lab.closePages()).toEqual([]));
-  afterAll(() => lab?.[Symbol.asyncDispose]());
+/** Waits until the page looks like the stored screenshot. If it does not within `waitMs`, returns a sentence that names a file with what the page looks like. */
+async function differenceOf(screenshots: Screenshots, page: Page, name: string, waitMs = stepMsMax): Promise<string[]> {
+  const untilMs = performance.now() + waitMs;
+  for (;;) {
+    const pixels = await screenshots.differingPixels(page, join(stored, `${name}.webp`));
+    if (pixels <= differingPixelsMax) return [];
+    if (performance.now() > untilMs) {
+      const path = join(tmpdir(), `blumfeld-console-${name}.png`);
+      await page.screenshot({ path, caret: "initial" });
+      return [`${name}: ${pixels} pixels differ, see ${path}`];
+    }
+    await page.waitForTimeout(1000);
+  }
+}
+
+describe.skipIf(!isAsked)("every page of the console", { timeout: 2 * testMsMax }, () => {
+  let pages: readonly ShownPage[];
+  const names = { "blumfeld.cluster.label": "shop", "blumfeld.cluster.environment": "test" };
+  const lab = labFor({ console: names, services: ["registry", "connect", "sql"] }, async (started) => {
+    pages = await fillAll(started);
+  });
+
+  async function open(colorScheme: "light" | "dark", width: number): Promise<Page> {
+    return (await lab().open("#/", { colorScheme, viewport: { width, height: width < 640 ? 844 : 800 } })).page;
+  }
 
   test.each([
     ["light", 1280],
     ["dark", 1280],
     ["light", 390],
     ["dark", 390],
-  ] as const)(
-    "%s, %i pixels wide",
-    async (colorScheme, width) => {
-      const { page } = await lab.open("#/", { colorScheme, viewport: { width, height: width < 640 ? 844 : 800 } });
-      const findings: string[] = [];
-      for (const [hash, ready] of pages) {
-        await page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
-        const isReady = await page
-          .locator(ready)
-          .first()
-          .waitFor()
-          .then(
-            () => true,
-            () => false,
-          );
-        if (!isReady) findings.push(`${hash}: ${ready} did not appear`);
-        for (const finding of await accessibilityFindings(page)) findings.push(`${hash}: ${finding}`);
-        const over = (await page.evaluate("document.documentElement.scrollWidth - innerWidth")) as number;
-        if (over > 0) findings.push(`${hash}: ${over} pixels wider than the window`);
-        for (const target of (await page.evaluate(smallTargets)) as string[])
-          findings.push(`${hash}: small: ${target}`);
-      }
-      expect(findings).toEqual([]);
-    },
-    600_000,
-  );
-
-  test("at 400 % zoom nothing has to be scrolled sideways", async () => {
-    const { page } = await lab.open("#/", { viewport: { width: 320, height: 256 } });
-    for (const [hash, ready] of pages) {
-      await page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
-      await page.locator(ready).first().waitFor();
-      expect(`${hash} ${await page.evaluate("document.documentElement.scrollWidth")}`).toBe(`${hash} 320`);
+  ] as const)("checks 54, 58 and 59: %s, %i pixels wide", async (colorScheme, width) => {
+    const page = await open(colorScheme, width);
+    const findings: string[] = [];
+    for (const shown of pages) {
+      const [name] = shown;
+      await show(page, shown);
+      for (const finding of await accessibilityFindings(page)) findings.push(`${name}: ${finding}`);
+      const over = (await page.evaluate("document.documentElement.scrollWidth - innerWidth")) as number;
+      if (over > 0) findings.push(`${name}: ${over} pixels wider than the window`);
+      for (const target of (await page.evaluate(smallTargets)) as string[]) findings.push(`${name}: small: ${target}`);
     }
-  }, 300_000);
+    expect(findings).toEqual([]);
+  });
 
-  test.skipIf(process.env.BLUMFELD_PICTURES !== "1")(
-    "the pictures of docs/console.md",
-    async () => {
-      const { page } = await lab.open("#/", { viewport: { width: 1200, height: 700 } });
-      // Write records for some minutes, so that the charts have something to show.
-      const { bootstrapServers } = lab;
-      await using producer = new Producer({ bootstrapServers });
-      // The group `shipping` never gets past the first record of one partition.
-      const group = { groupId: "shipping", clientId: "shipping-1", autoCommit: false } as const;
-      await using consumer = new Consumer({ bootstrapServers, ...group, autoOffsetReset: "earliest" });
-      consumer.subscribe(["payments"]);
-      for (let second = 0; second < 150; second++) {
-        const count = 40 + Math.round(25 * Math.sin(second / 12));
-        await producer.send(Array.from({ length: count }, () => ({ topic: "payments", value: '{"amount":33.5}' })));
-        const read = new Map((await consumer.poll(500)).map(({ offset, partition }) => [partition, offset + 1]));
-        const offsets = [...read].map(([partition, offset]) => ({ partition, offset: partition === 0 ? 0 : offset }));
-        await consumer.commit(offsets.map((place) => ({ topic: "payments", ...place })));
-        await page.waitForTimeout(500);
+  test("check 59: at 400 % zoom nothing has to be scrolled sideways", async () => {
+    const { page } = await lab().open("#/", { viewport: { width: 320, height: 256 } });
+    for (const shown of pages) {
+      await show(page, shown);
+      expect(await page.evaluate("document.documentElement.scrollWidth"), shown[0]).toBe(320);
+    }
+  });
+
+  test.each([
+    ["light", 1280],
+    ["dark", 390],
+  ] as const)("%s and %i pixels wide, each page looks like its stored screenshot", async (colorScheme, width) => {
+    const page = await open(colorScheme, width);
+    await using empty = await lab().browser.newPage();
+    const screenshots = new Screenshots(empty);
+    await makeSteady(page);
+    const differences: string[] = [];
+    for (const shown of pages) {
+      const name = `${shown[0]}-${width}`;
+      await show(page, shown);
+      if (isStoring) {
+        await expect.poll(() => page.locator(".waiting, .wait").count(), patiently).toBe(0);
+        await page.waitForTimeout(1000);
+        mkdirSync(stored, { recursive: true });
+        await screenshots.store(page, join(stored, `${name}.webp`));
       }
-      const shots = [
-        ["overview", "#/", ".needs a[href='#/checks']"],
-        ["records", "#/topics/orders?open=11@99", ".panel .headers"],
-        ["group", "#/group?id=shipping", "td .opener"],
-      ] as const;
-      for (const [name, hash, ready] of shots) {
-        await page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
-        await page.locator(ready).first().waitFor();
-        writeFileSync(join(pictures, `${name}.webp`), await pictureOf(page));
-      }
-    },
-    400_000,
-  );
+      // Once the test has failed, it waits only briefly for each further page, so that it can name all that differ.
+      differences.push(...(await differenceOf(screenshots, page, name, differences.length > 0 ? 5000 : undefined)));
+    }
+    expect(differences.join("; ")).toBe("");
+  });
+
+  test("the comparison ignores another font and other numbers, and notices a missing word", async () => {
+    const page = await open("light", 1280);
+    await using empty = await lab().browser.newPage();
+    const screenshots = new Screenshots(empty);
+    await makeSteady(page);
+    await show(page, pages.find(([name]) => name === "features")!);
+    await page.evaluate(`document.documentElement.style.setProperty("--face", "serif")`);
+    await page.evaluate(`document.querySelector(".lines li .muted").textContent = "of 12,345"`);
+    expect(await differenceOf(screenshots, page, "features-1280")).toEqual([]);
+    await page.evaluate(`document.querySelector(".lines li span:nth-child(2)").textContent = "0"`);
+    expect(await screenshots.differingPixels(page, join(stored, "features-1280.webp"))).toBeGreaterThan(
+      differingPixelsMax,
+    );
+  });
 });

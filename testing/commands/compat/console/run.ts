@@ -1,13 +1,31 @@
 // npm run compat -- console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own; `npm test` leaves
-// them out because they take minutes. With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written anew.
+// them out because they take minutes. With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written anew. With BLUMFELD_SCREENSHOTS=1, the
+// screenshots that the pages are compared with are written anew.
 import { findBrowser, noBrowser } from "../../../support/console/browser.ts";
 import { judge } from "../runner/checks.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";
 
 export const consoleRun = "console";
-const files = ["pages", "records", "changing", "living", "many", "sql"];
-const deadlineMs = 1_800_000;
+const files = [
+  "starting",
+  "pages",
+  "records",
+  "searching",
+  "values",
+  "groups",
+  "changing",
+  "commands",
+  "services",
+  "sql",
+  "rights",
+  "keyboard",
+  "living",
+  "many",
+  "half-cluster",
+  "pictures",
+];
+const deadlineMs = 3_600_000;
 
 export async function runConsole({
   say,
