@@ -52,9 +52,13 @@ export interface Readers {
 
 /**
  * Each time the groups are read, the console also finds out how long the next record of a group has been waiting to be read. It does this for at most this many
- * groups, those that are the most records behind.
+ * groups that are reading, those that are the most records behind.
  */
 const timesPerRoundMax = 200;
+/** The time for a group that stands still is looked up only once, so more of these fit in a round. Such a group may have waited longest with only a few records. */
+const stillTimesPerRoundMax = 2_000;
+/** Each time the groups are read, at most this many records of one partition are looked up, because each takes a request of its own. */
+const requestsOfPartitionMax = 200;
 const rebalanceWindowMs = 600_000;
 const shareGroupsMax = 200;
 /** The offsets of at most this many groups are read at once. */
@@ -160,7 +164,7 @@ export class GroupWatch {
       nowMs,
       sums(({ written }) => written),
     );
-    await Promise.all([this.#readTimes(facts), this.#members.read(groups)]);
+    await Promise.all([this.#readTimes(facts, nowMs), this.#members.read(groups)]);
     this.#states = new Map(facts.map((fact) => [fact.listed.groupId, this.#stateFrom(fact, nowMs)]));
     this.#readers = readersByTopic(this.#states.values());
   }
@@ -242,31 +246,35 @@ export class GroupWatch {
     return { listed, offsets, behind, done, lost, written, behindPlaces };
   }
 
-  /** For the groups that are furthest behind, finds out since when their next record has been waiting. */
-  async #readTimes(facts: readonly GroupFigures[]): Promise<void> {
-    const furthest = facts
+  /** For the groups that are behind, finds out since when their next record has been waiting. */
+  async #readTimes(facts: readonly GroupFigures[], nowMs: number): Promise<void> {
+    // Known times are kept, so only groups that have moved on since the last round cost a request.
+    const unknown = facts
       .filter(({ behindPlaces }) => behindPlaces.length > 0)
       .sort((one, other) => other.behind - one.behind)
-      .slice(0, timesPerRoundMax)
-      .map(({ behindPlaces }) => largestOf(behindPlaces));
-    // For each of these groups, the time of the record that it reads next is looked up. Known times are kept, so only groups that have moved on since the last
-    // round cost a request.
-    const places = furthest.map(({ behind, committed, partition, topic }) => ({
-      topic,
-      partition,
-      offset: committed,
-      end: committed + behind,
-    }));
+      .map(({ behindPlaces }) => {
+        const { behind, committed, partition, stillSinceMs, topic } = largestOf(behindPlaces);
+        // In the first round, no group is known to have moved.
+        const isStill = stillSinceMs < nowMs || this.#states.size === 0;
+        return { topic, partition, offset: committed, end: committed + behind, isStill };
+      })
+      .filter((place) => this.waiting.next(place) === undefined);
+    const places = [
+      ...unknown.filter(({ isStill }) => !isStill).slice(0, timesPerRoundMax),
+      ...unknown.filter(({ isStill }) => isStill).slice(0, stillTimesPerRoundMax),
+    ];
     const unique = new Map(places.map((place) => [`${place.topic}-${place.partition}@${place.offset}`, place]));
+    // One request can read only one offset of each partition. So the second place in a partition is read in a second round, and so on.
     const rounds: (typeof places)[] = [];
+    const countOfPartition = new Map<string, number>();
     for (const place of unique.values()) {
-      const round = rounds.find(
-        (one) => !one.some(({ partition, topic }) => topic === place.topic && partition === place.partition),
-      );
-      if (round === undefined) rounds.push([place]);
-      else round.push(place);
+      const name = `${place.topic}-${place.partition}`;
+      const round = countOfPartition.get(name) ?? 0;
+      countOfPartition.set(name, round + 1);
+      rounds[round] ??= [];
+      rounds[round].push(place);
     }
-    for (const round of rounds) await this.waiting.read(round);
+    for (const round of rounds.slice(0, requestsOfPartitionMax)) await this.waiting.read(round);
   }
 
   #stateFrom({ behind, behindPlaces, listed, lost, offsets }: GroupFigures, nowMs: number): GroupState {
