@@ -1,6 +1,6 @@
 // `blum acl`: lists, adds and removes ACLs, and shows who may do something.
 import { type Acl, type AclFilter, aclOperations, aclResourceTypes } from "@blumfeld/client";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { askedOf, operationOf, patternOf, resourceText } from "../access/acl-text.ts";
 import { authorizerOf } from "../access/authorizer-of.ts";
 import { CliFailure } from "../base/failure.ts";
@@ -23,6 +23,7 @@ interface FilterFlags extends ConnectionFlags {
   readonly principal?: string;
   readonly host?: string;
   readonly operation?: string;
+  readonly permission?: "allow" | "deny";
 }
 
 export function createAclCommand(io: CliIo): Command {
@@ -33,7 +34,13 @@ export function createAclCommand(io: CliIo): Command {
     withConnection(command)
       .option("--principal <principal>", "only ACLs of this principal, such as User:alice")
       .option("--host <address>", "only ACLs for this host")
-      .option("--operation <operation>", "only ACLs for this operation, such as read");
+      .option("--operation <operation>", "only ACLs for this operation, such as read")
+      .addOption(
+        new Option("--permission <permission>", "only ACLs that allow, or only those that deny").choices([
+          "allow",
+          "deny",
+        ]),
+      );
   filtered(acl.command("list [resource]").description("all ACLs, or those that apply to a resource")).action(
     (resource: string | undefined, flags: FilterFlags) => list(io, resource, flags),
   );
@@ -156,10 +163,11 @@ function showAcls(io: CliIo, flags: ConnectionFlags, acls: readonly Acl[]): void
   );
 }
 
-function filterOf({ host, operation, principal }: FilterFlags): AclFilter {
+function filterOf({ host, operation, permission, principal }: FilterFlags): AclFilter {
   return {
     ...(principal === undefined ? {} : { principal }),
     ...(host === undefined ? {} : { host }),
     ...(operation === undefined ? {} : { operation: operationOf(operation) }),
+    ...(permission === undefined ? {} : { permission }),
   };
 }

@@ -22,6 +22,7 @@ const hostFlags = ({ host }: AccessEntry): string[] => (host === "*" ? [] : ["--
 
 const addLine = (entry: AccessEntry): string =>
   blum("acl", "add", entry.permission, entry.principal, entry.operation, resourceOf(entry), ...hostFlags(entry));
+/** The command names every field of the entry, because `blum acl remove` removes all entries that match the fields that it is given. */
 const removeLine = (entry: AccessEntry): string =>
   blum(
     "acl",
@@ -31,7 +32,10 @@ const removeLine = (entry: AccessEntry): string =>
     entry.principal,
     "--operation",
     entry.operation,
-    ...hostFlags(entry),
+    "--permission",
+    entry.permission,
+    "--host",
+    entry.host,
   );
 
 const sentence = (entry: AccessEntry): string =>

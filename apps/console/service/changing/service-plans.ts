@@ -25,6 +25,9 @@ const isType = (type: string): type is SchemaType => Object.hasOwn(extensions, t
 /** A shell command that writes a text to a file, whatever characters the text has. */
 const writeFile = (name: string, text: string): string => `printf '%s' ${shellWord(text)} > ${shellWord(name)}`;
 
+/** The address of a path in the registry, for `curl`. As with `blum schema`, the variable BLUM_REGISTRY can name another registry than the console's. */
+const curlAddress = ({ url }: Target, path: string): string => `\${BLUM_REGISTRY:-${shellWord(url)}}${shellWord(path)}`;
+
 export const planSchema: Planner<"schema.register"> = async (asked, { references = [], subject, text, type }) => {
   if (!isType(type)) throw badRequest(`${type} is no type of schema`, `use ${Object.keys(extensions).join(", ")}`);
   const registry = registryOf(asked);
@@ -61,7 +64,7 @@ export const planDeleteSchema: Planner<"schema.delete"> = async (asked, { subjec
         warning("New records can no longer be written with it. Old ones can still be read by its id."),
         info("It is kept as deleted, and can be registered again."),
       ],
-      commands: [`curl -X DELETE ${shellWord(`${target.url}${path}`)}`],
+      commands: [`curl -X DELETE ${curlAddress(target, path)}`],
       delayMs: regretMs,
     }),
     apply: () => one(subject, () => registryCall(target, "DELETE", path), "It is deleted."),
@@ -84,7 +87,7 @@ export const planCompatibility: Planner<"schema.setCompatibility"> = async (aske
       effects: [
         info(level === null ? "The registry's own level applies." : `New versions have to be compatible by ${level}.`),
       ],
-      commands: [`curl -X ${method} ${shellWord(`${target.url}${path}`)}${data}`],
+      commands: [`curl -X ${method} ${curlAddress(target, path)}${data}`],
     }),
     apply: () =>
       one(subject ?? "all subjects", () => registryCall(target, method, path, body), "The level applies from now on."),

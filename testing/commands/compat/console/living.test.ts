@@ -60,7 +60,8 @@ describe.skipIf(!isAsked)("the page of a living cluster", { timeout: testMsMax }
   });
 
   test("check 15: a tab that nobody sees asks for nothing", async () => {
-    const { page } = await lab().open("#/topics/first?follow");
+    await lab().admin.createTopic({ name: "unseen", partitions: 1 });
+    const { page } = await lab().open("#/topics/unseen?follow");
     const open = new Set<unknown>();
     page.on("request", (request) => open.add(request));
     page.on("requestfinished", (request) => open.delete(request));
