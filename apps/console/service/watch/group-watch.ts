@@ -55,7 +55,9 @@ export interface Readers {
  * groups that are reading, those that are the most records behind.
  */
 const timesPerRoundMax = 200;
-/** The time for a group that stands still is looked up only once, so more of these fit in a round. Such a group may have waited longest with only a few records. */
+/**
+ * The time for a group that stands still is looked up only once, so more of these fit in a round. Such a group may have waited longest with only a few records.
+ */
 const stillTimesPerRoundMax = 2_000;
 /** Each time the groups are read, at most this many records of one partition are looked up, because each takes a request of its own. */
 const requestsOfPartitionMax = 200;

@@ -1,5 +1,6 @@
-// Checks every page of the console, light and dark, wide and narrow: it must look like its stored screenshot, axe-core must find nothing, it must not have to be
-// scrolled sideways, no link or button may be too small, and the content security policy must have nothing to report. `npm run compat -- console` runs this test.
+// Checks every page of the console, light and dark, wide and narrow: it must look like its stored screenshot, axe-core must find nothing, it must not have to
+// be scrolled sideways, no link or button may be too small, and the content security policy must have nothing to report. `npm run compat -- console` runs this
+// test.
 import { mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +23,9 @@ const smallTargets = `[...document.querySelectorAll("button, a, input, select")]
   return isShown && Math.min(width, target.getBoundingClientRect().height) < 23.5;
 }).map((element) => element.outerHTML.slice(0, 120))`;
 
-/** Waits until the page looks like the stored screenshot. If it does not within `waitMs`, returns a sentence that names a file with what the page looks like. */
+/**
+ * Waits until the page looks like the stored screenshot. If it does not within `waitMs`, returns a sentence that names a file with what the page looks like.
+ */
 async function differenceOf(screenshots: Screenshots, page: Page, name: string, waitMs = stepMsMax): Promise<string[]> {
   const untilMs = performance.now() + waitMs;
   for (;;) {

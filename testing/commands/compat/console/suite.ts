@@ -11,7 +11,10 @@ export const testMsMax = 600_000;
 /** The options of `expect.poll` for something that a page shows sooner or later. */
 export const patiently = { timeout: stepMsMax, interval: 250 };
 
-/** Starts a lab before the tests of a `describe`, and lets `fill` prepare it. A test fails if one of its pages reports a fault. Returns a function that returns the lab. */
+/**
+ * Starts a lab before the tests of a `describe`, and lets `fill` prepare it. A test fails if one of its pages reports a fault. Returns a function that returns
+ * the lab.
+ */
 export function labFor(options: LabOptions, fill?: (lab: ConsoleLab) => Promise<unknown>): () => ConsoleLab {
   let lab: ConsoleLab;
   beforeAll(async () => {
