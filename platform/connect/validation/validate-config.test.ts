@@ -65,12 +65,12 @@ describe("a configuration with placeholders", () => {
     expect(errors.join()).not.toMatch(/sesame|=xy/);
   });
 
-  test.each([
+  test.each<Config>([
     { transforms: secret("word") },
     { predicates: `first,${secret("word")}` },
     { "connector.class": "JdbcSource", mode: "bulk", "table.include.list": `(${secret("word")},other` },
   ])("shows no part of a value either: %j", async (settings) => {
-    const answer = await validateConfig(table, worker, { ...sink, ...(settings as Config) });
+    const answer = await validateConfig(table, worker, { ...sink, ...settings });
     expect(answer.error_count).toBeGreaterThan(0);
     expect(JSON.stringify(answer)).not.toContain("sesame");
   });
