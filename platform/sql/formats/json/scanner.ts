@@ -171,7 +171,10 @@ export class JsonScanner {
     if (!this.takes(0x5d)) this.fail("',' or ']'");
   }
 
-  /** Moves past the field's name and colon and returns true if the next field is the expected one. `quoted` is the expected name in its quotes. The scanner must be at a quote. */
+  /**
+   * Moves past the field's name and colon and returns true if the next field is the expected one. `quoted` is the expected name in its quotes. The scanner must
+   * be at a quote.
+   */
   isField(quoted: string): boolean {
     const { at: start, text } = this;
     // In V8, `startsWith` with a position is several times slower than this loop.
