@@ -34,7 +34,8 @@ export class CachedBlocks implements BlockSource {
   }
 }
 
-const pieceBytes = 256 * 1024;
+/** How much of a run is read at once. A merge has such a piece in memory for each of its runs, of which there may be dozens. */
+const pieceBytes = 64 * 1024;
 
 export class ScannedBlocks implements BlockSource {
   readonly #run: Run;

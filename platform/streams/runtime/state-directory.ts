@@ -14,7 +14,7 @@ import type { StoreType } from "../stores/options.ts";
 
 /** All stores of a thread share this memory: `cacheBytes` for data that was read from disk, and `changesBytes` for their newest changes. */
 const cacheBytes = 32 * 1024 * 1024;
-const changesBytes = 32 * 1024 * 1024;
+const changesBytes = 16 * 1024 * 1024;
 const usedFile = "last-used";
 /** The file `last-used` of a task is written again after this time at the earliest. */
 const markEveryMs = 60_000;

@@ -111,8 +111,8 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const isolationLevel = isExactlyOnce ? "read_committed" : "read_uncommitted";
   const newConsumer = (kind: Parameters<typeof consumerSettings>[1]) => {
     const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(clients, kind) };
-    // For the same reason as `partitionBytesMax` is small, an input is fetched only one answer ahead, and not two.
-    if (kind === "mainConsumer") own.partitionBufferBytes ??= own.partitionBytesMax;
+    // For the same reason as `partitionBytesMax` is small, a partition is fetched only one answer ahead, and not two.
+    own.partitionBufferBytes ??= own.partitionBytesMax;
     return new Consumer({ ...client, ...own, isolationLevel, autoOffsetReset: "earliest" });
   };
   const consumer = newConsumer("mainConsumer");
