@@ -55,8 +55,8 @@ const computed = new Set(["b", "window_start", "window_end", "c", "s"]);
 
 const windowCases = cases.filter(({ error, fault, mode = "streaming", query, schema = [], setup, sources }) => {
   const found = windowQuery.exec(query ?? "");
-  // In SQL without PARTITION BY, a session contains rows with any value of `b`. In a stream with the key `b`, it contains only rows with the same `b`. So
-  // queries for sessions are left out if they also group by the column `b`.
+  // This test skips recorded queries that group session windows by the column `b`, because a stream cannot compute the same. Their SQL builds each session
+  // from the rows of all values of `b`, whereas a stream that is keyed by `b` builds separate sessions for each value.
   if (found === null || (found[1] === "SESSION" && found[4] !== undefined)) return false;
   const rows = (sources.t ?? []) as readonly Values[];
   return (
