@@ -3,6 +3,7 @@
 import type { Clock, Timers } from "@blumfeld/core/base";
 import type { Failure, Part } from "../../contract/index.ts";
 import { failureOf } from "./console-error.ts";
+import { WorkPause } from "./work-pause.ts";
 
 export interface KeptPorts {
   readonly clock: Clock;
@@ -12,9 +13,6 @@ export interface KeptPorts {
 /** How long a page waits for a value that is being read. It then shows what is there, and asks again for the rest. */
 export const waitMsMax = 1_500;
 
-/** At most this share of the time is spent on reading a value. So a value that takes long to read, as in a large cluster, is read less often. */
-const workShareMax = 0.05;
-
 const stillReading: Failure = { code: "READING", message: "this is still being read", nextStep: "it comes by itself" };
 
 export class Kept<Value> {
@@ -23,7 +21,7 @@ export class Kept<Value> {
   #value: Value | null = null;
   #atMs = 0;
   #readMs = Number.NEGATIVE_INFINITY;
-  #tookMs = 0;
+  readonly #pause = new WorkPause();
   #readCount = 0;
   #error: Failure | null = null;
   #running: Promise<void> | null = null;
@@ -58,7 +56,7 @@ export class Kept<Value> {
    */
   freshen(ageMsMax: number): Promise<void> | null {
     const ageMs = this.#ports.clock.monotonicMs() - this.#readMs;
-    const isDue = ageMs > (ageMsMax === 0 ? 0 : Math.max(ageMsMax, this.#tookMs / workShareMax));
+    const isDue = ageMs > (ageMsMax === 0 ? 0 : Math.max(ageMsMax, this.#pause.ms));
     return isDue ? this.refresh() : null;
   }
 
@@ -105,7 +103,7 @@ export class Kept<Value> {
     try {
       this.#value = await this.#read();
       this.#atMs = clock.wallMs();
-      this.#tookMs = clock.monotonicMs() - startedMs;
+      this.#pause.noteRead(clock.monotonicMs() - startedMs);
       this.#readCount++;
       this.#error = null;
     } catch (error) {

@@ -13,6 +13,7 @@ import { CountHistory } from "../base/count-history.ts";
 import type { JsonText } from "../base/json-text.ts";
 import { Kept, type KeptPorts } from "../base/kept.ts";
 import { RowVersions } from "../base/row-versions.ts";
+import { WorkPause } from "../base/work-pause.ts";
 import { type KnownDisks, readDisks } from "./disks.ts";
 import { GroupWatch, groupRow } from "./group-watch.ts";
 import type { KnownTopic, TopicTable } from "./topic-table.ts";
@@ -32,8 +33,6 @@ const watchedMs = 30_000;
 const watchedEveryMs = 5_000;
 const idleEveryMs = 60_000;
 const idleMsMax = 3_600_000;
-/** Reading the cluster takes at most this share of the time. A large cluster, where it takes longer, is therefore read less often. */
-const workShareMax = 0.05;
 /** The space in use on a disk is measured once a minute. After this many measurements, the console begins to foretell when the disk will be full. */
 const diskMomentsMin = 10;
 const lookMsMax = 2_000;
@@ -86,6 +85,7 @@ export class ClusterView {
   readonly disks: Kept<KnownDisks>;
   readonly #topicRows: RowVersions<TopicRow>;
   readonly #groupRows: RowVersions<GroupRow>;
+  readonly #pause = new WorkPause();
   #usedMs: number;
   #timer: TimerHandle | null = null;
   #sampling: Promise<void> | null = null;
@@ -291,8 +291,8 @@ export class ClusterView {
         const idleMs = clock.monotonicMs() - this.#usedMs;
         if (idleMs > idleMsMax) this.#timer = null;
         else {
-          const tookMs = clock.monotonicMs() - startedMs;
-          this.#plan(Math.max(idleMs < watchedMs ? watchedEveryMs : idleEveryMs, tookMs / workShareMax));
+          this.#pause.noteRead(clock.monotonicMs() - startedMs);
+          this.#plan(Math.max(idleMs < watchedMs ? watchedEveryMs : idleEveryMs, this.#pause.ms));
         }
       });
     });
