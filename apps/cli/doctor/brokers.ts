@@ -13,11 +13,17 @@ function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || host.startsWith("127.");
 }
 
-/** Connects from this machine to the addresses that the brokers advertise to clients. */
+/** Connects from this machine to the addresses that the brokers advertise to clients. Fenced brokers are only named, because no client is sent there. */
 export async function checkListeners(admin: Admin, cluster: ClusterDescription, bootstrap: string): Promise<Finding[]> {
   const check = "listeners";
   const findings = await Promise.all(
-    cluster.nodes.map(async ({ host, nodeId, port }): Promise<Finding | null> => {
+    cluster.nodes.map(async ({ host, isFenced, nodeId, port }): Promise<Finding | null> => {
+      if (isFenced === true)
+        return warning(
+          check,
+          `broker ${nodeId} (${host}:${port}) is fenced: it is stopped, still starting, or cannot reach the controller`,
+          `start it or look at its log; if it is gone for good: blum kafka-cluster unregister --bootstrap-server ${bootstrap} --id ${nodeId}`,
+        );
       const place = `broker ${nodeId} advertises ${host}:${port}`;
       const bootstrapHost = bootstrap.split(",")[0]!.replace(/:\d+$/, "");
       if (isLoopback(host) && !isLoopback(bootstrapHost))

@@ -7,7 +7,7 @@ import { checkTransactions, lookAtPartitions } from "./partitions.ts";
 
 /** `bootstrap`: the address that was used to reach the cluster. */
 export async function checkCluster(admin: Admin, bootstrap: string): Promise<Finding[]> {
-  const cluster = await admin.describeCluster();
+  const cluster = await admin.describeCluster({ includeFencedBrokers: true });
   const partitions = guarded("replicas", () => lookAtPartitions(admin));
   const quorum = guarded("quorum", () => askQuorum(admin));
   const lists = await Promise.all([
