@@ -186,8 +186,10 @@ describe.skipIf(!isAsked)("records in the console", { timeout: testMsMax }, () =
 
   test("check 13: of 5,000 records a second for a minute, each is shown or named as passed by", async () => {
     await lab().admin.createTopic({ name: "flood", partitions: 3 });
+    // The page follows the topic from the moment at which it has read the newest records. They do not count as arrived.
+    await lab().producer.send({ topic: "flood", value: "before" });
     const { page } = await lab().open("#/topics/flood?follow");
-    await page.getByText("0 arrived").waitFor();
+    await page.locator("td .opener").first().waitFor();
     await lab().producer.send({ topic: "flood", value: "first" });
     await page.getByText("1 arrived").waitFor();
     const startedMs = performance.now();
