@@ -194,5 +194,6 @@ export function joinGlobalTable(
   const name = plan.nameOr(options.name, "KSTREAM-LEFTJOIN-");
   const create = (context: TaskContext) => new LookUp({ keyOf, join, needsRow, table: context.globalTable(storeName) });
   const node = new StreamProcessor(name, [stream.node], create, { changes: plan.unknownChange });
+  node.takesNullKeys = !needsRow;
   return { node: plan.add(node), serdes: { key: stream.serdes.key, value: null } };
 }
