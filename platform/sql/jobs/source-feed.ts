@@ -32,7 +32,7 @@ export class SourceFeed implements SourceOutput {
   readonly #options: SourceFeedOptions;
   readonly #splits = new Map<string, OpenSplit>();
   #rows = 0;
-  /** Whether a row could not be read or processed. */
+  /** Whether a row of this source could not be decoded or processed. */
   hasFailed = false;
 
   constructor(options: SourceFeedOptions) {

@@ -111,7 +111,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const isolationLevel = isExactlyOnce ? "read_committed" : "read_uncommitted";
   const newConsumer = (kind: Parameters<typeof consumerSettings>[1]) => {
     const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(clients, kind) };
-    // For the same reason as `partitionBytesMax` is small, a partition is fetched only one answer ahead, and not two.
+    // The consumer keeps only one fetch response per partition in advance, and not two, because bytes that wait long are freed late.
     own.partitionBufferBytes ??= own.partitionBytesMax;
     return new Consumer({ ...client, ...own, isolationLevel, autoOffsetReset: "earliest" });
   };

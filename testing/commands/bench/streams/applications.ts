@@ -16,7 +16,7 @@ export interface ApplicationPlan {
   readonly stateDirectory: string;
   /** The processor time is read when the application has read `first` orders, and again when it has read `last` orders. */
   readonly marks: readonly [first: number, last: number];
-  /** How many threads process the orders, apart from the main thread. Default: the main thread processes them. Java's application always has one. */
+  /** How many worker threads process the orders. Default: the main thread processes them. The application in Java ignores this, and has one stream thread. */
   readonly threads?: number;
 }
 
