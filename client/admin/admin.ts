@@ -477,7 +477,8 @@ export class Admin implements AsyncDisposable {
     if (target === "any") return this.#calls.any(key, body, options);
     if (target === "controller") return this.#calls.controller(key, body, options);
     if ("groupId" in target) return this.#calls.coordinator("group", target.groupId, key, body, options);
-    const ids = await this.#calls.brokerIds(options);
+    const isKnown = this.#calls.cluster.metadata.brokers.has(target.nodeId);
+    const ids = isKnown ? [target.nodeId] : await this.#calls.brokerIds(options);
     if (!ids.includes(target.nodeId)) {
       throw clientError(
         "CLIENT_INVALID_ARGUMENT",

@@ -104,12 +104,25 @@ export class AdminCalls {
     );
   }
 
-  /** The ids of all brokers in the metadata. */
-  async brokerIds({ signal, timeoutMs }: CallOptions): Promise<number[]> {
-    const { metadata } = this.cluster;
-    if (metadata.brokers.size === 0)
-      await this.cluster.retrying(() => untilAborted(metadata.refresh(), signal), { signal, timeoutMs });
+  /**
+   * The ids of the brokers that the cluster has now. The metadata is fetched anew, because it may be minutes old: a list of groups or transactions would
+   * silently lack those of a broker that has started since.
+   */
+  async brokerIds(options: CallOptions): Promise<number[]> {
+    await this.#refreshMetadata(options);
     return [...this.cluster.metadata.brokers.keys()].sort((one, other) => one - other);
+  }
+
+  /** Fetches the metadata if the client knows no broker yet. A request to a broker then need not fail once because that broker's address is unknown. */
+  async learnBrokers(options: CallOptions): Promise<void> {
+    if (this.cluster.metadata.brokers.size === 0) await this.#refreshMetadata(options);
+  }
+
+  #refreshMetadata({ signal, timeoutMs }: CallOptions): Promise<void> {
+    return this.cluster.retrying((_, stop) => untilAborted(this.cluster.metadata.refresh(), stop), {
+      signal,
+      timeoutMs,
+    });
   }
 
   #repeat<Answer>(

@@ -255,7 +255,7 @@ export async function describeLogDirs(
 ): Promise<LogDirDescription[]> {
   const ids = brokerIds ?? (await calls.brokerIds(options));
   const topics = options.topics?.map(({ name, partitions }) => ({ topic: name, partitions })) ?? null;
-  await calls.brokerIds(options);
+  await calls.learnBrokers(options);
   const described = await Promise.all(
     ids.map(async (brokerId): Promise<LogDirDescription[]> => {
       try {

@@ -137,7 +137,7 @@ export async function describeConfigs(
   resources: readonly ConfigResource[],
   options: DescribeConfigsOptions,
 ): Promise<DescribedConfigs[]> {
-  await calls.brokerIds(options);
+  await calls.learnBrokers(options);
   const described = await Promise.all(
     [...byBroker(resources)].map(async ([broker, asked]) => {
       const body = {
@@ -184,7 +184,7 @@ export async function alterConfigs(
   alterations: readonly ConfigAlteration[],
   options: CallOptions & { readonly validateOnly?: boolean },
 ): Promise<AlteredConfigs[]> {
-  await calls.brokerIds(options);
+  await calls.learnBrokers(options);
   const altered = await Promise.all(
     [...byBroker(alterations)].map(async ([broker, asked]) => {
       const body = {

@@ -56,7 +56,7 @@ async function coordinatorsOf(
     if (list === undefined) byNode.set(nodeId, [groupId]);
     else list.push(groupId);
   };
-  await calls.brokerIds(options);
+  await calls.learnBrokers(options);
   for (let at = 0; at < groupIds.length; at += groupsPerRequestMax) {
     const some = groupIds.slice(at, at + groupsPerRequestMax);
     const ask = async (): Promise<void> => {

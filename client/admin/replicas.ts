@@ -118,7 +118,7 @@ export async function moveReplicas(
   moves: readonly DirectoryMove[],
   options: CallOptions,
 ): Promise<(DirectoryMove & ItemResult)[]> {
-  await calls.brokerIds(options);
+  await calls.learnBrokers(options);
   const results: (DirectoryMove & ItemResult)[] = [];
   for (const brokerId of new Set(moves.map((move) => move.brokerId))) {
     const own = moves.filter((move) => move.brokerId === brokerId);

@@ -1,6 +1,8 @@
 // One or three nodes on a directory of their own. Any build can start them, one after another, on the same ports.
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ApiKey } from "@blumfeld/core/protocol";
+import { Asker } from "../../suites/coordinators/asker.ts";
 import { freePort, mustRun, type Service, startService } from "../compat/runner/process.ts";
 import { waitForBroker } from "../compat/runner/properties.ts";
 
@@ -81,6 +83,17 @@ export class ReleasedNodes {
       await waitForBroker(ports.plain, readyMsMax, () => service!.exitCode()).catch((error: Error) => {
         throw new Error(`${error.message}\n${readFileSync(logFile, "utf8").slice(-2000)}`);
       });
+    }
+    for (const { id, ports } of this.nodes) await this.#waitUntilAllListed(id, ports.plain);
+  }
+
+  /** A node answers before it has learned that the others run. Until then its metadata lacks them, and so would a list of the groups of all brokers. */
+  async #waitUntilAllListed(id: number, port: number): Promise<void> {
+    await using asker = new Asker([port]);
+    const untilMs = performance.now() + readyMsMax;
+    while ((await asker.ask(port, ApiKey.Metadata, 12, { topics: [] })).brokers.length < this.nodes.length) {
+      if (performance.now() > untilMs) throw new Error(`node ${id} did not list all nodes within ${readyMsMax} ms`);
+      await new Promise((wake) => setTimeout(wake, 50));
     }
   }
 
