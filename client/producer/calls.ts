@@ -150,6 +150,8 @@ export class SendListError extends KafkaError {
       cause: first,
     });
     this.results = results;
+    // Node.js and loggers print an error's enumerable fields. With `results` among them, one failed list would fill thousands of lines.
+    Object.defineProperty(this, "results", { enumerable: false });
   }
 }
 

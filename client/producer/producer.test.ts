@@ -1,5 +1,6 @@
 // Tests the producer against a model cluster, in simulated time.
 
+import { inspect } from "node:util";
 import { RecordBatchView } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type ProduceRequest } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -228,6 +229,7 @@ describe("lists", () => {
       { offset: 1 },
       { code: "CLIENT_INVALID_ARGUMENT" },
     ]);
+    expect(inspect(error)).not.toContain("results: [");
   });
 
   test("an unknown topic holds up its own records only", async () => {
