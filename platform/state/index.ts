@@ -1,4 +1,5 @@
 // State stores of the stream engine: sorted keys and values, in memory and on disk.
+export { ChangeList } from "./base/change-list.ts";
 export { StateDamagedError } from "./base/damaged.ts";
 export { KeySpace } from "./base/key-space.ts";
 export {
@@ -10,6 +11,7 @@ export {
   prefixEnd,
   type RangeOptions,
   type StateChange,
+  type StateChanges,
   type StateEntry,
   type StateReader,
   type StateSnapshot,

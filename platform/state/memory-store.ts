@@ -6,6 +6,7 @@ import {
   checkValue,
   type KeyRange,
   type StateChange,
+  type StateChanges,
   type StateSnapshot,
   type StateStore,
 } from "./base/store.ts";
@@ -55,7 +56,7 @@ export class MemoryStore extends PartReader implements StateStore {
     for (const [input, offset] of offsets ?? []) this.#offsets.set(input, offset);
   }
 
-  write(changes: readonly StateChange[], offsets?: ReadonlyMap<string, number>): void {
+  write(changes: StateChanges, offsets?: ReadonlyMap<string, number>): void {
     checkAll(changes);
     for (const { key, value } of changes) {
       if (value === null) this.delete(key);

@@ -4,21 +4,17 @@
 // If the sinks write in a transaction of another system, that system and the store must agree on which checkpoint is the last. So the changes of a new
 // checkpoint are first only held: they are stored beside the state. Then the transaction is committed together with the checkpoint's number, and only after
 // that the held changes become part of the state. If a failure comes in between, the number in the other system decides whether the held checkpoint counts.
-import { ByteReader, ByteWriter } from "@blumfeld/core/base";
-import type { StateChange, StateReader, StateStore } from "@blumfeld/state";
+import { ChangeList, type StateChange, type StateReader, type StateStore } from "@blumfeld/state";
 import type { StoredParts } from "./state-parts.ts";
 
 /** The first two bytes of all keys that this file uses in the store. Keys of an operator's state begin with the operator's number, which is always lower. */
 export const ownPrefix = 0xffff;
 const kinds = { number: 0, sink: 1, held: 2, heldPositions: 3, source: 4, script: 5, parts: 6 } as const;
 
-/** Until a new checkpoint is committed, its changes are stored beside the state, in entries of about this size. */
-const heldBytesMax = 1024 * 1024;
-
 export interface Checkpoint {
   readonly number: number;
   /** What the operators have changed in their state since the checkpoint before. */
-  readonly changes: readonly StateChange[];
+  readonly changes: ChangeList;
   /** How far each source was read, for each of its splits (parts such as Kafka partitions). */
   readonly positions: ReadonlyMap<string, number>;
   /** What each source needs to continue after a restart, besides the positions of its splits. Its method `save` has returned it. */
@@ -130,22 +126,8 @@ export class Checkpoints {
 
   /** Stores a checkpoint that does not take effect yet. `settle` makes it the last checkpoint or deletes it. */
   hold(checkpoint: Checkpoint): void {
-    const writer = new ByteWriter();
-    const held: StateChange[] = [];
-    const finish = (): void => {
-      if (writer.length > 0) held.push({ key: keyOf(kinds.held, held.length), value: writer.finishContiguous() });
-    };
-    for (const { key, value } of this.#allChanges(checkpoint)) {
-      writer.unsignedVarint(key.length);
-      writer.raw(key);
-      writer.bool(value !== null);
-      if (value !== null) {
-        writer.unsignedVarint(value.length);
-        writer.raw(value);
-      }
-      if (writer.length >= heldBytesMax) finish();
-    }
-    finish();
+    const blocks = this.#allChanges(checkpoint).blocks();
+    const held = blocks.map((value, number) => ({ key: keyOf(kinds.held, number), value }));
     const positions = Buffer.from(JSON.stringify([...checkpoint.positions]));
     this.#store.write([...held, { key: keyOf(kinds.heldPositions), value: positions }]);
   }
@@ -162,29 +144,23 @@ export class Checkpoints {
   settle(isCommitted: boolean): void {
     const positions = this.#store.get(keyOf(kinds.heldPositions));
     if (positions === null) return;
-    const changes: StateChange[] = [{ key: keyOf(kinds.heldPositions), value: null }];
-    for (const { key, value } of this.#store.prefix(prefixOf(kinds.held))) {
-      changes.push({ key, value: null });
-      if (!isCommitted) continue;
-      const reader = new ByteReader(value);
-      while (reader.rest > 0) {
-        const changed = reader.view(reader.unsignedVarint());
-        changes.push({ key: changed, value: reader.bool() ? reader.view(reader.unsignedVarint()) : null });
-      }
-    }
+    const held = [...this.#store.prefix(prefixOf(kinds.held))];
+    const changes = new ChangeList(isCommitted ? held.map(({ value }) => value) : []);
+    for (const { key } of held) changes.push({ key, value: null });
+    changes.push({ key: keyOf(kinds.heldPositions), value: null });
     if (isCommitted) this.#store.write(changes, new Map(JSON.parse(positions.toString()) as [string, number][]));
     else this.#store.write(changes);
   }
 
-  #allChanges({ changes, number, prepared, saved }: Checkpoint): StateChange[] {
+  #allChanges({ changes, number, prepared, saved }: Checkpoint): ChangeList {
     const own = Buffer.allocUnsafe(6);
     own.writeUIntBE(number, 0, 6);
-    return [
-      ...changes,
-      { key: keyOf(kinds.number), value: own },
-      ...saved.map((value, source) => ({ key: keyOf(kinds.source, this.sourceNumber(source)), value })),
-      ...prepared.map((value, sink) => ({ key: keyOf(kinds.sink, this.#sinkNumber(sink)), value })),
-    ];
+    const all = new ChangeList(changes.blocks());
+    all.push({ key: keyOf(kinds.number), value: own });
+    for (const [source, value] of saved.entries())
+      all.push({ key: keyOf(kinds.source, this.sourceNumber(source)), value });
+    for (const [sink, value] of prepared.entries()) all.push({ key: keyOf(kinds.sink, this.#sinkNumber(sink)), value });
+    return all;
   }
 }
 

@@ -2,21 +2,43 @@
 // counts are stored like any MULTISET value.
 import type { SqlType } from "../types/index.ts";
 import { type Key, keyOf } from "./key.ts";
-import type { MapValue, Value } from "./value.ts";
+import type { MapValue, Row, Value } from "./value.ts";
 
-interface Entry {
-  readonly value: Value;
-  count: number;
+/** How the values of one type become the keys of a Map. */
+interface Keying {
+  readonly keyOf: (value: Value) => Key;
+  /** Makes a value from its key again. Null: a key does not tell its value, so the values must be kept too. */
+  readonly fromKey: ((key: Key) => Value) | null;
+}
+
+/** The types whose values are their own keys. FLOAT and DOUBLE are not among them, because a Map turns the key -0 into 0. */
+const ownKeyKinds: ReadonlySet<SqlType["kind"]> = new Set([
+  ...(["BOOLEAN", "TINYINT", "SMALLINT", "INT", "BIGINT", "DECIMAL", "CHAR", "VARCHAR"] as const),
+  ...(["DATE", "TIME", "TIMESTAMP", "TIMESTAMP_LTZ"] as const),
+]);
+
+/** Each group of a query has counted values of its own. They share the functions for their type. */
+const keyings = new WeakMap<SqlType, Keying>();
+
+function keyingOf(type: SqlType): Keying {
+  if (ownKeyKinds.has(type.kind)) return { keyOf: (value) => value as Key, fromKey: (key) => key };
+  // DISTINCT counts the arguments of a call as a row, which is never null. Most calls have one argument.
+  if (type.kind === "ROW" && !type.nullable && type.fields.length === 1 && ownKeyKinds.has(type.fields[0]!.type.kind))
+    return { keyOf: (row) => (row as Row)[0] as Key, fromKey: (key) => [key] };
+  return { keyOf: keyOf(type), fromKey: null };
 }
 
 export class CountedValues implements MapValue {
-  readonly #entries = new Map<Key, Entry>();
-  readonly #keyOf: (value: Value) => Key;
+  readonly #keying: Keying;
+  readonly #counts = new Map<Key, number>();
+  /** The value of each key. Null if `#keying` can make the values from their keys. */
+  readonly #values: Map<Key, Value> | null;
 
   constructor(type: SqlType, content?: MapValue) {
-    this.#keyOf = keyOf(type);
-    for (const [index, value] of (content?.keys ?? []).entries())
-      this.#entries.set(this.#keyOf(value), { value, count: content!.values[index] as number });
+    if (!keyings.has(type)) keyings.set(type, keyingOf(type));
+    this.#keying = keyings.get(type)!;
+    this.#values = this.#keying.fromKey === null ? new Map() : null;
+    for (const [index, value] of (content?.keys ?? []).entries()) this.change(value, content!.values[index] as number);
   }
 
   /**
@@ -28,37 +50,43 @@ export class CountedValues implements MapValue {
   }
 
   get keys(): readonly Value[] {
-    return [...this.#entries.values()].map((entry) => entry.value);
+    return [...this.#counts.keys()].map((key) => this.#valueOf(key));
   }
 
   get values(): readonly Value[] {
-    return [...this.#entries.values()].map((entry) => entry.count);
+    return [...this.#counts.values()];
   }
 
   get size(): number {
-    return this.#entries.size;
+    return this.#counts.size;
   }
 
   /** How often a value occurs. */
   count(value: Value): number {
-    return this.#entries.get(this.#keyOf(value))?.count ?? 0;
+    return this.#counts.get(this.#keying.keyOf(value)) ?? 0;
   }
 
   /** Adds `by` to the count of a value, and returns the new count. It is negative if a value was taken back before it was added. */
   change(value: Value, by: number): number {
-    const key = this.#keyOf(value);
-    const entry = this.#entries.get(key);
-    if (entry === undefined) {
-      this.#entries.set(key, { value, count: by });
-      return by;
+    const key = this.#keying.keyOf(value);
+    const before = this.#counts.get(key);
+    const count = (before ?? 0) + by;
+    if (before !== undefined && count === 0) {
+      this.#counts.delete(key);
+      this.#values?.delete(key);
+    } else {
+      this.#counts.set(key, count);
+      if (before === undefined) this.#values?.set(key, value);
     }
-    entry.count += by;
-    if (entry.count === 0) this.#entries.delete(key);
-    return entry.count;
+    return count;
   }
 
   /** The values whose count is above 0, in the order in which they were first added. */
   *present(): Generator<Value> {
-    for (const { count, value } of this.#entries.values()) if (count > 0) yield value;
+    for (const [key, count] of this.#counts) if (count > 0) yield this.#valueOf(key);
+  }
+
+  #valueOf(key: Key): Value {
+    return this.#values === null ? this.#keying.fromKey!(key) : (this.#values.get(key) as Value);
   }
 }

@@ -3,17 +3,17 @@
 //
 // Reads see a change immediately. Changes survive the end of the process from the next `commit` on. A commit has all changes since the one before, together
 // with the offsets of the input that they come from. So a restart continues exactly there.
+import type { ChangeList, StateChange } from "./change-list.ts";
 
 export interface StateEntry {
   readonly key: Buffer;
   readonly value: Buffer;
 }
 
-/** A write to one key. Null as the value deletes the key. */
-export interface StateChange {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | null;
-}
+export type { StateChange };
+
+/** The changes of one write. A store goes through them twice: first to check all of them, then to make them. */
+export type StateChanges = readonly StateChange[] | ChangeList;
 
 export interface KeyRange {
   /** The first key of the range. Default: the first key of the store. */
@@ -65,7 +65,7 @@ export interface StateStore extends StateReader {
   /** Makes all changes since the last commit durable, and these offsets with them: all or none, even if the process is killed meanwhile. */
   commit(offsets?: ReadonlyMap<string, number>): void;
   /** Makes these changes and commits. If a key occurs twice, the later change counts. */
-  write(changes: readonly StateChange[], offsets?: ReadonlyMap<string, number>): void;
+  write(changes: StateChanges, offsets?: ReadonlyMap<string, number>): void;
   /**
    * Like `write`, but faster: if the process is killed, the store may go back to the state and the offsets of an earlier call. Use this only for changes that
    * can be read again from those offsets, such as those of a changelog.
@@ -110,7 +110,7 @@ export function checkValue(value: Uint8Array | null): void {
   );
 }
 
-export function checkAll(changes: readonly StateChange[]): void {
+export function checkAll(changes: StateChanges): void {
   for (const { key, value } of changes) {
     checkKey(key);
     checkValue(value);

@@ -14,6 +14,7 @@ import {
   type KeyRange,
   type RangeOptions,
   type StateChange,
+  type StateChanges,
   type StateEntry,
   type StateSnapshot,
   type StateStore,
@@ -118,7 +119,7 @@ export class DiskStore extends PartReader implements StateStore {
     });
   }
 
-  write(changes: readonly StateChange[], offsets?: ReadonlyMap<string, number>): void {
+  write(changes: StateChanges, offsets?: ReadonlyMap<string, number>): void {
     checkAll(changes);
     for (const { key, value } of changes) this.#change(key, value, false);
     this.commit(offsets);

@@ -1,10 +1,13 @@
 // Saves the state of a query's operators in a state store, and restores it from there. Each record of an operator is an entry of its own, so a snapshot writes
 // only the records that have changed since the last one.
 import { ByteReader, ByteWriter, MalformedMessage } from "@blumfeld/core/base";
-import type { StateChange, StateReader } from "@blumfeld/state";
+import { ChangeList, type StateReader } from "@blumfeld/state";
 import type { StateOwner } from "./state-table.ts";
 import { addGroupChanges, GroupReader, groupKeys, idOf, recordKey, recordKeyBytes } from "./stored-groups.ts";
 import { type ObjectForms, readValue, writeValue } from "./value-codec.ts";
+
+/** The values of records are encoded into buffers of this size. Each new buffer costs more time than encoding a record. */
+const writerBytes = 64 * 1024;
 
 /**
  * Returns what has changed in the states of the operators since the last call; the first time, everything. The key of each change begins with the number of its
@@ -14,17 +17,17 @@ export function takeStateChanges(
   operators: readonly StateOwner[],
   forms: ObjectForms,
   numberOf: (index: number) => number = (index) => index,
-): StateChange[] {
-  const writer = new ByteWriter();
-  const changes: StateChange[] = [];
+): ChangeList {
+  const writer = new ByteWriter(writerBytes);
+  const changes = new ChangeList();
   for (const [index, { tables }] of operators.entries()) {
     const number = numberOf(index);
     for (const [table, records] of tables.entries()) {
-      for (const { id, values } of records.takeChanges()) {
+      records.takeChanges((id, values) => {
         if (values !== null) writeValue(writer, values, forms);
         const value = values === null ? null : writer.finishContiguous();
         changes.push({ key: recordKey(number, table, id), value });
-      }
+      });
       for (const key of records.takeOutdatedGroups()) changes.push({ key, value: null });
       const groups = records.takeGroupChanges();
       if (groups !== null) addGroupChanges(changes, groups, number, table);

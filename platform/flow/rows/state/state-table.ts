@@ -50,11 +50,8 @@ export interface StateOwner {
   readonly tables: StateTable<StateRecord>[];
 }
 
-/** A state record that has changed since the last snapshot. `values` is null if the record was removed. */
-export interface RecordChange {
-  readonly id: number;
-  readonly values: readonly unknown[] | null;
-}
+/** Receives a state record that has changed since the last snapshot. `values` is null if the record was removed. */
+export type ChangeTaker = (id: number, values: readonly unknown[] | null) => void;
 
 /**
  * When the list of changed records reaches this length, removed records are taken out of it. This is repeated whenever the list has doubled its length since.
@@ -251,18 +248,17 @@ export class StateTable<Entry extends StateRecord> {
     return { size: { count: this.#count, nextId: this.#nextId }, groups: this.#disk.takeChanges() };
   }
 
-  /** Returns the records that were changed since the last call; the first time, all records. */
-  takeChanges(): RecordChange[] {
+  /** Calls `take` with each record that was changed since the last call; the first time, with all records. */
+  takeChanges(take: ChangeTaker): void {
     const changed = this.#snapshot === 0 ? this.#options.all() : this.#changed;
-    const changes: RecordChange[] = this.#removedIds.map((id) => ({ id, values: null }));
+    for (const id of this.#removedIds) take(id, null);
     for (const record of changed)
-      if (record.id >= 0) changes.push({ id: record.id, values: [record.writtenAt, ...this.#options.save(record)] });
+      if (record.id >= 0) take(record.id, [record.writtenAt, ...this.#options.save(record)]);
     this.#changed = [];
     this.#changedMax = changedMin;
     this.#removedIds = [];
     this.#firstNewId = this.#nextId;
     this.#snapshot++;
-    return changes;
   }
 
   /** Loads a saved record. Must be called in the order of the ids. */

@@ -2,7 +2,7 @@
 // group with the ids of its records.
 import { createHash } from "node:crypto";
 import { ByteReader, ByteWriter } from "@blumfeld/core/base";
-import type { StateChange, StateReader } from "@blumfeld/state";
+import type { ChangeList, StateReader } from "@blumfeld/state";
 import type { RowKey } from "../base/keys.ts";
 import type { GroupChanges, StoredGroups, StoredRecord, TableSize } from "./groups-on-disk.ts";
 import { type ObjectForms, plainOnly, readValue, writeValue } from "./value-codec.ts";
@@ -14,7 +14,8 @@ export function recordKey(operator: number, table: number, id: number): Buffer {
   const key = Buffer.allocUnsafe(recordKeyBytes);
   key.writeUInt16BE(operator, 0);
   key[2] = table;
-  key.writeBigUInt64BE(BigInt(id), 3);
+  key.writeUInt16BE(Math.floor(id / 2 ** 48), 3);
+  key.writeUIntBE(id % 2 ** 48, 5, 6);
   return key;
 }
 
@@ -57,7 +58,7 @@ export const groupKeys = (store: Pick<StateReader, "prefix">, operator: number, 
   Array.from(store.prefix(sizeKey(operator, table)), ({ key }) => Buffer.from(key));
 
 /** Adds to `changes` the store's entries that say which records each group has. */
-export function addGroupChanges(changes: StateChange[], groups: GroupChanges, operator: number, table: number): void {
+export function addGroupChanges(changes: ChangeList, groups: GroupChanges, operator: number, table: number): void {
   const prefix = sizeKey(operator, table);
   const writer = new ByteWriter();
   for (const [group, ids] of groups.groups)

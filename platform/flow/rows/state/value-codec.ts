@@ -99,7 +99,21 @@ function writeNumber(writer: ByteWriter, value: number): void {
   }
 }
 
+/** Texts up to this length are encoded by a loop if they are ASCII, which is faster than a call of native code. */
+const loopLengthMax = 100;
+
+function isAscii(text: string): boolean {
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) >= 0x80) return false;
+  return true;
+}
+
 function writeText(writer: ByteWriter, text: string): void {
+  if (text.length <= loopLengthMax && isAscii(text)) {
+    writer.int8(tags.text);
+    writer.unsignedVarint(text.length);
+    for (let at = 0; at < text.length; at++) writer.int8(text.charCodeAt(at));
+    return;
+  }
   const isWellFormed = !/\p{Surrogate}/u.test(text);
   writer.int8(isWellFormed ? tags.text : tags.brokenText);
   writeBytes(writer, Buffer.from(text, isWellFormed ? "utf8" : "utf16le"));

@@ -1,4 +1,5 @@
 // Reads the values of a CSV field from its text, and writes them, as Flink's format `csv` does.
+
 import { Decimal } from "@blumfeld/connect/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
@@ -8,6 +9,7 @@ import { doubleText, floatText } from "../../values/java-number-text.ts";
 import { parseFloating } from "../../values/parse-number.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";
+import { ownText } from "../base/own-text.ts";
 import { readTime, readTimestamp, writeDate, writeTime, writeTimestamp } from "../base/times.ts";
 import { BadCsv } from "./line.ts";
 
@@ -46,7 +48,7 @@ function parserOf(type: SqlType, options: CsvValueOptions): Parse {
   switch (type.kind) {
     case "CHAR":
     case "VARCHAR":
-      return (text) => text;
+      return ownText;
     case "BOOLEAN":
       return (text) => text.trim().toLowerCase() === "true";
     case "TINYINT":

@@ -7,6 +7,7 @@ import { parseFloating } from "../../values/parse-number.ts";
 import type { Row, Value, Whole } from "../../values/value.ts";
 import { parseVariant } from "../../values/variant.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";
+import { ownText } from "../base/own-text.ts";
 import { readDate, readTime, readTimestamp, type TimestampStyle } from "../base/times.ts";
 import type { JsonScanner } from "./scanner.ts";
 
@@ -84,7 +85,7 @@ const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 const readString: ReadJson = (scanner) => {
   const start = scanner.at;
   const text = scalar(scanner);
-  if (text !== null) return text;
+  if (text !== null) return ownText(text);
   scanner.skip();
   return writeJson(parseJson(scanner.text.slice(start, scanner.at)));
 };
@@ -170,7 +171,7 @@ function mapReader(type: SqlType, valueType: SqlType, options: JsonReadOptions):
   const read = jsonReader(valueType, options);
   return typed(type, 0x7b, (scanner) => {
     const entries = new Map<string, Value>();
-    scanner.eachField((name) => entries.set(name, read(scanner)));
+    scanner.eachField((name) => entries.set(ownText(name), read(scanner)));
     return { keys: [...entries.keys()], values: [...entries.values()] };
   });
 }

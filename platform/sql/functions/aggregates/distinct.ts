@@ -7,7 +7,7 @@ import { inPlace } from "./definition.ts";
 
 /** Wraps an aggregate function so that it gets equal arguments only once. `types` are the types of its arguments. */
 export function distinctOnly(inner: AggregateFunction, types: readonly SqlType[]): AggregateFunction {
-  const argsType = rowType(types.map((type, index) => ({ name: `f${index}`, type })));
+  const argsType = { ...rowType(types.map((type, index) => ({ name: `f${index}`, type }))), nullable: false };
   const change = (parts: Value[], args: Row, by: number): number => {
     const seen = CountedValues.of(argsType, parts[1]!);
     parts[1] = seen;
