@@ -5,7 +5,14 @@ import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { bundleOptions, commonJsOptions, threadEntries, threadOptions } from "./bundle-options.mjs";
+import {
+  bundleOptions,
+  commonJsOptions,
+  libraryEntries,
+  sqlOptions,
+  threadEntries,
+  threadOptions,
+} from "./bundle-options.mjs";
 import { buildConsole } from "./console.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
@@ -23,7 +30,7 @@ if (Object.keys(entryPoints).length > 0) {
   rmSync(join(root, "dist"), { recursive: true, force: true });
   await build({ ...bundleOptions, absWorkingDir: root, entryPoints, outdir: "dist", sourcemap: "linked" });
   await build({ ...threadOptions, absWorkingDir: root, entryPoints: threadEntries, outdir: "dist" });
-  await buildCompiledServer();
+  await buildCompiled();
   await buildConsole(root);
 }
 
@@ -32,17 +39,19 @@ if (Object.keys(entryPoints).length > 0) {
 if (process.env.npm_package_resolved !== undefined)
   execFileSync(process.execPath, ["--import", "tsx", "tools/build/types.ts"], { cwd: root, stdio: "inherit" });
 
-/** Bundles the broker for `blum start` and stores its compiled code, which makes the start a third shorter. */
-async function buildCompiledServer() {
+/** Bundles the broker of `blum start` and the command `blum sql`, and stores their compiled code, which makes their starts shorter by a third or more. */
+async function buildCompiled() {
   const common = { absWorkingDir: root, outdir: "dist" };
-  await build({ ...commonJsOptions, ...common, entryPoints: { server: "apps/server/index.ts" }, sourcemap: "linked" });
+  const linked = { ...common, sourcemap: "linked" };
+  await build({ ...commonJsOptions, ...linked, entryPoints: { server: "apps/server/index.ts", ...libraryEntries } });
+  await build({ ...sqlOptions, ...linked, entryPoints: { sql: "apps/cli/sql/compiled-entry.ts" } });
   const program = join(root, "dist", "store-compiled.mjs");
   await build({ ...bundleOptions, ...common, splitting: false, entryPoints: ["tools/build/store-compiled.ts"] });
   try {
     execFileSync(process.execPath, [program], { stdio: ["ignore", "ignore", "pipe"], timeout: 60_000 });
   } catch (error) {
-    // A build may run where no broker can start, for example without a network. `blum start` then compiles the broker itself.
-    process.stderr.write(`The broker's compiled code was not stored, so its start takes longer: ${error.message}\n`);
+    // A build may run where no broker can start, for example without a network. `blum start` and `blum sql` then compile their code themselves.
+    process.stderr.write(`Compiled code was not stored, so blum takes longer to start: ${error.message}\n`);
   } finally {
     rmSync(program);
   }

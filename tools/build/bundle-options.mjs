@@ -42,7 +42,7 @@ export const bundleOptions = {
   },
 };
 
-/** How the broker is bundled for apps/cli/base/load-server.ts: as CommonJS, because V8's compiled code can be stored only for scripts and not for ES modules. */
+/** How the broker and `blum sql` are bundled for a quick start: as CommonJS, because V8's compiled code can be stored only for scripts and not for ES modules. */
 export const commonJsOptions = {
   ...bundleOptions,
   outExtension: { ".js": ".cjs" },
@@ -54,6 +54,20 @@ export const commonJsOptions = {
   // CommonJS has no import.meta. core/base/installed.ts reads it only in ES modules, so esbuild's warning is turned off.
   logOverride: { "empty-import-meta": "silent" },
 };
+
+/** Large libraries that few runs of `blum sql` need: the names of their bundles, and their packages. In its own bundle they would be a third of what it reads. */
+export const libraryEntries = { "library-mysql": "mysql2", "library-s3": "@aws-sdk/client-s3" };
+
+const librariesApart = {
+  name: "libraries-apart",
+  setup(build) {
+    for (const [bundle, name] of Object.entries(libraryEntries))
+      build.onResolve({ filter: new RegExp(`^${name}$`) }, () => ({ path: `./${bundle}.cjs`, external: true }));
+  },
+};
+
+/** How `blum sql` is bundled for apps/cli/sql/load-compiled.ts. */
+export const sqlOptions = { ...commonJsOptions, plugins: [...commonJsOptions.plugins, librariesApart] };
 
 /** The programs that host/process/thread.ts runs: the names of their bundles and their sources. A thread is loaded as text, so each bundle is a single file. */
 export const threadEntries = { "schema-validation": "apps/server/schema-validation/thread.ts" };

@@ -1,6 +1,6 @@
 // `blum sql`: runs SQL statements, or opens a prompt for them.
 import { readFileSync } from "node:fs";
-import { parseScript, splitScript } from "@blumfeld/sql";
+import { parseScript, splitScript } from "@blumfeld/sql/syntax";
 import { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
@@ -8,7 +8,7 @@ import { bootstrapOf, type ConnectionFlags, securityPropertiesOf, withConnection
 import { collect, parsePairs } from "../connection/flags.ts";
 import { namedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
-import { serviceTable } from "../services/service-table.ts";
+import { sqlRow } from "../services/sql-row.ts";
 import { openGatewaySession } from "../sql/gateway-session.ts";
 import { runStatement } from "../sql/run-statements.ts";
 import type { ShellSession } from "../sql/shell-session.ts";
@@ -34,8 +34,7 @@ interface SqlFlags extends ConnectionFlags {
 }
 
 export function createSqlCommand(io: CliIo): Command {
-  const row = serviceTable.find(({ name }) => name === "sql")!;
-  const [start] = createServiceCommand(io, row).commands;
+  const [start] = createServiceCommand(io, sqlRow).commands;
   return withConnection(new Command("sql"))
     .description("Apache Flink's SQL on topics, files and databases.")
     .argument("[statements]", "statements to run, separated by semicolons; without any, a prompt")

@@ -1,5 +1,5 @@
 // A session of the SQL shell whose statements run on a Flink cluster, through Flink's SQL gateway.
-import { GatewayClient, type GatewayPage } from "@blumfeld/sql";
+import { GatewayClient, type GatewayPage } from "@blumfeld/sql/client";
 import { type ShellSession, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
 
 const kinds: Readonly<Record<string, ShownKind>> = {

@@ -5,7 +5,8 @@ import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import type { RegistryConnection } from "@blumfeld/registry/client";
-import { type Execution, printerOf, type ResultChange, SqlEngine, timeZone, utc } from "@blumfeld/sql";
+import { type Execution, type ResultChange, SqlEngine } from "@blumfeld/sql/session";
+import { printerOf, timeZone, utc } from "@blumfeld/sql/values";
 import type { CliIo } from "../base/io.ts";
 import { type ShellSession, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
 

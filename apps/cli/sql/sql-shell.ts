@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
-import { completionsOf, splitScript } from "@blumfeld/sql";
+import { completionsOf, splitScript } from "@blumfeld/sql/syntax";
 import { printFailure } from "../base/failure.ts";
 import type { CliIo } from "../base/io.ts";
 import { profilePath } from "../connection/profile-file.ts";

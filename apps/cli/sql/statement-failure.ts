@@ -1,5 +1,5 @@
 // Explains an error in an SQL statement: shows the line, marks the place in it, and says what would be right.
-import { SqlError } from "@blumfeld/sql";
+import { SqlError } from "@blumfeld/sql/syntax";
 import { CliFailure } from "../base/failure.ts";
 import { plainText } from "../base/plain-text.ts";
 

@@ -1,0 +1,23 @@
+// The SQL gateway's row of the service table. It has a file of its own, so that the bundle of `blum sql` holds no other service.
+import type { Service } from "@blumfeld/service";
+import type { ServiceRow } from "./service-row.ts";
+
+export const sqlRow: ServiceRow = {
+  name: "sql",
+  title: "SQL gateway",
+  secured: (folder) => [
+    "schema.registry.basic.auth.credentials.source=SASL_INHERIT",
+    `schema.registry.ssl.truststore.location=${folder}/ca.pem`,
+  ],
+  neighbours: (addressOf) => {
+    const url = addressOf("registry");
+    return url === null ? [] : [`schema.registry.url=${url}`];
+  },
+  load: async () => {
+    const [{ sqlServiceOf }, { connectors }] = await Promise.all([
+      import("@blumfeld/sql/gateway"),
+      import("@blumfeld/connectors"),
+    ]);
+    return sqlServiceOf(connectors) as unknown as Service;
+  },
+};

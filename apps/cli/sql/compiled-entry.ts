@@ -1,0 +1,14 @@
+// The entry of dist/sql.cjs: `blum` with `sql` as its only command. The bundle has its own copy of each class, so it also turns its errors into exit codes itself.
+import type { CliIo } from "../base/io.ts";
+import { createSqlCommand } from "../commands/sql.ts";
+import { inherit, programWithoutCommands, runProgram } from "../program.ts";
+
+/** Does what `runBlum` does, for arguments that begin with `sql`. */
+export function runSql(args: readonly string[], io: CliIo): Promise<number> {
+  return runProgram(args, io, () => {
+    const program = programWithoutCommands(io);
+    const command = createSqlCommand(io);
+    inherit(command, program);
+    return program.addCommand(command);
+  });
+}
