@@ -42,7 +42,7 @@ export const bundleOptions = {
   },
 };
 
-/** How the broker and `blum sql` are bundled for a quick start: as CommonJS, because V8's compiled code can be stored only for scripts and not for ES modules. */
+/** How the broker and `blum sql` are bundled for a quick start: as CommonJS, because V8's compiled code cannot be stored for ES modules. */
 export const commonJsOptions = {
   ...bundleOptions,
   outExtension: { ".js": ".cjs" },
@@ -55,7 +55,7 @@ export const commonJsOptions = {
   logOverride: { "empty-import-meta": "silent" },
 };
 
-/** Large libraries that few runs of `blum sql` need: the names of their bundles, and their packages. In its own bundle they would be a third of what it reads. */
+/** Large libraries that few runs of `blum sql` need: the names of their bundles, and their packages. They would be a third of dist/sql.cjs. */
 export const libraryEntries = { "library-mysql": "mysql2", "library-s3": "@aws-sdk/client-s3" };
 
 const librariesApart = {

@@ -1,5 +1,5 @@
-// What people do first with `blum sql`: queries on a topic of JSON records, on the command line and through the gateway. V8 compiles a function when it is first
-// called, so the build runs this before it stores the compiled code.
+// What people do first with `blum sql`: queries on a topic of JSON records, on the command line and through the gateway. V8 compiles a function when it is
+// first called, so the build runs this before it stores the compiled code.
 import { setTimeout as delay } from "node:timers/promises";
 import { GatewayClient } from "@blumfeld/sql/client";
 import { type CliIo, processIo } from "../../apps/cli/base/io.ts";

@@ -1,4 +1,4 @@
-// The entry of dist/sql.cjs: `blum` with `sql` as its only command. The bundle has its own copy of each class, so it also turns its errors into exit codes itself.
+// The entry of dist/sql.cjs: `blum` with `sql` as its only command. The bundle has its own copies of the error classes, so it reports its errors itself.
 import type { CliIo } from "../base/io.ts";
 import { createSqlCommand } from "../commands/sql.ts";
 import { inherit, programWithoutCommands, runProgram } from "../program.ts";
