@@ -2,6 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { startService } from "@blumfeld/service";
+import { sqlServiceOf } from "@blumfeld/sql/gateway";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
@@ -52,6 +54,36 @@ INSERT INTO totals SELECT buyer.name, SUM(total) FROM orders GROUP BY buyer.name
   expect(await blum("", "sql", "--file", file)).toMatchObject({ code: 0 });
   const { out } = await blum("", "sql", "--json", "SELECT * FROM totals ORDER BY buyer");
   expect(out).toBe('{"buyer":"Ada","total":12.5}\n{"buyer":"Bo","total":3}\n');
+}, 300_000);
+
+test("Records that cannot be read are counted in a warning, once for each job", async () => {
+  expect((await blum("", "topic", "create", "mixed")).code).toBe(0);
+  // The columns are found in the newest records, which are all JSON.
+  expect((await blum(`one\none\n${'{"id": 1}\n'.repeat(100)}`, "produce", "mixed")).code).toBe(0);
+  const warning = /^Warning: 2 rows left out: .+\. The last one: one\n$/;
+  const asked = await blum("", "sql", "--json", "SELECT SUM(id) AS n FROM mixed; SELECT 1 AS n");
+  expect(asked).toEqual({ code: 0, out: '{"n":100}\n{"n":1}\n', error: expect.stringMatching(warning) });
+  const script = `SET 'execution.runtime-mode' = 'batch';
+CREATE TABLE nowhere (id BIGINT) WITH ('connector' = 'blackhole');
+INSERT INTO nowhere SELECT id FROM mixed`;
+  expect((await blum("", "sql", "--json", script)).error).toMatch(warning);
+}, 300_000);
+
+test("With --gateway, the statements run in one session of that gateway", async () => {
+  const gateway = await startService(sqlServiceOf([]), { bootstrapServers: broker.bootstrap, port: 0 });
+  try {
+    const ask = (script: string) =>
+      runBlumWith({}, "sql", "--gateway", gateway.url, "--json", "-s", "execution.runtime-mode=batch", script);
+    const { code, out } = await ask(
+      "CREATE VIEW costly AS SELECT id FROM orders WHERE total > 10; SELECT id FROM costly",
+    );
+    expect(code).toBe(0);
+    expect(out).toContain('"id":1');
+    expect(out).not.toContain('"id":2');
+    expect(await ask("SELECT id FROM costly")).toMatchObject({ code: 1, error: expect.stringContaining("costly") });
+  } finally {
+    await gateway.close();
+  }
 }, 300_000);
 
 test("An error shows its place", async () => {

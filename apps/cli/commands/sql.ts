@@ -10,7 +10,7 @@ import { namedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";
 import { openGatewaySession } from "../sql/gateway-session.ts";
-import { runStatement } from "../sql/run-statements.ts";
+import { runStatement, warnOfDropped } from "../sql/run-statements.ts";
 import type { ShellSession } from "../sql/shell-session.ts";
 import { openShell } from "../sql/sql-shell.ts";
 import { statementFailure } from "../sql/statement-failure.ts";
@@ -117,6 +117,7 @@ async function runScript(
       });
     }
     await session.finish(stop.signal);
+    warnOfDropped(io, session);
   } finally {
     forget();
   }

@@ -30,6 +30,7 @@ export async function openGatewaySession(
       for await (const page of client.run(statement)) yield shown(page);
     },
     finish: () => Promise.resolve(),
+    takeDropped: () => [],
     close: () => client.close(),
   };
 }

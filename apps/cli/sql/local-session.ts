@@ -52,6 +52,8 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
       })),
     };
   };
+  /** How many dropped rows `takeDropped` has returned, by job and reason. */
+  const takenCounts = new Map<string, number>();
   return {
     async *run(statement) {
       const execution = await runner.execute(statement);
@@ -70,6 +72,15 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
       const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
       for (const job of engine.jobs.all()) await Promise.race([job.done, stopped]);
     },
+    takeDropped: () =>
+      engine.jobs.all().flatMap(({ id, status }) =>
+        status.dropped.flatMap((dropped) => {
+          const key = `${id} ${dropped.reason}`;
+          const count = dropped.count - (takenCounts.get(key) ?? 0);
+          takenCounts.set(key, dropped.count);
+          return count === 0 ? [] : [{ ...dropped, count }];
+        }),
+      ),
     async close() {
       await runner.close();
       await engine.close();

@@ -1,6 +1,7 @@
 // Runs SQL statements one after the other and prints their results.
 import { colors } from "../base/colors.ts";
 import type { CliIo } from "../base/io.ts";
+import { plainText } from "../base/plain-text.ts";
 import { LiveTable } from "./live-table.ts";
 import { jsonLine, tableLines } from "./result-text.ts";
 import type { ShellSession, ShownPage } from "./shell-session.ts";
@@ -46,11 +47,20 @@ export async function runStatement(
     // Ends the query if it still runs. This is not awaited, because it may resolve only with the query's next row, which may never come.
     void pages.return?.()?.catch(() => {});
   }
+  if (last?.isQuery === true) live?.end(last.columns);
+  warnOfDropped(io, session);
   if (last === null || json) return;
-  if (live !== null && last.isQuery) live.end(last.columns);
   const took = `${((now() - started) / 1000).toFixed(2)} s`;
   if (!last.hasContent || (last.jobId !== null && !last.isQuery))
     io.error(`${colors.dim(last.jobId === null ? `OK · ${took}` : `Job ${last.jobId} runs · ${took}`)}\n`);
   else if (live === null || !last.isQuery)
     io.error(`${colors.dim(`${rowCount} ${rowCount === 1 ? "row" : "rows"} · ${took}`)}\n`);
+}
+
+/** Tells the user of the rows that jobs have dropped since the last warning. A result without them would otherwise look complete. */
+export function warnOfDropped(io: CliIo, session: ShellSession): void {
+  for (const { count, reason, sample } of session.takeDropped()) {
+    const text = `${count} ${count === 1 ? "row" : "rows"} left out: ${reason}${sample === "" ? "" : `. The last one: ${sample}`}`;
+    io.error(`${colors.yellow("Warning:")} ${plainText(text)}\n`);
+  }
 }

@@ -43,10 +43,20 @@ export interface ShownPage {
   readonly rows: readonly ShownRow[];
 }
 
+/** Rows that a job has left out for one reason, for example because they were late. */
+export interface ShownDrop {
+  readonly reason: string;
+  readonly count: number;
+  /** Describes the last of these rows. Empty if nothing is known of it. */
+  readonly sample: string;
+}
+
 export interface ShellSession {
   /** Runs one statement. The statement ends when its result is complete, or when the caller stops reading the result. */
   run(statement: string): AsyncIterable<ShownPage>;
   /** Waits for the jobs that run in this process and would end with it, but no longer than until the signal aborts. */
   finish(signal: AbortSignal): Promise<void>;
+  /** Returns the rows that the jobs in this process have dropped since the last call. */
+  takeDropped(): readonly ShownDrop[];
   close(): Promise<void>;
 }
