@@ -45,9 +45,26 @@ export async function throughput(port: number, count: number): Promise<number> {
   return receivedBytes / packet.length / seconds;
 }
 
+/** Encodes `count` messages of QoS 1 for eight topic names. All packets have the same length, and their packet identifiers count up from 1. */
+function encodeAll(count: number): Buffer {
+  const packets = Array.from({ length: 8 }, (_, at) =>
+    publish(4, { topic: `bench/${at}`, payload, qos: 1, packetId: 1 }),
+  );
+  const { length } = packets[0]!;
+  const all = Buffer.alloc(count * length, Buffer.concat(packets));
+  // The packet identifier stands directly before the payload.
+  for (let at = 0; at < count; at++) all.writeUInt16BE(packetIdOf(at), (at + 1) * length - payload.length - 2);
+  return all;
+}
+
+const packetIdOf = (index: number): number => (index % 65_535) + 1;
+
 /** Sends messages of QoS 1 at a steady rate. Returns the 99th percentile of the time to the PUBACK, in ms. */
 export async function latency(port: number, perSecond: number, seconds: number): Promise<number> {
   const socket = await open(port, "bench-latency");
+  const countMax = perSecond * seconds;
+  const packets = encodeAll(countMax);
+  const packetBytes = packets.length / countMax;
   const sentMs = new Float64Array(65_536);
   const times: number[] = [];
   let rest: Buffer = Buffer.alloc(0);
@@ -62,13 +79,9 @@ export async function latency(port: number, perSecond: number, seconds: number):
   const startMs = performance.now();
   let count = 0;
   for (let nowMs = startMs; nowMs - startMs < seconds * 1_000; nowMs = performance.now()) {
-    const packets: Buffer[] = [];
-    for (; count < ((nowMs - startMs) * perSecond) / 1_000; count++) {
-      const packetId = (count % 65_535) + 1;
-      sentMs[packetId] = nowMs;
-      packets.push(publish(4, { topic: `bench/${count % 8}`, payload, qos: 1, packetId }));
-    }
-    if (packets.length > 0) socket.write(Buffer.concat(packets));
+    const first = count;
+    for (; count < ((nowMs - startMs) * perSecond) / 1_000; count++) sentMs[packetIdOf(count)] = nowMs;
+    if (count > first) socket.write(packets.subarray(first * packetBytes, count * packetBytes));
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
   for (const endMs = performance.now() + waitMsMax; times.length < count && performance.now() < endMs; )

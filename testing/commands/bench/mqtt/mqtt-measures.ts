@@ -59,8 +59,11 @@ export async function measureMqtt(isQuick: boolean): Promise<number[]> {
     await throughput(port, messages / 10);
     await throughput(otherPort, messages / 10);
     const [own, others] = [await throughput(port, messages), await throughput(otherPort, messages)];
-    await latency(port, 5_000, 1);
-    const [ownMs, othersMs] = [await latency(port, 5_000, seconds), await latency(otherPort, 5_000, seconds)];
+    const latencyAt = async (server: number): Promise<number> => {
+      await latency(server, 5_000, 1);
+      return latency(server, 5_000, seconds);
+    };
+    const [ownMs, othersMs] = [await latencyAt(port), await latencyAt(otherPort)];
     const connections = await openIdle(port, idle);
     await delay(5_000);
     const megabytes = residentMegabytes(gateway.pid);
