@@ -27,6 +27,25 @@ const rememberedCharsMax = 512;
 const warningMs = 10_000;
 type Headers = ProducerRecord["headers"];
 
+/**
+ * The record of a message. This is a class because of V8's garbage collector. After a burst, in which many objects of one literal were alive at once, V8 puts
+ * all further objects of that literal into the old generation. Each of them then keeps its payload alive until the next full collection, and every collection
+ * of the young generation takes several times as long. V8 does not do this with the instances of a class.
+ */
+class MessageRecord implements ProducerRecord {
+  readonly topic: string;
+  readonly key: KafkaPlace["key"];
+  readonly value: Buffer;
+  readonly headers: Headers;
+
+  constructor({ key, topic }: KafkaPlace, value: Buffer, headers: Headers) {
+    this.topic = topic;
+    this.key = key;
+    this.value = value;
+    this.headers = headers;
+  }
+}
+
 export class Publishing {
   private readonly gateway: Gateway;
   private readonly places = new Map<string, KafkaPlace | null>();
@@ -98,7 +117,7 @@ export class Publishing {
 
   /** The records that are written for a message: the message itself and, if it is to be retained, a second record in the topic of retained messages. */
   recordsOf(topic: string, place: KafkaPlace, payload: Buffer, headers: Headers, retain: boolean): ProducerRecord[] {
-    const records: ProducerRecord[] = [{ topic: place.topic, key: place.key, value: payload, headers }];
+    const records: ProducerRecord[] = [new MessageRecord(place, payload, headers)];
     if (!retain) return records;
     const value = payload.length === 0 ? null : payload;
     records.push({
@@ -140,8 +159,10 @@ export class Publishing {
     const writer = isReceiptStored
       ? gateway.ports.ledger.commit.bind(gateway.ports.ledger)
       : gateway.ports.log.write.bind(gateway.ports.log);
+    // The callback does not refer to `records`, so the message is not kept in memory once the producer has copied it.
+    const retained = retain ? records[1]! : null;
     writer(records, (failure, placed) => {
-      if (failure === null && retain) gateway.retained.note(records[1]!, placed[1]!.offset);
+      if (failure === null && retained !== null) gateway.retained.note(retained, placed[1]!.offset);
       this.onWritten(session, pending, failure, placed);
     });
   }

@@ -43,12 +43,9 @@ export class MessageWriter implements MessageLog {
   write(records: readonly ProducerRecord[], done: Written): void {
     // Send the waiting messages of QoS 0 first, so that the messages of each client keep their order.
     this.sendUnacknowledged();
-    const [first] = records;
-    const sent = records.length === 1 ? this.producer.send(first!).then((one) => [one]) : this.producer.send(records);
-    sent.then(
-      (placed) => done(null, placed),
-      (error: unknown) => done(writeFailureOf(error), []),
-    );
+    const failed = (error: unknown): void => done(writeFailureOf(error), []);
+    if (records.length === 1) this.producer.send(records[0]!).then((placed) => done(null, [placed]), failed);
+    else this.producer.send(records).then((placed) => done(null, placed), failed);
   }
 
   writeUnacknowledged(record: ProducerRecord): void {

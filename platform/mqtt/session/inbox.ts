@@ -3,13 +3,20 @@
 import type { Client } from "../gateway/client.ts";
 import { type AckType, packetType } from "../packets/packet.ts";
 
-export interface PendingAck {
+/** An acknowledgement that waits for Kafka. This is a class for the same reason as `MessageRecord` (gateway/publishing.ts). */
+export class PendingAck {
   /** The number of the connection on which the message came. It rises with each connection of the session. */
   readonly connection: number;
   readonly type: AckType;
   readonly packetId: number;
   /** The reason code for the acknowledgement. Null until Kafka has answered. */
-  code: number | null;
+  code: number | null = null;
+
+  constructor(connection: number, type: AckType, packetId: number) {
+    this.connection = connection;
+    this.type = type;
+    this.packetId = packetId;
+  }
 }
 
 /**
@@ -73,7 +80,7 @@ export class Inbox {
   }
 
   expect(type: AckType, packetId: number): PendingAck {
-    const pending: PendingAck = { connection: this.connection, type, packetId, code: null };
+    const pending = new PendingAck(this.connection, type, packetId);
     let queue = this.queues.get(type);
     if (queue === undefined) {
       queue = new AckQueue();
