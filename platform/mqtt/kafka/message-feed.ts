@@ -1,14 +1,16 @@
 // Reads the Kafka topics with messages, from their present ends on, for all clients of the gateway together. It reads only committed records, because messages
 // of QoS 2 are written in transactions.
 import { type ClientOptions, Consumer, type MessageBatch } from "@blumfeld/client";
-import type { Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
 import type { Places } from "../gateway/places.ts";
 import type { RecordBatch } from "../gateway/ports.ts";
+import { FeedPace } from "./feed-pace.ts";
 
 export interface MessageFeedOptions {
   readonly client: ClientOptions;
   readonly topics: readonly string[];
   readonly places: Places;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly fail: (error: unknown) => void;
@@ -21,6 +23,7 @@ const fetchBytesMax = 8 * 1024 * 1024;
 export class MessageFeed {
   private readonly options: MessageFeedOptions;
   private readonly consumer: Consumer;
+  private pace: FeedPace | null = null;
   private isClosed = false;
   private timer: TimerHandle | null = null;
 
@@ -47,8 +50,10 @@ export class MessageFeed {
     return start;
   }
 
-  /** Calls back with each batch until the feed is closed. */
-  read(onBatch: (batch: RecordBatch) => void): void {
+  /** Calls back with each batch until the feed is closed. While `hasSubscribers` returns false, batches may come a little later. */
+  read(onBatch: (batch: RecordBatch) => void, hasSubscribers: () => boolean): void {
+    const { clock, timers } = this.options;
+    this.pace = new FeedPace({ clock, timers, consumer: this.consumer, hasSubscribers });
     this.watchPartitions();
     this.run(onBatch).catch((error: unknown) => {
       if (!this.isClosed) this.options.fail(error);
@@ -58,12 +63,16 @@ export class MessageFeed {
   async close(): Promise<void> {
     this.isClosed = true;
     this.timer?.cancel();
+    this.pace?.close();
     await this.consumer.close();
   }
 
   private async run(onBatch: (batch: RecordBatch) => void): Promise<void> {
     const { places } = this.options;
-    for await (const batch of this.consumer.batches()) onBatch(recordBatch(batch, places));
+    for await (const batch of this.consumer.batches()) {
+      onBatch(recordBatch(batch, places));
+      this.pace?.onBatch(batch.records.length);
+    }
   }
 
   private async partitions(): Promise<{ topic: string; partition: number }[]> {

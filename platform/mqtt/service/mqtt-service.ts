@@ -36,7 +36,7 @@ export const mqttService = defineService({
 });
 
 async function start(context: Context): Promise<StartedService> {
-  const { cluster, fail, logger, random, settings, timers } = context;
+  const { clock, cluster, fail, logger, random, settings, timers } = context;
   const rules = rulesFrom(context);
   const closers: (() => Promise<unknown> | unknown)[] = [];
   const close = async (): Promise<void> => {
@@ -53,7 +53,7 @@ async function start(context: Context): Promise<StartedService> {
     const ledger = new TransactionWriter({ client: cluster, transactionalId, timers, logger, fail });
     closers.push(() => ledger.close());
     await ledger.open();
-    const feed = new MessageFeed({ client: cluster, topics: rules.topics, places, timers, logger, fail });
+    const feed = new MessageFeed({ client: cluster, topics: rules.topics, places, clock, timers, logger, fail });
     closers.push(() => feed.close());
     const positions = await feed.open();
     const history = new HistoryReader(cluster, places);
@@ -114,7 +114,10 @@ async function start(context: Context): Promise<StartedService> {
     members.join();
     // Takes over the sessions of this gateway's previous run. That run's producer was fenced above, so it can no longer change them.
     for (const [id, row] of gateway.table.gateways) if (row.name === name && id !== run) gateway.ownership.adopt(id);
-    feed.read((batch) => gateway.distributor.onBatch(batch));
+    feed.read(
+      (batch) => gateway.distributor.onBatch(batch),
+      () => gateway.index.size > 0,
+    );
     let isOpen = true;
     const tick = (): void => {
       if (!isOpen) return;
