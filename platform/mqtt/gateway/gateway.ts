@@ -18,6 +18,7 @@ import { ReadRights } from "./read-rights.ts";
 import { repeatDeliveries } from "./repeating.ts";
 import { Retained, type RetainedLimits } from "./retained.ts";
 import { Sending } from "./sending.ts";
+import { SessionRoom, type StoredSessionLimits } from "./session-room.ts";
 import { SessionTable } from "./session-table.ts";
 import { Shares } from "./shares.ts";
 import { StateWriter } from "./state-writer.ts";
@@ -35,6 +36,7 @@ export interface GatewaySettings {
   /** The longest time that a session may outlive its connection. */
   readonly expirySecondsMax: number;
   readonly retained: RetainedLimits;
+  readonly storedSessions: StoredSessionLimits;
   readonly sessionLimits: SessionLimits;
 }
 
@@ -50,6 +52,7 @@ export class Gateway {
   readonly sessions = new Map<string, Session>();
   readonly clients = new Set<Client>();
   readonly table: SessionTable;
+  readonly room = new SessionRoom(this);
   readonly index = new SubscriptionIndex();
   readonly retained: Retained;
   readonly state: StateWriter;
@@ -158,6 +161,10 @@ export class Gateway {
       if (code !== null) return done({ code, message: "another gateway has the session and does not give it up" });
       const resumed = packet.isClean ? undefined : this.sessions.get(clientId);
       if (resumed !== undefined && !this.authorize(client, resumed, { ...packet, clientId }, done)) return;
+      const expirySeconds = Math.min(Client.expiryOf(packet), this.settings.expirySecondsMax);
+      const bytes = packet.will === null ? 0 : willBytes(packet.will);
+      const problem = expirySeconds === 0 ? null : this.room.problemWithConnect(clientId, bytes);
+      if (problem !== null) return done({ code: reason.quotaExceeded, message: problem });
       // Disconnect the client's earlier connection. This also ends the client's session, if the session is to last only as long as the connection.
       this.sessions.get(clientId)?.client?.disconnect(reason.sessionTakenOver);
       const earlier = this.sessions.get(clientId);
@@ -166,7 +173,8 @@ export class Gateway {
       const session = known ?? new Session(clientId, this.settings.sessionLimits);
       this.sessions.set(clientId, session);
       this.due.delete(session);
-      session.expirySeconds = Math.min(Client.expiryOf(packet), this.settings.expirySecondsMax);
+      session.expirySeconds = expirySeconds;
+      this.room.onOpened(session, bytes);
       session.will = packet.will;
       session.willAtMs = Number.POSITIVE_INFINITY;
       session.endsAtMs = Number.POSITIVE_INFINITY;
@@ -296,7 +304,10 @@ export class Gateway {
 
   /** Removes the session from this gateway. Its records in Kafka stay. `isEnded`: no other gateway has the session either. */
   forget(session: Session, isEnded = false): void {
-    if (this.sessions.get(session.clientId) === session) this.sessions.delete(session.clientId);
+    if (this.sessions.get(session.clientId) === session) {
+      this.sessions.delete(session.clientId);
+      this.room.release(session.clientId);
+    }
     this.due.delete(session);
     for (const subscription of [...session.subscriptions.values()]) this.subscribing.remove(subscription, isEnded);
   }

@@ -74,6 +74,7 @@ export class Ownership {
   onSession(clientId: string): void {
     const { ports, sessions, table } = this.gateway;
     const owner = table.ownerOf(clientId);
+    if (table.isPersistent(clientId)) this.gateway.room.release(clientId);
     if (owner !== ports.members.self) this.removed.delete(clientId);
     if (this.isUnknown(owner)) this.orphans.add(clientId);
     const own = sessions.get(clientId);

@@ -23,12 +23,27 @@ export interface SessionTableListener {
   onClaim(clientId: string, run: string): void;
 }
 
+interface SessionRow {
+  readonly owner: string;
+  readonly text: string;
+  /** Whether the session outlives its connection. */
+  readonly isPersistent: boolean;
+}
+
 const none: ReadonlySet<number> = new Set();
+
+function rowOf(text: string): SessionRow {
+  const { expirySeconds, owner } = JSON.parse(text) as StoredSession;
+  return { owner, text, isPersistent: expirySeconds > 0 };
+}
 
 export class SessionTable {
   readonly gateways = new Map<string, GatewayRow>();
+  /** How many sessions outlive their connections, and roughly how many bytes their records have. */
+  persistentCount = 0;
+  persistentBytes = 0;
   private readonly listener: SessionTableListener;
-  private readonly rows = new Map<string, { readonly owner: string; readonly text: string }>();
+  private readonly rows = new Map<string, SessionRow>();
   private readonly receipts = new Map<string, Set<number>>();
 
   constructor(listener: SessionTableListener) {
@@ -42,6 +57,10 @@ export class SessionTable {
   /** Returns which gateway has the client's session: the id that this gateway got when it started. Null if there is no session. */
   ownerOf(clientId: string): string | null {
     return this.rows.get(clientId)?.owner ?? null;
+  }
+
+  isPersistent(clientId: string): boolean {
+    return this.rows.get(clientId)?.isPersistent === true;
   }
 
   get(clientId: string): StoredSession | null {
@@ -79,9 +98,18 @@ export class SessionTable {
   }
 
   private applySession(clientId: string, text: string | null): void {
-    if (text === null) this.rows.delete(clientId);
-    else this.rows.set(clientId, { owner: (JSON.parse(text) as StoredSession).owner, text });
+    const row = text === null ? undefined : rowOf(text);
+    this.count(clientId, this.rows.get(clientId), -1);
+    this.count(clientId, row, 1);
+    if (row === undefined) this.rows.delete(clientId);
+    else this.rows.set(clientId, row);
     this.listener.onSession(clientId);
+  }
+
+  private count(clientId: string, row: SessionRow | undefined, sign: 1 | -1): void {
+    if (row?.isPersistent !== true) return;
+    this.persistentCount += sign;
+    this.persistentBytes += sign * (clientId.length + row.text.length);
   }
 
   private applyReceipt(name: string, value: string | null): void {

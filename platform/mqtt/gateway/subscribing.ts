@@ -157,22 +157,10 @@ export class Subscribing {
     }
     const { filter: text, noLocal, qos, retainAsPublished, retainHandling } = asked;
     const earlier = session.subscriptions.get(text);
-    if (earlier === undefined && session.subscriptions.size >= limits.subscriptionsMax) {
-      this.gateway.noteRefusal(
-        client,
-        reason.quotaExceeded,
-        `a client has more than ${limits.subscriptionsMax} subscriptions`,
-      );
-      return reason.quotaExceeded;
-    }
-    if (earlier === undefined && session.filterBytes + storedBytes(text) > limits.filterBytesMax) {
-      const problem = `the topic filters of a client take more than ${limits.filterBytesMax} bytes`;
-      this.gateway.noteRefusal(client, reason.quotaExceeded, problem);
-      return reason.quotaExceeded;
-    }
     const { filter, share } = parseFilter(text)!;
-    if (earlier === undefined && share !== null && !this.gateway.shares.hasRoom(session, text)) {
-      this.gateway.noteRefusal(client, reason.quotaExceeded, "there are too many shared subscriptions");
+    const problem = earlier === undefined ? this.limitProblem(session, text, share !== null) : null;
+    if (problem !== null) {
+      this.gateway.noteRefusal(client, reason.quotaExceeded, problem);
       return reason.quotaExceeded;
     }
     const subscription: Subscription = {
@@ -195,6 +183,16 @@ export class Subscribing {
     const isRetainedWanted = retainHandling === 0 || (retainHandling === 1 && earlier === undefined);
     if (isRetainedWanted && share === null) this.sendRetained(subscription);
     return qos;
+  }
+
+  /** Returns null if the session may have one more subscription with this filter, and otherwise the reason. */
+  private limitProblem(session: Session, text: string, isShared: boolean): string | null {
+    if (session.subscriptions.size >= limits.subscriptionsMax)
+      return `a client has more than ${limits.subscriptionsMax} subscriptions`;
+    if (session.filterBytes + storedBytes(text) > limits.filterBytesMax)
+      return `the topic filters of a client take more than ${limits.filterBytesMax} bytes`;
+    if (isShared && !this.gateway.shares.hasRoom(session, text)) return "there are too many shared subscriptions";
+    return session.isPersistent ? this.gateway.room.problemWith(storedBytes(text)) : null;
   }
 
   /** Lets the client have the retained messages that match its subscription, as soon as it can take them. */

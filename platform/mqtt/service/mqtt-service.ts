@@ -173,6 +173,10 @@ function settingsFrom({ remoteUrls, settings }: Context): GatewaySettings {
       countMax: settings.get("blumfeld.retained.count.max"),
       bytesMax: settings.get("blumfeld.retained.bytes.max"),
     },
+    storedSessions: {
+      countMax: settings.get("blumfeld.session.count.max"),
+      bytesMax: settings.get("blumfeld.session.bytes.max"),
+    },
     sessionLimits: { outboxCountMax: limits.outboxCountMax, outboxBytesMax: limits.outboxBytesMax },
   };
 }

@@ -31,6 +31,14 @@ export const mqttSettings = defineServiceSettings({
     long(4_294_967_295, medium, between(0, 4_294_967_295)),
     "The longest time that a session may outlive its connection. 4294967295: for ever.",
   ),
+  "blumfeld.session.count.max": setting(
+    int(100_000, medium, atLeast(0)),
+    "The most sessions that outlive their connections, at all gateways together. Every gateway has them in memory.",
+  ),
+  "blumfeld.session.bytes.max": setting(
+    long(134_217_728, medium, atLeast(0)),
+    "The most bytes that these sessions may take as they are stored, with their subscriptions and wills. In memory they take several times as much.",
+  ),
   "blumfeld.retained.count.max": setting(
     int(100_000, medium, atLeast(0)),
     "The most retained messages. Every gateway has them in memory.",

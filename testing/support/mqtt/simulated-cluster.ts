@@ -4,6 +4,7 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { Gateway } from "../../../platform/mqtt/gateway/gateway.ts";
 import { Places } from "../../../platform/mqtt/gateway/places.ts";
 import type { ClientUser, Groups } from "../../../platform/mqtt/gateway/ports.ts";
+import type { StoredSessionLimits } from "../../../platform/mqtt/gateway/session-room.ts";
 import { TopicRules } from "../../../platform/mqtt/topics/topic-rules.ts";
 import { SimulatedKafka } from "./simulated-kafka.ts";
 import { type Process, VirtualClock } from "./virtual-clock.ts";
@@ -15,6 +16,7 @@ const noGroups: Groups = { prepare: (_group, _topics, done) => done(true), read:
 
 interface SimulatedPorts {
   readonly groups?: Groups;
+  readonly storedSessions?: StoredSessionLimits;
   /** Returns the Kafka user for the user name with which a client logs in. */
   readonly userOf?: (name: string | null) => ClientUser;
 }
@@ -52,6 +54,7 @@ export class SimulatedCluster {
         packetBytesMax: 1_000_000,
         expirySecondsMax: 0xffff_ffff,
         retained: { countMax: 100, bytesMax: 1e6 },
+        storedSessions: this.ports.storedSessions ?? { countMax: 1_000, bytesMax: 1e8 },
         sessionLimits: { outboxCountMax: 10, outboxBytesMax: 1e6 },
       },
       {
