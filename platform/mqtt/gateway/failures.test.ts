@@ -287,3 +287,46 @@ test.each([true, false])("a subscriber is disconnected only if its login is no l
   cluster.clock.run(20_000);
   expect(client.exchange().map(({ code }) => code)).toEqual(isLoginRefused ? [reason.notAuthorized] : []);
 });
+
+test.each(["is lost", "hands the session over"])(
+  "a new subscription gets no older messages, if its gateway %s before the session has read them",
+  (how) => {
+    const cluster = started(18);
+    const [client] = PacketClient.open(cluster, "one", reader);
+    const [writer] = PacketClient.open(cluster, "one", {});
+    delayed(gatewayOf(cluster, "one").distributor, "onBatch");
+    writer.exchange(message("before"));
+    client.exchange(subscribe(5, 1, { a: 1 }));
+    writer.exchange(message("after"));
+    if (how === "is lost") cluster.kill("one");
+    cluster.clock.run(5_000);
+    expect(payloads(PacketClient.open(cluster, "other", reader)[0].exchange())).toEqual(["after"]);
+  },
+);
+
+test("a subscription gets the messages of a topic that was created anew, although its stored start is later", () => {
+  const cluster = new SimulatedCluster(19);
+  cluster.start("one");
+  const [client] = PacketClient.open(cluster, "one", reader);
+  delayed(gatewayOf(cluster, "one").distributor, "onBatch");
+  PacketClient.open(cluster, "one", {})[0].exchange(message("before"));
+  client.exchange(subscribe(5, 1, { a: 1 }));
+  cluster.kill("one");
+  cluster.kafka.createAnew("messages");
+  cluster.start("one");
+  const [again] = PacketClient.open(cluster, "one", reader);
+  PacketClient.open(cluster, "one", {})[0].exchange(message("new"));
+  expect(payloads(again.exchange())).toEqual(["new"]);
+});
+
+test("the starts of many subscriptions do not make a session too large for Kafka", () => {
+  const cluster = started(20);
+  const gateway = gatewayOf(cluster, "one");
+  for (let partition = 0; partition < 1_000; partition++) gateway.places.numberOf("messages", partition);
+  const [client] = PacketClient.open(cluster, "one", reader);
+  gateway.progress.noteWritten([{ topic: "messages", partition: 0, offset: 5, timestamp: 0 }]);
+  client.send(subscribe(5, 1, Object.fromEntries(Array.from({ length: 1_000 }, (_, at) => [`a/${at}`, 1]))));
+  const { length } = gateway.rowOf(gateway.sessions.get("reader")!);
+  expect(length).toBeGreaterThan(limits.startBytesMax);
+  expect(length).toBeLessThan(2 * limits.startBytesMax);
+});

@@ -28,6 +28,8 @@ export const limits = {
    */
   filterBytesMax: 256 * 1024,
   willBytesMax: 256 * 1024,
+  /** How many bytes a stored session may have for the positions at which its subscriptions began. */
+  startBytesMax: 128 * 1024,
   /** The longest client identifier, in characters. */
   clientIdCharsMax: 1_024,
   /** How many bytes of recent batches are kept for clients that read a little more slowly than messages arrive. */

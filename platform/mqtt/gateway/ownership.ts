@@ -225,7 +225,7 @@ export class Ownership {
   /**
    * Makes a session from its stored form. `livePositions` is null, unless this gateway takes the session over from a gateway that is gone. Then it contains the
    * offsets up to which the lost gateway had passed records on to its live sessions, that is, those that get each record as soon as it arrives. A live session
-   * goes on from there. `latest`: the session's positions are moved back to these, where they are later.
+   * goes on from there. `latest`: the session's positions and the starts of its subscriptions are moved back to these, where they are later.
    */
   private restore(clientId: string, livePositions: Float64Array | null, latest: Float64Array | null = null): void {
     const { places, sessions, settings, subscribing, table } = this.gateway;
@@ -237,7 +237,10 @@ export class Ownership {
       receipts,
     });
     if (stored.isLive && livePositions !== null) session.positions = laterOf(session.positions!, livePositions);
-    if (latest !== null) session.positions = earlierOf(session.positions!, latest);
+    if (latest !== null) {
+      session.positions = earlierOf(session.positions!, latest);
+      for (const one of subscriptions) if (one.start !== null) one.start = earlierOf(one.start, latest);
+    }
     sessions.set(clientId, session);
     for (const subscription of subscriptions) subscribing.restore(subscription);
     // It is not stored which retained messages the client has already got, so all of them are sent.

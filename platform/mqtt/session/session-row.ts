@@ -1,6 +1,7 @@
 // A session as JSON, in the topic of sessions. The key of its record is `session:CLIENT_ID`. For each message of QoS 2 that a client has sent and not released,
 // there is a record with the key `received:PACKET_ID:CLIENT_ID`, written in one transaction with the message.
-import type { Places, StoredPositions } from "../gateway/places.ts";
+import { limits } from "../gateway/limits.ts";
+import { isBehind, type Places, type StoredPositions } from "../gateway/places.ts";
 import type { Will } from "../packets/packet.ts";
 import type { Delivery } from "./outbox.ts";
 import { Session, type SessionLimits, type Subscription } from "./session.ts";
@@ -35,6 +36,8 @@ interface StoredSubscription {
   readonly hiddenTopics?: readonly string[];
   /** Present if the client has not got all retained messages that the subscription brings. */
   readonly isRetainedDue?: true;
+  /** The positions at which the subscription began. Present only while the session still has to read older records. */
+  readonly start?: StoredPositions;
 }
 
 interface StoredDelivery {
@@ -66,7 +69,7 @@ export function storedSession(
     willAtMs: finite(willAtMs),
     endsAtMs: finite(endsAtMs),
     will: will === null ? null : storedWill(will),
-    subscriptions: isPersistent ? [...session.subscriptions.values()].map(storedSubscription) : [],
+    subscriptions: isPersistent ? storedSubscriptions(session, positions, places) : [],
     positions: isPersistent ? places.stored(positions) : {},
     isLive: session.isLive,
     deliveries: isPersistent ? [...session.outbox.all()].map((one) => storedDelivery(one, places)) : [],
@@ -89,6 +92,18 @@ function willOf({ payload, properties, qos, retain, topic }: StoredWill): Will {
   const decoded =
     correlationData === undefined ? rest : { ...rest, correlationData: Buffer.from(correlationData, "base64") };
   return { topic, qos, retain, payload: Buffer.from(payload, "base64"), properties: decoded };
+}
+
+/** Once `limits.startBytesMax` is used up, subscriptions are stored without their starts. After a move they may get older messages, but they miss none. */
+function storedSubscriptions(session: Session, positions: Float64Array, places: Places): StoredSubscription[] {
+  let bytesLeft: number = limits.startBytesMax;
+  return [...session.subscriptions.values()].map((one) => {
+    const stored = storedSubscription(one);
+    if (bytesLeft < 0 || one.start === null || !isBehind(positions, one.start)) return stored;
+    const start = places.stored(one.start);
+    bytesLeft -= JSON.stringify(start).length;
+    return bytesLeft < 0 ? stored : { ...stored, start };
+  });
 }
 
 function storedSubscription(one: Subscription): StoredSubscription {
@@ -156,12 +171,12 @@ export function restoreSession(
       settle: null,
     });
   }
-  const subscriptions = stored.subscriptions.map((one) => subscriptionOf(session, one));
+  const subscriptions = stored.subscriptions.map((one) => subscriptionOf(session, one, places));
   const withRetained = subscriptions.filter((_, index) => stored.subscriptions[index]!.isRetainedDue === true);
   return { session, subscriptions, withRetained };
 }
 
-function subscriptionOf(session: Session, stored: StoredSubscription): Subscription {
+function subscriptionOf(session: Session, stored: StoredSubscription, places: Places): Subscription {
   const {
     filter: text,
     hiddenTopics,
@@ -184,6 +199,6 @@ function subscriptionOf(session: Session, stored: StoredSubscription): Subscript
     retainAsPublished,
     retainHandling,
     hiddenTopics: hidden,
-    start: null,
+    start: stored.start === undefined ? null : places.positionsOf(stored.start),
   };
 }
