@@ -322,11 +322,60 @@ test("a subscription gets the messages of a topic that was created anew, althoug
 test("the starts of many subscriptions do not make a session too large for Kafka", () => {
   const cluster = started(20);
   const gateway = gatewayOf(cluster, "one");
-  for (let partition = 0; partition < 1_000; partition++) gateway.places.numberOf("messages", partition);
   const [client] = PacketClient.open(cluster, "one", reader);
+  for (let partition = 0; partition < 1_000; partition++) gateway.places.numberOf("messages", partition);
   gateway.progress.noteWritten([{ topic: "messages", partition: 0, offset: 5, timestamp: 0 }]);
   client.send(subscribe(5, 1, Object.fromEntries(Array.from({ length: 1_000 }, (_, at) => [`a/${at}`, 1]))));
   const { length } = gateway.rowOf(gateway.sessions.get("reader")!);
   expect(length).toBeGreaterThan(limits.startBytesMax);
   expect(length).toBeLessThan(2 * limits.startBytesMax);
+});
+
+/** Shuts a gateway down in an orderly way. */
+function stop(cluster: SimulatedCluster, name: string): void {
+  let isStopped = false;
+  gatewayOf(cluster, name).close(() => {
+    isStopped = true;
+  });
+  cluster.clock.run(1_000, () => isStopped);
+  cluster.kill(name);
+}
+
+test("the leader continues the sessions of a gateway that has shut down, without fencing its transactional id", () => {
+  const cluster = started(21);
+  PacketClient.open(cluster, "other", reader);
+  const seal = vi.spyOn(gatewayOf(cluster, "one").ports.members, "seal");
+  stop(cluster, "other");
+  cluster.clock.run(3_000);
+  expect(gatewayOf(cluster, "one").sessions.has("reader")).toBe(true);
+  expect(seal).not.toHaveBeenCalled();
+});
+
+test("the leader leaves the sessions of a gateway that has shut down to its new process, if it learns of that late", () => {
+  const cluster = started(22);
+  PacketClient.open(cluster, "other", reader);
+  const leader = gatewayOf(cluster, "one");
+  const resumeLeader = delayed(leader.ports.members, "readToEnd");
+  stop(cluster, "other");
+  cluster.clock.run(3_000);
+  cluster.sealMs = 5_000;
+  cluster.start("other");
+  cluster.clock.run(500);
+  cluster.sealMs = 20;
+  resumeLeader();
+  cluster.clock.run(500);
+  expect(leader.sessions.has("reader")).toBe(false);
+  cluster.clock.run(5_000);
+  expect(gatewayOf(cluster, "other").sessions.has("reader")).toBe(true);
+});
+
+test("a gateway stores no session after the record that says it has shut down", () => {
+  const cluster = started(23);
+  PacketClient.open(cluster, "other", reader);
+  const gateway = gatewayOf(cluster, "other");
+  gateway.close(() => {});
+  cluster.clock.run(500);
+  const commit = vi.spyOn(gateway.ports.ledger, "commit");
+  PacketClient.open(cluster, "one", reader);
+  expect(commit).not.toHaveBeenCalled();
 });

@@ -6,6 +6,7 @@
 //
 // If a gateway is gone, the leader of the remaining gateways takes over its sessions. If the lost gateway starts again before that, it continues them itself.
 // In both cases the brokers first shut out the producer of its old process. So a process that was only suspended cannot write its old state over the new one.
+// A gateway that has shut down in an orderly way is not fenced: it stores nothing more, and its next process may already be using the same transactional id.
 import { reason } from "../packets/reason-codes.ts";
 import type { Session } from "../session/session.ts";
 import { restoreSession } from "../session/session-row.ts";
@@ -135,8 +136,11 @@ export class Ownership {
     }
     const lost = this.lostRuns(nowMs);
     if (this.gateway.ports.members.isLeader)
-      for (const run of lost)
-        if (!this.hasSuccessor(run, lost) || nowMs - this.missing.get(run)! > joiningMsMax) this.adopt(run);
+      for (const run of lost) {
+        const isOverdue = nowMs - this.missing.get(run)! > joiningMsMax;
+        const isLeftToSuccessor = (): boolean => !isOverdue && this.hasSuccessor(run, lost);
+        if (!isLeftToSuccessor()) this.adopt(run, isLeftToSuccessor);
+      }
     this.adoptOrphans();
   }
 
@@ -174,7 +178,7 @@ export class Ownership {
    */
   private hasSuccessor(run: string, lost: ReadonlySet<string>): boolean {
     const { ports, table } = this.gateway;
-    const { name } = table.gateways.get(run)!;
+    const name = table.gateways.get(run)?.name;
     return [...table.gateways].some(
       ([other, row]) => row.name === name && other !== ports.members.self && !lost.has(other),
     );
@@ -184,7 +188,7 @@ export class Ownership {
     return owner !== null && owner !== this.gateway.ports.members.self && !this.gateway.table.gateways.has(owner);
   }
 
-  /** The leader continues the sessions whose owner has no record. That owner was fenced before its record was deleted. */
+  /** The leader continues the sessions whose owner has no record. That owner had shut down or was fenced before its record was deleted. */
   private adoptOrphans(): void {
     const { ports, sessions, table } = this.gateway;
     for (const clientId of this.orphans) {
@@ -194,18 +198,20 @@ export class Ownership {
     }
   }
 
-  /** Continues the sessions of a gateway that is gone. */
-  adopt(run: string): void {
+  /** Continues the sessions of a gateway that is gone. `isLeftToSuccessor`: whether a new process of that gateway will continue them instead. */
+  adopt(run: string, isLeftToSuccessor: () => boolean = () => false): void {
     const { ports, table } = this.gateway;
     const row = table.gateways.get(run);
     if (row === undefined || this.adopting.has(run)) return;
     this.adopting.add(run);
-    ports.members.seal(row.transactionalId, (error) => {
+    const onRead = (error: unknown): void => {
       if (error !== null) {
         this.adopting.delete(run);
         ports.logger.warn({ gateway: row.name, err: error }, "the sessions of a lost gateway cannot be adopted yet");
         return;
       }
+      // After fencing, the sessions are adopted in any case, because the new process may have been fenced too.
+      if (row.isStopped && isLeftToSuccessor()) return void this.adopting.delete(run);
       const clientIds = table.ownedBy(run);
       const positions = this.gateway.places.positionsOf(table.gateways.get(run)?.positions ?? row.positions);
       // An earlier process of this gateway was fenced before this one began to read. If its positions are later all the same, a topic was created anew.
@@ -219,7 +225,9 @@ export class Ownership {
         { gateway: row.name, sessions: clientIds.length },
         "continues the sessions of a gateway that is gone",
       );
-    });
+    };
+    if (row.isStopped) ports.members.readToEnd(onRead);
+    else ports.members.seal(row.transactionalId, onRead);
   }
 
   /**

@@ -137,6 +137,8 @@ export interface Members {
    * has applied everything that was written with it.
    */
   seal(transactionalId: string, done: (error: unknown) => void): void;
+  /** Calls back when this gateway has applied everything that is in the topic of sessions now. */
+  readToEnd(done: (error: unknown) => void): void;
 }
 
 export interface GatewayPorts {

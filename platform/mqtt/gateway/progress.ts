@@ -92,6 +92,8 @@ export class Progress {
       if (failure !== null) for (const session of sessions) if (session.client !== null) state.save(session);
     };
     state.write("gateway", onStopped, records, written);
+    // Nobody fences a gateway that has shut down, so it must not change a session afterwards.
+    if (isStopped) state.endWith("gateway");
   }
 
   deleteRow(run: string): void {

@@ -14,7 +14,7 @@ export interface GatewayRow {
   readonly name: string;
   readonly transactionalId: string;
   readonly positions: StoredPositions;
-  /** Whether the gateway has shut down. If so, another gateway takes over its sessions immediately. */
+  /** Whether the gateway has shut down. If so, it stores no session any more, and another gateway takes over its sessions immediately. */
   readonly isStopped: boolean;
 }
 

@@ -36,6 +36,9 @@ export class StateWriter {
   private pending = new Map<string, Pending>();
   private isWriting = false;
   private isScheduled = false;
+  /** The name of the records after which nothing more is written. Null while the gateway runs. */
+  private lastName: string | null = null;
+  private isEnded = false;
 
   constructor(parts: StateWriterParts) {
     this.parts = parts;
@@ -87,8 +90,13 @@ export class StateWriter {
     this.schedule();
   }
 
+  /** Makes the waiting records with this name the last ones that are written. Later changes are dropped, as if the gateway had been killed. */
+  endWith(name: string): void {
+    this.lastName = name;
+  }
+
   private schedule(): void {
-    if (this.isWriting || this.isScheduled || this.pending.size === 0) return;
+    if (this.isEnded || this.isWriting || this.isScheduled || this.pending.size === 0) return;
     this.isScheduled = true;
     this.parts.atTurnEnd(() => {
       this.isScheduled = false;
@@ -97,7 +105,11 @@ export class StateWriter {
   }
 
   private flush(): void {
-    const all = [...this.pending.values()].map((pending) => ({ pending, records: pending.records() }));
+    const waiting = [...this.pending.values()];
+    const last = this.lastName === null ? undefined : this.pending.get(this.lastName);
+    const ordered = last === undefined ? waiting : [...waiting.filter((one) => one !== last), last];
+    const all = ordered.map((pending) => ({ pending, records: pending.records() }));
+    this.isEnded = last !== undefined;
     this.pending = new Map();
     this.isWriting = true;
     this.commit(all, () => {

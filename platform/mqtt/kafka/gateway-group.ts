@@ -75,6 +75,13 @@ export class GatewayGroup implements Members {
     );
   }
 
+  readToEnd(done: (error: unknown) => void): void {
+    this.options.readToEnd().then(
+      () => done(null),
+      (error: unknown) => done(error),
+    );
+  }
+
   close(): Promise<void> {
     return this.member.close();
   }

@@ -73,6 +73,7 @@ export class SimulatedCluster {
             return isFirst();
           },
           seal: (_, done) => void this.clock.at(this.sealMs, process, () => done(null)),
+          readToEnd: (done) => void this.clock.at(this.sealMs, process, () => done(null)),
         },
         logIn: ({ username }, done) =>
           void this.clock.at(1, process, () => done(this.ports.userOf?.(username) ?? anybody, 0)),
