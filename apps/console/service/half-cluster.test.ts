@@ -23,6 +23,7 @@ test("with a broker away, every page opens and names what is missing, and the ot
   try {
     const page = new ConsoleClient(web.url);
     await page.get("api/overview");
+    const prepared = await page.post("api/downloads", { topics: ["single"], format: "csv" });
     await cluster.nodes[2]!.stop();
 
     const inTime = async <Path extends keyof GetRoutes>(path: Path, query: GetRoutes[Path]["query"] = {} as never) => {
@@ -59,6 +60,13 @@ test("with a broker away, every page opens and names what is missing, and the ot
     const { lines, rows } = await page.records({ topics: ["single"] });
     expect(rows.map(({ value }) => value!.text).sort()).toEqual(["of 0", "of 1"]);
     expect(lines).toContainEqual(expect.objectContaining({ kind: "failure", topic: "single", partition: 2 }));
+
+    expect(await page.post("api/downloads", { topics: ["single"], format: "csv" })).toMatchObject({
+      message: expect.stringContaining("the file would lack records of single-2"),
+    });
+    expect((await fetch(`${web.url}/${prepared.path}`)).status).toBe(503);
+    const others = await page.post("api/downloads", { topics: ["single"], partitions: [0, 1], format: "jsonl" });
+    expect((await (await fetch(`${web.url}/${others.path}`)).text()).trim().split("\n")).toHaveLength(2);
   } finally {
     await web.close();
   }

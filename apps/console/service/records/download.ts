@@ -1,16 +1,17 @@
 // Downloads records as a file. The page first sends what it wants and gets a random name, with which it then fetches the file. So the filter never becomes a
-// part of the URL.
+// part of the URL. A file has all records that were asked for: if some cannot be read, the download fails.
 import { isUtf8 } from "node:buffer";
 import type { Clock, Random } from "@blumfeld/core/base";
-import type { Download, DownloadRequest, RecordsRequest } from "../../contract/index.ts";
-import { badRequest, ConsoleError } from "../base/console-error.ts";
+import type { Download, DownloadRequest, Failure, Place } from "../../contract/index.ts";
+import { badRequest, ConsoleError, notRead } from "../base/console-error.ts";
 import type { Decoder } from "../decoding/decoder.ts";
 import type { RawPart, RawRecord } from "../decoding/raw-record.ts";
 import { RecordFilter } from "../filters/record-filter.ts";
+import type { ClusterView } from "../watch/cluster-view.ts";
 import { browse } from "./browse.ts";
 import { readRecord } from "./one-record.ts";
 import { checkedRequest, type Reading } from "./records-answer.ts";
-import { scopeOf } from "./scope.ts";
+import { type Scope, type ScopedPartition, scopeOf } from "./scope.ts";
 import { search } from "./search.ts";
 
 interface Named {
@@ -32,10 +33,12 @@ export class Downloads {
     this.#ports = ports;
   }
 
-  name(request: DownloadRequest, session: string): Download {
+  /** Rejects if a partition cannot be read now. The page can show this reason, but not the reason why the browser has failed to fetch the file. */
+  async name(view: ClusterView, request: DownloadRequest, session: string): Promise<Download> {
     if (!Object.hasOwn(downloadTypes, request.format))
       throw badRequest(`${request.format} is no format`, "use jsonl or csv");
     checkedRequest({ ...request, limit: undefined });
+    await wholeScope(view, request);
     const id = Buffer.from(this.#ports.random.bytes(16)).toString("hex");
     const fileName = `${request.topics.length === 1 ? request.topics[0]!.replace(/\W+/g, "-") : "records"}.${request.format}`;
     this.#named.set(id, { request, session, fileName, untilMs: this.#ports.clock.monotonicMs() + keptMs });
@@ -56,13 +59,40 @@ export class Downloads {
   }
 }
 
-/** The file's text, piece by piece. It is read only as fast as the browser takes it. */
+/** What the request is about. Rejects if one of its partitions cannot be read. */
+async function wholeScope(view: ClusterView, request: DownloadRequest): Promise<Scope> {
+  // If the request names no place to begin, the file has everything from the beginning.
+  const scope = await scopeOf(view, { from: request.back === true ? "newest" : "oldest", ...request });
+  const [failure] = scope.failures;
+  if (failure !== undefined) throw unreadable(failure, failure.error);
+  return scope;
+}
+
+const unreadable = ({ partition, topic }: Place, { code, message }: Failure): Error =>
+  notRead({
+    code,
+    message: `the file would lack records of ${topic}-${partition}: ${message}`,
+    nextStep: "try again later, or choose only the other partitions",
+  });
+
+const damaged = ({ partition, topic }: Place, offset: number): Error =>
+  notRead({
+    code: "CORRUPT_MESSAGE",
+    message: `the file would lack records of ${topic}-${partition}: the batch at offset ${offset} is damaged`,
+    nextStep: "download the records before it and those after it separately",
+  });
+
+/**
+ * The file's text, piece by piece. It is read only as fast as the browser takes it. Throws if records cannot be read. The connection is then closed before the
+ * answer's end, so the browser reports a failed download.
+ */
 export async function* downloadText(reading: Reading, request: DownloadRequest): AsyncGenerator<string> {
   const { decoder, view } = reading;
   const isCsv = request.format === "csv";
+  const scope = await wholeScope(view, request);
   if (isCsv) yield `${["topic", "partition", "offset", "time", "key", "value", "headers"].join(",")}\r\n`;
   let chunk = "";
-  for await (const record of records(reading, request)) {
+  for await (const record of records(reading, request, scope)) {
     const whole = isWhole(record) ? record : await readRecord(view, record, reading.signal);
     await decoder.prepare([whole]);
     chunk += isCsv ? csvLine(whole, decoder) : `${jsonLine(whole)}\n`;
@@ -75,13 +105,12 @@ export async function* downloadText(reading: Reading, request: DownloadRequest):
   if (chunk !== "") yield chunk;
 }
 
-async function* records({ decoder, signal, view }: Reading, request: DownloadRequest): AsyncGenerator<RawRecord> {
+async function* records(
+  { decoder, signal, view }: Reading,
+  request: DownloadRequest,
+  scope: Scope,
+): AsyncGenerator<RawRecord> {
   const filter = new RecordFilter(request.filter ?? {}, decoder);
-  // If the request names no place to begin, the file has everything from the beginning.
-  const scope = await scopeOf(view, {
-    from: request.back === true ? "newest" : "oldest",
-    ...request,
-  } as RecordsRequest);
   // `blum produce` writes the lines of a file in their order. So JSON Lines begin with the oldest record, also if the list shows the newest first. Otherwise a
   // copy of a compacted topic would keep the oldest value of each key. A limit asks for the newest records, which are found only by reading backwards.
   const isTurned = request.back === true && request.format === "jsonl" && request.limit === undefined;
@@ -96,6 +125,8 @@ async function* records({ decoder, signal, view }: Reading, request: DownloadReq
   if (!filter.isEmpty) {
     const options = { isBack, filter, signal, choicesOf: (topic: string) => request.decode?.[topic] ?? {} };
     for await (const one of search(view.admin, partitions, options, new Map())) {
+      if (one.kind === "failure") throw unreadable(one.partition, one.error);
+      if (one.kind === "piece" && one.damagedOffset !== null) throw damaged(one.partition, one.damagedOffset);
       if (one.kind !== "found") continue;
       yield one.found.record;
       if (++count >= limit) return;
@@ -103,16 +134,20 @@ async function* records({ decoder, signal, view }: Reading, request: DownloadReq
     return;
   }
   const pageSize = 1_000;
-  const isOpen = (): boolean => partitions.some(({ position, stop }) => (isBack ? position > stop : position < stop));
-  while (count < limit && isOpen() && !signal.aborted) {
-    const before = count;
+  const isOpen = ({ position, stop }: ScopedPartition): boolean => (isBack ? position > stop : position < stop);
+  while (count < limit && partitions.some(isOpen) && !signal.aborted) {
+    const open = partitions.filter(isOpen);
+    const before = open.map(({ position }) => position);
     const options = { isBack, limit: Math.min(pageSize, limit - count), withMarks: false, waitMs: 0, signal };
-    for await (const one of browse(view.admin, partitions, options)) {
+    for await (const one of browse(view.admin, open, options)) {
+      if (one.kind === "failure") throw unreadable(one.partition, one.error);
+      if (one.kind === "gap" && one.gap.why === "damaged") throw damaged(one.gap, one.gap.from);
       if (one.kind !== "entry" || (!isBack && one.entry.offset >= one.partition.stop)) continue;
       yield one.entry.record!;
       count++;
     }
-    if (count === before) return;
+    // If no position has moved, the logs were truncated meanwhile and have no more records.
+    if (open.every(({ position }, at) => position === before[at])) return;
   }
 }
 

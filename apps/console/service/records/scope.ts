@@ -80,10 +80,14 @@ export async function scopeOf(view: ClusterView, request: RecordsRequest): Promi
       failures.push({ topic, partition, error: typeof first === "number" ? (end as Failure) : first });
       continue;
     }
-    const found = stops[at];
+    const [start, found] = [starts[at], stops[at]];
+    const error = [positions[at] === null ? start : undefined, found].find((one) => typeof one === "object");
+    if (error !== undefined) {
+      failures.push({ topic, partition, error });
+      continue;
+    }
     const stop =
       typeof found === "number" && found >= 0 ? found : isBack && request.untilMs === undefined ? first : end;
-    const start = starts[at];
     const begin = positions[at] ?? (typeof start === "number" && start >= 0 ? start : end);
     const position = Math.min(Math.max(begin, first), end);
     if (!isBack && begin < first) deleted.push({ topic, partition, from: begin, to: first });

@@ -19,8 +19,14 @@ export interface SearchOptions {
 export type Searched =
   | { readonly kind: "found"; readonly found: Found; readonly partition: ScopedPartition }
   | { readonly kind: "failure"; readonly partition: ScopedPartition; readonly error: Failure }
-  /** A piece of a partition was searched. `records` and `bytes` say how much that was. */
-  | { readonly kind: "piece"; readonly partition: ScopedPartition; readonly records: number; readonly bytes: number };
+  /** A piece of a partition was searched. `records` and `bytes` say how much that was. `damagedOffset`: see `Piece`. */
+  | {
+      readonly kind: "piece";
+      readonly partition: ScopedPartition;
+      readonly records: number;
+      readonly bytes: number;
+      readonly damagedOffset: number | null;
+    };
 
 interface Lane {
   readonly partition: ScopedPartition;
@@ -74,7 +80,13 @@ export async function* search(
         lane.reachedMs = piece.timeMs;
         reached.set(partition, piece.timeMs);
       }
-      yield { kind: "piece", partition, records: piece.records, bytes: piece.bytes };
+      yield {
+        kind: "piece",
+        partition,
+        records: piece.records,
+        bytes: piece.bytes,
+        damagedOffset: piece.damagedOffset,
+      };
     }
     lanes = lanes.filter(isOpen);
   }
@@ -87,6 +99,8 @@ interface Piece {
   readonly timeMs: number | null;
   readonly records: number;
   readonly bytes: number;
+  /** The offset of the first batch that was skipped because it is damaged; null if there was none. */
+  readonly damagedOffset: number | null;
   readonly error: Failure | null;
 }
 
@@ -124,6 +138,7 @@ async function readPiece(
   const found: Found[] = [];
   let [records, bytes, at] = [0, 0, from];
   let timeMs: number | null = null;
+  let damagedOffset: number | null = null;
   const choices = choicesOf(topic);
   do {
     const [part] = await admin.readLogs([{ topic, partition, offset: at, bytesMax: pieceBytes }], {
@@ -132,7 +147,8 @@ async function readPiece(
     });
     const damage = damagedPlace(part!.error);
     if (part!.error !== null && damage === null)
-      return { found: [], end: from, timeMs: null, records, bytes, error: failureOf(part!.error) };
+      return { found: [], end: from, timeMs: null, records, bytes, damagedOffset, error: failureOf(part!.error) };
+    if (damage !== null && damage.offset < to) damagedOffset ??= damage.offset;
     for (const batch of part!.batches) {
       if (batch.view.baseOffset >= to) break;
       for (const one of await filter.in(batch, from, to, choices)) found.push(one);
@@ -148,5 +164,5 @@ async function readPiece(
     // If the answer does not lead to a later offset, there are no more records before `to`.
     at = next > at ? next : to;
   } while (isWhole && at < to && !signal.aborted);
-  return { found, end: Math.min(at, to), timeMs, records, bytes, error: null };
+  return { found, end: Math.min(at, to), timeMs, records, bytes, damagedOffset, error: null };
 }

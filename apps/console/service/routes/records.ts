@@ -52,7 +52,7 @@ export function declareRecords(router: Router, downloads: Downloads): void {
     const { range } = headers;
     return new Sent(await bytesAnswer(view, placeIn(query), { ...partIn(query), range }, signal));
   });
-  router.post("/api/downloads", ({ body, session }) => downloads.name(body as DownloadRequest, session));
+  router.post("/api/downloads", ({ body, session, view }) => downloads.name(view, body as DownloadRequest, session));
   router.get("/api/downloads/:id", (asked) => {
     const { fileName, request } = downloads.take(asked.path.slice(asked.path.lastIndexOf("/") + 1), asked.session);
     return new Sent({
