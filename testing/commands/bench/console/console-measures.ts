@@ -1,17 +1,14 @@
 // npm run bench -- console: measures the web console in a browser, for a cluster with many topics and groups. The console is a process of its own, so that its
 // memory can be measured separately. The page itself notes when it has drawn something, because this process, which also runs the broker, may notice it late.
-import { spawn } from "node:child_process";
-import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { Admin, Producer } from "@blumfeld/client";
 import { startBroker } from "blumfeld";
 import type { CDPSession, Page } from "playwright-core";
 import { openPage, startBrowser } from "../../../support/console/browser.ts";
 import type { Figure } from "../measure.ts";
 import { residentMegabytes } from "../process-figures.ts";
+import { startServiceProcess } from "../service-process.ts";
 
-const blum = fileURLToPath(new URL("../../../../bin/blum", import.meta.url));
 const partitionsOfTopic = 5;
 /** There is one group for so many topics, which reads one of them. */
 const topicsOfGroup = 5;
@@ -49,7 +46,7 @@ export const consoleFigures: readonly Figure[] = [
 /** Measures the console's page for a cluster with `topicCount` topics. Returns a value for each of `consoleFigures`. */
 export async function measureConsole(topicCount: number, followSeconds: number): Promise<number[]> {
   const broker = await startBroker({ storage: "memory", port: 0 });
-  const service = await startService(broker.bootstrap);
+  const service = await startServiceProcess("console", broker.bootstrap);
   const browser = await startBrowser();
   try {
     await using admin = new Admin({ bootstrapServers: broker.bootstrap });
@@ -76,10 +73,10 @@ export async function measureConsole(topicCount: number, followSeconds: number):
     await page.getByRole("link", { name: names[0]! }).waitFor();
     const keyMs = await keyCost(page, session);
     const { frames, growthMb } = await follow(page, broker.bootstrap, service.url, followSeconds);
-    return [firstKb, firstMs, listMs, keyMs, frames, growthMb, residentMegabytes(service.id)];
+    return [firstKb, firstMs, listMs, keyMs, frames, growthMb, residentMegabytes(service.pid)];
   } finally {
     await browser.close();
-    await service.stop();
+    await service[Symbol.asyncDispose]();
     await broker.close();
   }
 }
@@ -102,28 +99,6 @@ async function drawnMs(page: Page, what: "first" | "list"): Promise<number> {
     if (ms !== null) return ms;
     await delay(50);
   }
-}
-
-async function startService(bootstrap: string): Promise<{ id: number; url: string; stop(): Promise<void> }> {
-  const child = spawn(
-    process.execPath,
-    [blum, "console", "--bootstrap", bootstrap, "--port", "0", "--json", "--log-level", "warn"],
-    {
-      stdio: ["ignore", "pipe", "inherit"],
-    },
-  );
-  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  const first = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
-  if (first.done === true) throw new Error("the console ended before it was ready");
-  const { url } = JSON.parse(first.value) as { url: string };
-  return {
-    id: child.pid!,
-    url,
-    async stop() {
-      child.kill("SIGTERM");
-      await exited;
-    },
-  };
 }
 
 /** Types letters into the page's filter. Returns the processor time that the page's main thread needs for one letter, as a median. */
