@@ -23,6 +23,8 @@ export class Kept<Value> {
   #readMs = Number.NEGATIVE_INFINITY;
   readonly #pause = new WorkPause();
   #readCount = 0;
+  /** Whether `outdate` was called since the last read began. */
+  #isOutdated = false;
   #error: Failure | null = null;
   #running: Promise<void> | null = null;
 
@@ -92,14 +94,16 @@ export class Kept<Value> {
     return this.#running;
   }
 
-  /** Call this after a change, so that the next request reads the value again. */
+  /** Call this after a change, so that the next request reads the value again. A read that has begun before the change does not count. */
   outdate(): void {
+    this.#isOutdated = true;
     this.#readMs = Number.NEGATIVE_INFINITY;
   }
 
   async #attempt(): Promise<void> {
     const { clock } = this.#ports;
     const startedMs = clock.monotonicMs();
+    this.#isOutdated = false;
     try {
       this.#value = await this.#read();
       this.#atMs = clock.wallMs();
@@ -109,7 +113,7 @@ export class Kept<Value> {
     } catch (error) {
       this.#error = failureOf(error);
     }
-    this.#readMs = clock.monotonicMs();
+    this.#readMs = this.#isOutdated ? Number.NEGATIVE_INFINITY : clock.monotonicMs();
   }
 }
 
