@@ -2,6 +2,9 @@
 import { Readable } from "node:stream";
 import { createGzip } from "node:zlib";
 
+/** With zlib's usual window and tables, each thread that has compressed an answer would keep a quarter of a megabyte. Lists repeat themselves within a few rows. */
+export const gzipOptions = { level: 1, windowBits: 13, memLevel: 5 } as const;
+
 export class JsonText {
   readonly #pieces: readonly string[];
 
@@ -19,7 +22,7 @@ export class JsonText {
 
   /** The text packed with gzip, as a stream. */
   packed(): Readable {
-    const gzip = createGzip({ level: 1 });
+    const gzip = createGzip(gzipOptions);
     const pieces = Readable.from(this.#pieces);
     gzip.on("close", () => pieces.destroy());
     return pieces.pipe(gzip);

@@ -4,7 +4,7 @@ import { gzip } from "node:zlib";
 import type { Logger } from "@blumfeld/core/base";
 import { type Answer, answer, type HttpRequest, type ServiceContext } from "@blumfeld/service";
 import { badRequest, ConsoleError, failureOf, httpFailure } from "../base/console-error.ts";
-import { JsonText } from "../base/json-text.ts";
+import { gzipOptions, JsonText } from "../base/json-text.ts";
 import { linesAnswer, notStored } from "../base/lines.ts";
 import type { Limits } from "./limits.ts";
 import type { Viewer, Viewers } from "./viewers.ts";
@@ -131,7 +131,7 @@ export async function jsonAnswer(
   const plain = { ...notStored, ...more, "content-type": "application/json", "x-content-type-options": "nosniff" };
   const isCompressed = text.length >= compressedCharsMin && /\bgzip\b/.test(String(headers["accept-encoding"] ?? ""));
   if (!isCompressed) return answer({ headers: plain, body: String(text) });
-  const body = text instanceof JsonText ? text.packed() : await compress(text, { level: 1 });
+  const body = text instanceof JsonText ? text.packed() : await compress(text, gzipOptions);
   return answer({ headers: { ...plain, "content-encoding": "gzip", vary: "accept-encoding" }, body });
 }
 
