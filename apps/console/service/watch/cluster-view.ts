@@ -242,7 +242,7 @@ export class ClusterView {
   }
 
   topicRow(topic: KnownTopic): TopicRow {
-    const { name, offline, operations: _operations, replicasAway, ...facts } = topic;
+    const { id, isInternal, name, offline, partitions, replicas, replicasAway } = topic;
     const { offsets } = this.topics;
     const row = offsets?.table.rowOf(name);
     const settings = this.topics.settingsOf(name);
@@ -254,13 +254,16 @@ export class ClusterView {
     if (offline > 0) notes.push({ kind: "offline", count: offline });
     if (replicasAway > 0) notes.push({ kind: "replicasAway", count: replicasAway });
     if ((readers?.behind ?? 0) > 0) notes.push({ kind: "groupsBehind", count: readers!.behind });
-    if (deadLetterName.test(name) && (held ?? 0) > 0) notes.push({ kind: "deadLetters", count: held! });
+    if ((held ?? 0) > 0 && deadLetterName.test(name)) notes.push({ kind: "deadLetters", count: held! });
     const isOld = lastWrittenMs !== null && this.parts.clock.wallMs() - lastWrittenMs > unusedMs;
-    if (!topic.isInternal && readers?.count === 0 && isOld) notes.push({ kind: "unused" });
+    if (!isInternal && readers?.count === 0 && isOld) notes.push({ kind: "unused" });
     const rate = this.topics.written.rate(name);
     return {
       name,
-      ...facts,
+      id,
+      isInternal,
+      partitions,
+      replicas,
       rate: rate === null ? null : rounded(rate),
       rates: row === undefined ? null : ratesOf(this.topics.written.rates(name)),
       bytes: this.disks.value?.bytesOf(name) ?? null,
@@ -291,7 +294,9 @@ export class ClusterView {
         const idleMs = clock.monotonicMs() - this.#usedMs;
         if (idleMs > idleMsMax) this.#timer = null;
         else {
-          this.#pause.noteRead(clock.monotonicMs() - startedMs);
+          // While the cluster is away, each read lasts until its timeouts. That says nothing about how much work a read is.
+          const isAway = this.awaySinceMs !== null || this.cluster.error !== null;
+          if (!isAway) this.#pause.noteRead(clock.monotonicMs() - startedMs);
           this.#plan(Math.max(idleMs < watchedMs ? watchedEveryMs : idleEveryMs, this.#pause.ms));
         }
       });
