@@ -2,7 +2,7 @@
 import { Readable } from "node:stream";
 import { createGzip } from "node:zlib";
 
-/** With zlib's usual window and tables, each thread that has compressed an answer would keep a quarter of a megabyte. Lists repeat themselves within a few rows. */
+/** With zlib's usual window and tables, each thread that compresses would keep a quarter of a megabyte. Lists become just as small with these. */
 export const gzipOptions = { level: 1, windowBits: 13, memLevel: 5 } as const;
 
 export class JsonText {
