@@ -1,10 +1,19 @@
 // Loads `blum sql` together with the code that V8 has compiled from it during the build (tools/build/store-compiled.ts).
-import { loadCompiled, pathBesideBundle } from "@blumfeld/host/process";
+import { collectGarbageEarly, loadCompiled, pathBesideBundle } from "@blumfeld/host/process";
 
 export type CompiledSql = typeof import("./compiled-entry.ts");
 
-/** Returns undefined if there is no compiled code for this version of Node.js. `blum sql` is then loaded like any other command, which takes longer. */
+/** The state of a job is in the heap. With V8's default, garbage could take three times as much memory again. */
+const heapGrowthPercent = 60;
+
+/**
+ * Prepares this process for SQL, and loads the command. Returns undefined if there is no compiled code for this version of Node.js. `blum sql` is then loaded
+ * like any other command, which takes longer.
+ */
 export function loadCompiledSql(): CompiledSql | undefined {
   const path = pathBesideBundle("sql.cjs");
-  return path === null ? undefined : (loadCompiled(path) as CompiledSql | undefined);
+  const compiled = path === null ? undefined : (loadCompiled(path) as CompiledSql | undefined);
+  // V8 refuses stored code after one of its flags has changed, so this comes second.
+  collectGarbageEarly(heapGrowthPercent);
+  return compiled;
 }
