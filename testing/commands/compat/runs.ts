@@ -3,7 +3,7 @@ import { cdcRuns, runCdc } from "./cdc/runs.ts";
 import { clientRun, runClient } from "./client/run.ts";
 import { clusterToolsName, runClusterTools } from "./cluster-tools/run.ts";
 import { connectRuns, runConnect } from "./connect/runs.ts";
-import { consoleRun, runConsole } from "./console/run.ts";
+import { consolePagesRun, consoleRun, runConsole } from "./console/run.ts";
 import { dataDirsRun, runDataDirs } from "./data-dirs/runs.ts";
 import { deployRun, runDeploy } from "./deploy/run.ts";
 import { gssapiRun, runGssapi } from "./gssapi/run.ts";
@@ -99,7 +99,7 @@ const runs: readonly Run[] = [
   { names: [registryRun], isOnlyByName: true, run: onOwnBrokers(runRegistry) },
   { names: [restRun], isOnlyByName: true, run: onOwnBrokers(runRest) },
   { names: [mqttRun], isOnlyByName: true, run: onOwnBrokers(runMqtt) },
-  { names: [consoleRun], isOnlyByName: true, places: 2, run: runConsole },
+  { names: [consoleRun, consolePagesRun], isOnlyByName: true, places: 2, run: runConsole },
   { names: [streamsRun], isOnlyByName: true, run: onOwnBrokers(runStreams) },
   { names: [sqlRun], isOnlyByName: true, places: 2, run: onOwnBrokers(runSql) },
   { names: [queriesRun], isOnlyByName: true, places: 2, run: runQueries },

@@ -1,12 +1,15 @@
 // npm run compat -- console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own; `npm test` leaves
 // them out because they take minutes. With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written anew. With BLUMFELD_SCREENSHOTS=1, the
 // screenshots that the pages are compared with are written anew.
-import { findBrowser, noBrowser } from "../../../support/console/browser.ts";
+import { findBrowser } from "../../../support/console/browser.ts";
 import { judge } from "../runner/checks.ts";
+import { installFromDebian } from "../runner/debian.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";
 
 export const consoleRun = "console";
+/** The part of the run that CI does for every change: each page at both widths, with its screenshot and axe-core. */
+export const consolePagesRun = "console-pages";
 const files = [
   "starting",
   "pages",
@@ -27,21 +30,23 @@ const files = [
 ];
 const deadlineMs = 3_600_000;
 
-export async function runConsole({
-  say,
-  verbose,
-}: {
-  verbose: boolean;
-  say: (line: string) => void;
-}): Promise<ClientReport> {
+export async function runConsole(
+  { say, verbose }: { verbose: boolean; say: (line: string) => void },
+  names: ReadonlySet<string>,
+): Promise<ClientReport> {
   const startedMs = performance.now();
-  if (findBrowser() === null) throw new Error(noBrowser);
+  if (findBrowser() === null) await installFromDebian(["chromium"]);
+  const isWhole = names.has(consoleRun);
   const checks = await runTests({
-    files: files.map((file) => `testing/commands/compat/console/${file}.test.ts`),
+    files: (isWhole ? files : ["pages"]).map((file) => `testing/commands/compat/console/${file}.test.ts`),
     env: { BLUMFELD_CONSOLE: "1", BLUMFELD_PICTURES: process.env.BLUMFELD_PICTURES ?? "" },
     deadlineMs,
     print: (text) => verbose && say(text),
   });
   for (const check of checks) if (!check.ok) say(`FAIL ${check.name}: ${check.why}`);
-  return { client: consoleRun, outcomes: judge(checks, []), seconds: (performance.now() - startedMs) / 1000 };
+  return {
+    client: isWhole ? consoleRun : consolePagesRun,
+    outcomes: judge(checks, []),
+    seconds: (performance.now() - startedMs) / 1000,
+  };
 }
