@@ -33,6 +33,11 @@ export interface GroupMember {
   readonly assignment: readonly TopicPartitionInput[];
   /** The topics that the member subscribes to; null for classic members that are not consumers. */
   readonly subscribedTopics: readonly string[] | null;
+  /**
+   * The group protocol that the member speaks. A group of the type "consumer" has classic members while it migrates (KIP-848). Null if the broker does not
+   * report it (before Kafka 4.0).
+   */
+  readonly type: "classic" | "consumer" | null;
 }
 
 /** A consumer group of either protocol, with its members. */
@@ -72,6 +77,8 @@ export interface NewGroupOffset extends TopicPartitionInput {
 /** The last versions of OffsetFetch and OffsetCommit that identify topics by name instead of id. */
 export const offsetFetchVersionWithNames = 9;
 const offsetCommitVersionWithNames = 9;
+/** The types of members by their numbers in ConsumerGroupDescribe (KIP-1099). */
+const memberTypes = ["classic", "consumer"] as const;
 
 export async function listGroups(
   calls: AdminCalls,
@@ -148,6 +155,7 @@ async function describeConsumerGroup(
       clientId: member.clientId,
       clientHost: member.clientHost,
       subscribedTopics: member.subscribedTopicNames,
+      type: memberTypes[member.memberType] ?? null,
       assignment: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
         partitions.map((partition) => ({ topic: topicName, partition })),
       ),
@@ -183,6 +191,7 @@ async function describeClassicGroup(
       clientId: member.clientId,
       clientHost: member.clientHost,
       subscribedTopics: isConsumer ? topicsOf(member.memberMetadata) : null,
+      type: "classic",
       assignment: isConsumer ? assignmentOf(member.memberAssignment) : [],
     })),
   };

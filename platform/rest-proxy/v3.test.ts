@@ -267,6 +267,28 @@ test("access control entries are created, found and deleted", async () => {
   expect(deleted.data).toHaveLength(2);
 });
 
+test("a group of the consumer protocol is mixed while it has a classic member", async () => {
+  const join = async (groupId: string, groupProtocol: "classic" | "consumer", memberCount: number) => {
+    const consumer = new Consumer({ bootstrapServers: broker.bootstrap, groupId, groupProtocol });
+    consumer.subscribe(["orders"]);
+    const members = async (): Promise<unknown> => {
+      await consumer.poll(50);
+      return ((await rest.ask("GET", `${cluster}/consumer-groups/${groupId}/consumers`)).body as { data: unknown })
+        .data;
+    };
+    await expect.poll(members, { timeout: 30_000 }).toHaveLength(memberCount);
+    return consumer;
+  };
+  const described = async (groupId: string): Promise<unknown> =>
+    (await rest.ask("GET", `${cluster}/consumer-groups/${groupId}`)).body;
+  await using _onlyClassic = await join("unmixed", "classic", 1);
+  expect(await described("unmixed")).toMatchObject({ type: "CLASSIC", is_mixed_consumer_group: false });
+  await using _upgraded = await join("mixed", "consumer", 1);
+  expect(await described("mixed")).toMatchObject({ type: "CONSUMER", is_mixed_consumer_group: false });
+  await using _classic = await join("mixed", "classic", 2);
+  expect(await described("mixed")).toMatchObject({ type: "CONSUMER", is_mixed_consumer_group: true });
+}, 120_000);
+
 test("every address in an answer leads somewhere", async () => {
   const group = await rest.ask("POST", "/consumers/linked", {
     body: { format: "binary", "auto.offset.reset": "earliest" },

@@ -167,7 +167,7 @@ async function lagsOf(call: RestCall): Promise<readonly Lag[]> {
 const lagBy = ({ current, end }: Lag): number => Math.max(0, end - current);
 
 function groupOf(call: RestCall, found: GroupDescription): object {
-  const { assignor, coordinatorId, groupId, protocolType, state, type } = found;
+  const { assignor, coordinatorId, groupId, members, protocolType, state, type } = found;
   return resource(
     call,
     "KafkaConsumerGroup",
@@ -179,7 +179,8 @@ function groupOf(call: RestCall, found: GroupDescription): object {
       // `PreparingRebalance` becomes `PREPARING_REBALANCE`.
       state: state.replace(/(?<=[a-z])(?=[A-Z])/g, "_").toUpperCase(),
       type: type.toUpperCase(),
-      is_mixed_consumer_group: false,
+      // As in Confluent's proxy, a member whose type the broker does not report counts as a classic one.
+      is_mixed_consumer_group: type === "consumer" && members.some((member) => member.type !== "consumer"),
       coordinator: related(call, "brokers", coordinatorId),
       consumers: related(call, "consumer-groups", groupId, "consumers"),
       lag_summary: related(call, "consumer-groups", groupId, "lag-summary"),
