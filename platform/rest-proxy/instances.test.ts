@@ -1,10 +1,19 @@
 // Tests the life of consumer instances: what they commit by themselves, changes of what they read, and their expiry. Also tests the rate limit for producing.
-import { Admin, Producer } from "@blumfeld/client";
-import type { RunningService } from "@blumfeld/service";
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
+import { Admin, Consumer, Producer } from "@blumfeld/client";
+import { silentLogger } from "@blumfeld/host/logging";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
+import type { RunningService, User } from "@blumfeld/service";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
 import { answersIn, RestClient } from "../../testing/support/service/rest-client.ts";
+import { ConsumerInstance } from "./consume/consumer-instance.ts";
+import { DataReader } from "./consume/data-reader.ts";
+import { readRecords } from "./consume/read.ts";
 import { startRestProxy } from "./index.ts";
+import type { SchemaStore } from "./schemas/schema-store.ts";
 
 let broker: Subject;
 let proxy: RunningService;
@@ -13,7 +22,12 @@ let admin: Admin;
 const waiting = { timeout: 30_000 };
 
 beforeAll(async () => {
-  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, "auto.create.topics.enable": "false" });
+  broker = await startSubject({
+    "group.initial.rebalance.delay.ms": 0,
+    "auto.create.topics.enable": "false",
+    "group.consumer.min.heartbeat.interval.ms": 100,
+    "group.consumer.heartbeat.interval.ms": 100,
+  });
   proxy = await startRestProxy({ bootstrapServers: broker.bootstrap, port: 0 });
   rest = new RestClient(proxy.url);
   admin = new Admin({ bootstrapServers: broker.bootstrap });
@@ -74,6 +88,77 @@ test("the records that an instance has not returned before its subscription chan
   expect(offsets).toMatchObject([{ offset: 0 }, { offset: 0 }, { topic: "one", offset: 1 }]);
   await rest.ask("DELETE", path);
 });
+
+/**
+ * Begins a read that waits for more records than there are, and resolves when a part of its answer has come. The part has records of both partitions of a new
+ * topic.
+ */
+async function beginLongRead(name: string): Promise<IncomingMessage> {
+  await admin.createTopics([{ name, partitions: 2 }]);
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  await producer.send([0, 1].map((partition) => ({ topic: name, partition, value: Buffer.alloc(150_000) })));
+  const body = { name, "auto.offset.reset": "earliest", "consumer.request.timeout.ms": 600_000 };
+  await rest.ask("POST", `/consumers/${name}`, { body });
+  const path = `/consumers/${name}/instances/${name}`;
+  await rest.ask("POST", `${path}/subscription`, { body: { topics: [name] } });
+  const [response] = await once(get(`${proxy.url}${path}/records`, { agent: false }), "response");
+  return response as IncomingMessage;
+}
+
+/** Joins the group that has the name of this topic, and resolves when the new member has got a partition. */
+async function takeOnePartition(name: string): Promise<Consumer> {
+  const consumer = new Consumer({ bootstrapServers: broker.bootstrap, groupId: name, autoCommit: false });
+  consumer.subscribe([name]);
+  while (consumer.assignment().length === 0) await consumer.poll(50);
+  return consumer;
+}
+
+test("a rebalance ends a read that waits for more records, and commits them once the answer is complete", async () => {
+  const answer = text(await beginLongRead("moved"));
+  await using _other = await takeOnePartition("moved");
+  expect(JSON.parse(await answer)).toHaveLength(2);
+  await rest.ask("DELETE", "/consumers/moved/instances/moved");
+  expect(await admin.listGroupOffsets("moved")).toMatchObject([{ offset: 1 }, { offset: 1 }]);
+}, 90_000);
+
+test("a rebalance does not commit the records of an answer that is still under way", async () => {
+  await admin.createTopics([{ name: "stuck", partitions: 2 }]);
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  await producer.send(["1", "2", "3"].map((value) => ({ topic: "stuck", partition: 0, value })));
+  const consumer = new Consumer({
+    bootstrapServers: broker.bootstrap,
+    groupId: "stuck",
+    autoCommit: false,
+    autoOffsetReset: "earliest",
+  });
+  const instance = new ConsumerInstance({
+    group: "stuck",
+    name: "stuck",
+    format: "binary",
+    user: {} as User,
+    isAutoCommitted: true,
+    timeoutMs: null,
+    bytesMin: null,
+    open: () => Promise.resolve({ consumer, close: () => consumer.close() }),
+    clock: systemClock,
+    timers: systemTimers,
+    logger: silentLogger,
+  });
+  await instance.subscribe(["stuck"], null);
+  const feed = await instance.beginRead();
+  const options = { timeoutMs: 600_000, bytesMin: -1, timers: systemTimers, signal: new AbortController().signal };
+  const read = (bytesMax: number) =>
+    readRecords(feed, new DataReader("binary", {} as SchemaStore), { ...options, bytesMax });
+  expect(await text(read(1))).toContain('"offset":0');
+  // The second read takes the other records and waits for more. Its client never takes the end of the answer.
+  const unfinished = read(1_000);
+  const firstChunk = unfinished.next();
+  await using _other = await takeOnePartition("stuck");
+  expect(await admin.listGroupOffsets("stuck", [{ topic: "stuck", partition: 0 }])).toMatchObject([{ offset: 1 }]);
+  expect(String((await firstChunk).value)).toContain('"offset":2');
+  await unfinished.return(undefined);
+  await instance.close();
+}, 90_000);
 
 test("an instance whose pattern matches no topic yet reads nothing", async () => {
   const path = await created("early");

@@ -31,6 +31,8 @@ export interface InstanceParts {
 const autoCommitMs = 5_000;
 /** After so long without a request, an instance drops the records that it has fetched ahead. */
 const idleMs = 10_000;
+/** How long a rebalance waits for the answer of a read. A client that reads slowly must not hold up its group. */
+const revokeWaitMsMax = 2_000;
 /** The shortest time between two searches for topics that match a pattern. */
 const patternMs = 30_000;
 
@@ -202,8 +204,7 @@ export class ConsumerInstance {
     if (!this.parts.isAutoCommitted || this.#commitTimer !== null) return;
     this.#commitTimer = this.parts.timers.after(autoCommitMs, () => {
       this.#commitTimer = null;
-      // Wait for a read that may be under way. Its client may disconnect before it has the whole response, and the records of that response must then not be
-      // committed.
+      // Wait for a read that may be under way: its records can be committed only when its whole response has gone out.
       void this.#last.then(() => this.#commitOwn(feed));
     });
   }
@@ -247,9 +248,24 @@ export class ConsumerInstance {
     });
   }
 
+  /**
+   * Gives the answer of a read some time to go out, so that its records can be committed before their partitions move. If it takes longer, they are not
+   * committed, and the next owner of the partitions reads them again.
+   */
+  #finishRead(feed: RecordFeed): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.parts.timers.after(revokeWaitMsMax, resolve);
+      void feed.finishRead().then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
   #listener(feed: RecordFeed): RebalanceListener {
     return {
       onRevoked: async (partitions) => {
+        await this.#finishRead(feed);
         await this.#commitOwn(feed);
         feed.forget(partitions);
       },

@@ -28,13 +28,14 @@ export async function* readRecords(feed: RecordFeed, reader: DataReader, options
   const timer: TimerHandle = timers.after(timeoutMs, stop);
   signal.addEventListener("abort", stop, { once: true });
   let isWhole = false;
+  feed.begin(stop);
   try {
     yield* readUntil(feed, reader, options, timeout.signal);
     isWhole = !signal.aborted;
   } finally {
-    if (!isWhole) feed.undo();
     timer.cancel();
     signal.removeEventListener("abort", stop);
+    feed.end(isWhole);
   }
 }
 
@@ -45,7 +46,6 @@ async function* readUntil(
   timeout: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const writer = new ChunkWriter();
-  feed.begin();
   /** How many bytes the keys and values of the returned records have. −1 as long as there is no record. */
   let bytes = -1;
   /** The length of the current chunk up to the end of its last complete record. */

@@ -36,32 +36,51 @@ export class RecordFeed {
   #isNoted = false;
   /** For each partition from which the current read has taken records: the offset at which the read began there. */
   readonly #begun = new Map<string, CommittedOffset>();
+  /** The read that is under way. */
+  #read: { readonly stop: () => void; readonly onEnd: (() => void)[] } | null = null;
 
   constructor(consumer: Consumer) {
     this.consumer = consumer;
   }
 
-  /** The offsets to commit: for each partition the one after the last record that was handed out, or where reading will begin. */
+  /**
+   * The offsets to commit: for each partition the one after the last record that was handed out, or where reading will begin. The records of a read that is
+   * under way do not count, because its client may never get them.
+   */
   positions(): CommittedOffset[] {
     const open = this.#open?.batch;
     return this.consumer.positions().map((place) => {
       const isOpen = open !== undefined && keyOf(place) === keyOf(open);
       // The consumer's own position is after the whole batch, although some of its records may not be handed out yet.
-      return isOpen ? { topic: place.topic, partition: place.partition, offset: this.#openNext } : place;
+      const reached = isOpen ? { topic: place.topic, partition: place.partition, offset: this.#openNext } : place;
+      return this.#begun.get(keyOf(place)) ?? reached;
     });
   }
 
-  /** Call this when a read begins, so that `undo` can go back to this point. */
-  begin(): void {
-    this.#begun.clear();
+  /** Call this when a read begins, and `end` when it is over. `stop` makes the read end without waiting for further records. */
+  begin(stop: () => void): void {
+    this.#read = { stop, onEnd: [] };
     this.#isNoted = false;
   }
 
-  /** Goes back to where the reader was at `begin`, because the client has gone without getting the records. The next read returns them again. */
-  undo(): void {
-    const assigned = new Set(this.consumer.assignment().map(keyOf));
-    for (const [key, place] of this.#begun) if (assigned.has(key)) this.seek(place, place.offset);
+  /** `isDelivered`: whether the client has got the records. If not, the feed goes back to where it was at `begin`, and the next read returns them again. */
+  end(isDelivered: boolean): void {
+    const begun = [...this.#begun.values()];
+    const onEnd = this.#read?.onEnd ?? [];
     this.#begun.clear();
+    this.#read = null;
+    for (const tell of onEnd) tell();
+    if (isDelivered) return;
+    const assigned = new Set(this.consumer.assignment().map(keyOf));
+    for (const place of begun) if (assigned.has(keyOf(place))) this.seek(place, place.offset);
+  }
+
+  /** If a read is under way that has taken records, makes it end without waiting for more, and resolves when it is over. */
+  finishRead(): Promise<void> {
+    const read = this.#read;
+    if (read === null || this.#begun.size === 0) return Promise.resolve();
+    read.stop();
+    return new Promise((resolve) => read.onEnd.push(resolve));
   }
 
   /** Returns the next record if it is already fetched, or else null. The record counts as handed out once `take` is called. */
@@ -123,10 +142,11 @@ export class RecordFeed {
     this.consumer.seek(where, offset);
   }
 
-  /** Drops the open batch if it belongs to one of these partitions. Their positions were changed, or another member has them now. */
+  /** Drops the open batch and the beginning of the read in these partitions. Their positions were changed, or another member has them now. */
   forget(partitions: readonly TopicPartitionInput[]): void {
     const open = this.#open?.batch;
     if (open !== undefined && partitions.some((where) => keyOf(where) === keyOf(open))) this.#open = null;
+    for (const where of partitions) this.#begun.delete(keyOf(where));
   }
 
   /** Drops records that were fetched and not handed out, so that an idle consumer needs no memory for them. They are fetched again. */
