@@ -94,3 +94,5 @@ function serverOf(pages: Pages): Server {
   });
   return server;
 }
+
+export * from "./free-chunk.ts";

@@ -21,6 +21,11 @@ export const restLimits = {
    */
   streamedBytesAllMax: 256 * mebibyte,
   streamedBytesMin: 64 * 1024,
+  /**
+   * A produce stream that has got `streamedBytesMin` at once may read this much further ahead, so that its records fill large batches. Only the first half of
+   * `streamedBytesAllMax` is used for this.
+   */
+  streamedBytesAhead: mebibyte,
   /** How many entries `records:batch` accepts. */
   batchEntriesMax: 10,
   batchIdLengthMax: 80,

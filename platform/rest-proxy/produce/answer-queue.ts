@@ -14,7 +14,7 @@ interface Entry {
 }
 
 /** Answers that are known at the same time are sent together, up to about this length: that takes fewer system calls. */
-const joinedBytesMax = 64 * 1024;
+const joinedBytesMax = 256 * 1024;
 
 export class AnswerQueue implements AsyncIterable<Buffer> {
   readonly #budget: MemoryBudget;

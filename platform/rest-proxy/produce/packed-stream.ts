@@ -1,6 +1,7 @@
 // Packs the records of a produce stream that are all written in the same way, with only a binary value. Most streams of very many records are like this.
 // Whatever is different is left to record-stream.ts.
 import { KafkaError, type PackedResult, type Producer } from "@blumfeld/client";
+import { freeChunk } from "@blumfeld/host/http";
 import type { ObjectSplitter } from "../json/object-splitter.ts";
 import { recordPacker } from "../wasm/record-packer.ts";
 import { offsetLines } from "./offset-lines.ts";
@@ -31,7 +32,7 @@ export interface StreamTarget {
 
 /**
  * Sends the records that `chunks` complete, up to the first one that is not written like those before it. Returns them, and the rest of the chunks, with which
- * the splitter has to go on.
+ * the splitter has to go on. The chunks themselves must not be used afterwards.
  */
 export function sendPacked(
   splitter: ObjectSplitter,
@@ -55,15 +56,22 @@ export function sendPacked(
     textBytes: Math.ceil(length / packed.length),
     results: producer.sendPacked({ topic, partition, timestamp, bytes, count }),
   }));
-  return { records, rest: after(chunks, length - held.length) };
+  return { records, rest: dropBytes(chunks, length - held.length) };
 }
 
-/** Returns what follows the first `bytes` bytes of the chunks. */
-function after(chunks: readonly Buffer[], bytes: number): readonly Buffer[] {
+/** Frees the chunks that have the first `bytes` bytes, and returns what follows these bytes. */
+function dropBytes(chunks: readonly Buffer[], bytes: number): readonly Buffer[] {
+  const rest: Buffer[] = [];
   let left = bytes;
-  let index = 0;
-  while (index < chunks.length && left >= chunks[index]!.length) left -= chunks[index++]!.length;
-  return index === chunks.length ? [] : [chunks[index]!.subarray(left), ...chunks.slice(index + 1)];
+  for (const chunk of chunks) {
+    if (left <= 0) rest.push(chunk);
+    else {
+      if (left < chunk.length) rest.push(Buffer.from(chunk.subarray(left)));
+      left -= chunk.length;
+      freeChunk(chunk);
+    }
+  }
+  return rest;
 }
 
 /** How many bytes of white space the chunk begins with. */

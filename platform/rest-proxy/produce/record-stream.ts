@@ -97,6 +97,8 @@ class RecordStream {
   #stopWaiting: (() => void) | null = null;
   /** How many bytes of an incomplete record are counted towards the memory for all produce streams. */
   #heldBytes = 0;
+  /** How much of that memory is reserved for reading further ahead than usual. */
+  #aheadBytes = 0;
 
   constructor(queue: AnswerQueue, parts: RecordStreamParts) {
     this.#queue = queue;
@@ -118,6 +120,7 @@ class RecordStream {
           if (count === 0) throw refusal(restCodes.invalidPayload, "The body is empty: a record is expected");
           break;
         }
+        this.#reserveAhead(next.value);
         count += await this.#take(next.value);
         this.#account();
         await this.#queue.room();
@@ -126,18 +129,30 @@ class RecordStream {
     } catch (error) {
       this.#refuse(error);
     }
-    this.#parts.budget.free(this.#heldBytes);
+    this.#parts.budget.free(this.#heldBytes + this.#aheadBytes);
     this.#queue.end();
     await discard(iterator);
   }
 
   /** Returns the next chunk of the request's body. Null if the stream has to end. */
-  #next(iterator: AsyncIterator<readonly Buffer[]>): Promise<IteratorResult<readonly Buffer[], unknown> | null> {
+  #next(
+    iterator: AsyncIterator<readonly Buffer[], unknown, number>,
+  ): Promise<IteratorResult<readonly Buffer[], unknown> | null> {
     if (this.#parts.stop.aborted) return Promise.resolve(null);
     return new Promise((resolve, reject) => {
       this.#stopWaiting = () => resolve(null);
-      iterator.next().then(resolve, reject);
+      iterator.next(this.#aheadBytes).then(resolve, reject);
     });
+  }
+
+  /** Decides by the chunks that have just arrived together whether the stream reads further ahead. */
+  #reserveAhead(chunks: readonly Buffer[]): void {
+    const { budget } = this.#parts;
+    const { streamedBytesAhead, streamedBytesAllMax, streamedBytesMin } = restLimits;
+    budget.free(this.#aheadBytes);
+    const isFast = chunks.reduce((sum, { length }) => sum + length, 0) >= streamedBytesMin;
+    this.#aheadBytes = isFast && budget.freeBytes > streamedBytesAllMax / 2 ? streamedBytesAhead : 0;
+    budget.take(this.#aheadBytes);
   }
 
   /**

@@ -3,7 +3,7 @@
 import type { Timers } from "@blumfeld/core/base";
 import type { IncomingMessage } from "@blumfeld/host/http";
 
-/** If more than this has arrived and is not taken yet, no more is accepted from the client. */
+/** If more than this has arrived and is not taken yet, no more is accepted from the client. The reader can allow more. */
 const waitingBytesMax = 128 * 1024;
 
 export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
@@ -11,6 +11,7 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
   readonly #timers: Timers;
   #chunks: Buffer[] = [];
   #bytes = 0;
+  #extraBytes = 0;
   #isEnded = false;
   #isListening = false;
   #error: Error | null = null;
@@ -33,7 +34,7 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
     request.on("data", (chunk: Buffer) => {
       this.#chunks.push(chunk);
       this.#bytes += chunk.length;
-      if (this.#bytes > waitingBytesMax) request.pause();
+      if (this.#bytes > waitingBytesMax + this.#extraBytes) request.pause();
       // More chunks may have arrived already, which Node.js reads next.
       if (this.#chunks.length === 1) this.#timers.atTurnEnd(() => this.#wake?.());
     });
@@ -49,8 +50,12 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
     return this;
   }
 
-  /** Rejects if the client has gone before the body was complete. */
-  async next(): Promise<IteratorResult<readonly Buffer[], undefined>> {
+  /**
+   * Rejects if the client has gone before the body was complete. `extraBytes`: how much more than usual may arrive and wait, until the next call. The caller
+   * accounts for that memory.
+   */
+  async next(extraBytes = 0): Promise<IteratorResult<readonly Buffer[], undefined>> {
+    this.#extraBytes = extraBytes;
     if (!this.#isListening) this.#listen();
     while (this.#chunks.length === 0) {
       if (this.#isEnded) return { done: true, value: undefined };
