@@ -4,8 +4,8 @@ import { base64Length, writeBase64 } from "./base64-writer.ts";
 
 /** How large a chunk becomes before it is sent. */
 export const chunkBytes = 256 * 1024;
-/** The buffer is this much larger than a chunk, so that the record that completes the chunk still fits. */
-const spareBytes = 64 * 1024;
+/** The buffer is this much larger than a chunk, so that the records that complete the chunk still fit. */
+const spareBytes = 96 * 1024;
 /** Texts up to this length are written letter by letter, which costs less than a call into Node.js. */
 const shortLength = 64;
 

@@ -31,6 +31,10 @@ export class DataReader {
     this.#schemas = schemas;
   }
 
+  get isBinary(): boolean {
+    return this.#format === "binary";
+  }
+
   /**
    * Writes a record. Returns a promise if one of its schemas has to be fetched first. Throws or rejects with an HttpError if the record's data does not have
    * the format that the consumer instance was created with.

@@ -1,6 +1,7 @@
 // One read of a consumer instance: GET …/records. It ends when its time is over, when the next record would exceed the allowed bytes, or when no more records
 // are there and it has more than `fetch.min.bytes`. At least one record is returned if there is one, however large it is.
 import type { TimerHandle, Timers } from "@blumfeld/core/base";
+import { writeBinaryRecords } from "./binary-records.ts";
 import { ChunkWriter, chunkBytes } from "./chunk-writer.ts";
 import type { DataReader } from "./data-reader.ts";
 import type { RecordFeed } from "./record-feed.ts";
@@ -48,8 +49,8 @@ async function* readUntil(
   const writer = new ChunkWriter();
   /** How many bytes the keys and values of the returned records have. −1 as long as there is no record. */
   let bytes = -1;
-  /** The length of the current chunk up to the end of its last complete record. */
-  let wholeLength = 1;
+  /** While a single record is being written: where it begins in the current chunk. */
+  let recordAt: number | null = null;
   writer.ascii("[");
   try {
     while (!signal.aborted) {
@@ -60,19 +61,22 @@ async function* readUntil(
       }
       const size = Math.max(0, cursor.keyLength) + Math.max(0, cursor.valueLength);
       if (bytes >= 0 && bytes + size > bytesMax) break;
-      if (bytes >= 0) writer.ascii(",");
-      const waiting = reader.write(writer, cursor, feed.place);
-      if (waiting !== null) await waiting;
-      feed.take();
-      bytes = Math.max(bytes, 0) + size;
-      wholeLength = writer.length;
-      if (wholeLength < chunkBytes) continue;
-      wholeLength = 0;
-      yield writer.take();
+      const lengthBefore = writer.length;
+      if (bytes >= 0 && reader.isBinary) bytes += writeBinaryRecords(writer, feed, bytesMax - bytes);
+      if (writer.length === lengthBefore) {
+        recordAt = lengthBefore;
+        if (bytes >= 0) writer.ascii(",");
+        const waiting = reader.write(writer, cursor, feed.place);
+        if (waiting !== null) await waiting;
+        feed.take();
+        recordAt = null;
+        bytes = Math.max(bytes, 0) + size;
+      }
+      if (writer.length >= chunkBytes) yield writer.take();
     }
   } catch (error) {
     if (bytes < 0) throw error;
-    writer.cutTo(wholeLength);
+    if (recordAt !== null) writer.cutTo(recordAt);
   }
   if (signal.aborted) return;
   writer.ascii("]");

@@ -23,6 +23,8 @@ export interface RecordsModule {
     toEnd: number,
   ): number;
   encode(from: number, end: number, to: number): number;
+  bytesField(name: number, nameLength: number, from: number, length: number, to: number): number;
+  numberField(name: number, nameLength: number, number: number, to: number): number;
 }
 
 const pageBytes = 64 * 1024;

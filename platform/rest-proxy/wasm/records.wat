@@ -1,5 +1,5 @@
 ;; Turns the base64 of produced records into Kafka's record format, and the bytes of consumed records into base64, sixteen characters at a time.
-;; record-packer.ts and base64-writer.ts call this module. `npm run codegen` compiles it.
+;; record-packer.ts, base64-writer.ts and binary-records.ts call this module. `npm run codegen` compiles it.
 ;;
 ;; The memory begins with the constants below. The callers use the rest of it: they put texts into it and take the results out. All positions are in this memory.
 (module
@@ -188,7 +188,7 @@
     (local.get $last))
 
   ;; Writes the bytes from $from to $end as base64 to $to, twelve bytes at a time. Returns the position of the first of the last bytes, which are fewer than twelve.
-  (func (export "encode") (param $from i32) (param $end i32) (param $to i32) (result i32)
+  (func $encode (export "encode") (param $from i32) (param $end i32) (param $to i32) (result i32)
     (local $bits v128) (local $order v128) (local $second v128) (local $third v128) (local $fourth v128)
     (local $fiftyOne v128) (local $letters v128) (local $thirteen v128) (local $offsets v128)
     (local.set $order (v128.load (i32.const 176)))
@@ -217,4 +217,51 @@
         (local.set $from (i32.add (local.get $from) (i32.const 12)))
         (local.set $to (i32.add (local.get $to) (i32.const 16)))
         (br $more))))
-    (local.get $from)))
+    (local.get $from))
+
+  ;; Copies a short text to $to. Up to 16 bytes after it are overwritten. Returns the position after it.
+  (func $text (param $from i32) (param $length i32) (param $to i32) (result i32)
+    (local $done i32)
+    (loop $more
+      (v128.store align=1 (i32.add (local.get $to) (local.get $done)) (v128.load align=1 (i32.add (local.get $from) (local.get $done))))
+      (local.set $done (i32.add (local.get $done) (i32.const 16)))
+      (br_if $more (i32.lt_u (local.get $done) (local.get $length))))
+    (i32.add (local.get $to) (local.get $length)))
+
+  ;; Writes the $nameLength bytes at $name to $to, and then the $length bytes at $from as a JSON string of base64, or `null` if $length is negative. Returns the
+  ;; position after that. Up to 16 bytes after it are overwritten.
+  (func (export "bytesField") (param $name i32) (param $nameLength i32) (param $from i32) (param $length i32) (param $to i32) (result i32)
+    (local $rest i32) (local $end i32)
+    (local.set $to (call $text (local.get $name) (local.get $nameLength) (local.get $to)))
+    (if (i32.lt_s (local.get $length) (i32.const 0)) (then
+      (i32.store align=1 (local.get $to) (i32.const 0x6c6c756e))
+      (return (i32.add (local.get $to) (i32.const 4)))))
+    (i32.store8 (local.get $to) (i32.const 34))
+    (local.set $to (i32.add (local.get $to) (i32.const 1)))
+    (local.set $end (i32.add (local.get $to) (i32.shl (i32.div_u (i32.add (local.get $length) (i32.const 2)) (i32.const 3)) (i32.const 2))))
+    (local.set $rest (call $encode (local.get $from) (i32.add (local.get $from) (local.get $length)) (local.get $to)))
+    ;; The last bytes are encoded from a copy at 768, in which zeros follow them.
+    (v128.store (i32.const 768) (v128.load align=1 (local.get $rest)))
+    (i32.store16 offset=768 align=1 (i32.rem_u (local.get $length) (i32.const 12)) (i32.const 0))
+    (drop (call $encode (i32.const 768) (i32.const 780)
+      (i32.add (local.get $to) (i32.shl (i32.div_u (local.get $length) (i32.const 12)) (i32.const 4)))))
+    ;; One byte beyond a multiple of three is padded with "==", and two bytes with "=".
+    (local.set $rest (i32.rem_u (local.get $length) (i32.const 3)))
+    (if (local.get $rest) (then
+      (i32.store16 align=1 (i32.add (i32.sub (local.get $end) (i32.const 3)) (local.get $rest)) (i32.const 0x3d3d))))
+    (i32.store8 (local.get $end) (i32.const 34))
+    (i32.add (local.get $end) (i32.const 1)))
+
+  ;; Writes the $nameLength bytes at $name to $to, and then a whole number from 0 on in decimal digits. Returns the position after them.
+  (func (export "numberField") (param $name i32) (param $nameLength i32) (param $number f64) (param $to i32) (result i32)
+    (local $left i64) (local $at i32)
+    (local.set $left (i64.trunc_sat_f64_u (local.get $number)))
+    ;; The digits are collected before 832, the last one first.
+    (local.set $at (i32.const 832))
+    (loop $more
+      (local.set $at (i32.sub (local.get $at) (i32.const 1)))
+      (i64.store8 (local.get $at) (i64.add (i64.rem_u (local.get $left) (i64.const 10)) (i64.const 48)))
+      (local.set $left (i64.div_u (local.get $left) (i64.const 10)))
+      (br_if $more (i64.ne (local.get $left) (i64.const 0))))
+    (call $text (local.get $at) (i32.sub (i32.const 832) (local.get $at))
+      (call $text (local.get $name) (local.get $nameLength) (local.get $to)))))
