@@ -27,7 +27,17 @@ export const restFigures: readonly Figure[] = [
   { name: "processor time of the proxy, produce v3 stream", unit: "µs/record", better: "lower" },
   { name: "processor time of the own client, consume", unit: "µs/record", better: "lower" },
   { name: "processor time of the proxy, consume", unit: "µs/record", better: "lower" },
+  ...["produce v2", "produce v3 stream", "consume"].map(
+    (what): Figure => ({ name: `processor time of the HTTP client, ${what}`, unit: "µs/record", better: "lower" }),
+  ),
 ];
+
+/** `cpu` and `httpCpu`: the processor time of the proxy and of its HTTP client, in microseconds for each record. */
+interface ProxyResult {
+  readonly perSecond: number;
+  readonly cpu: number;
+  readonly httpCpu: number;
+}
 
 /** Compares the REST proxy with this project's client, with `count` records. Returns a value for each of `restFigures`. */
 export async function measureRest(count: number): Promise<number[]> {
@@ -44,16 +54,19 @@ export async function measureRest(count: number): Promise<number[]> {
       const { cpuMicros, perSecond } = await native.run(job);
       return { perSecond: perSecond!, cpu: cpuMicros! };
     };
-    const over = async (topic: string, measure: string): Promise<{ perSecond: number; cpu: number }> => {
+    const over = async (topic: string, measure: string): Promise<ProxyResult> => {
       const before = cpuSeconds(proxy.pid);
       const job = { url: proxy.url, cluster, topic, measure, count, valueBytes };
       const output = await mustRun(process.execPath, [join(here, "programs", "rest-client.mjs"), JSON.stringify(job)], {
         deadlineMs: 180_000,
       });
-      const { perSecond } = JSON.parse(output.trim().split("\n").at(-1)!) as { perSecond: number };
+      const { cpuMicros, perSecond } = JSON.parse(output.trim().split("\n").at(-1)!) as {
+        cpuMicros: number;
+        perSecond: number;
+      };
       // Before it measures producing, the program sends a tenth of the records to warm up.
       const handled = measure === "consume" ? count : count * 1.1;
-      return { perSecond, cpu: ((cpuSeconds(proxy.pid) - before) / handled) * 1e6 };
+      return { perSecond, cpu: ((cpuSeconds(proxy.pid) - before) / handled) * 1e6, httpCpu: cpuMicros };
     };
     const produced = await own("produce");
     const sent = await over("rest", "produce");
@@ -74,6 +87,9 @@ export async function measureRest(count: number): Promise<number[]> {
       streamed.cpu,
       consumed.cpu,
       read.cpu,
+      sent.httpCpu,
+      streamed.httpCpu,
+      read.httpCpu,
     ];
   } finally {
     await subject.stop();

@@ -1,76 +1,105 @@
 // A client of the REST proxy that costs as little as possible, so that the proxy is measured and not this program. Its requests are made before the measure
-// begins. rest-client.mjs JOB: { url, cluster, topic, measure, count, valueBytes }. Prints { perSecond }.
+// begins. rest-client.mjs JOB: { url, cluster, topic, measure, count, valueBytes }. Prints { perSecond, cpuMicros }.
 import { request } from "node:http";
 import { connect } from "node:net";
 
 const job = JSON.parse(process.argv[2]);
 const { hostname, port } = new URL(job.url);
 const value = Buffer.alloc(job.valueBytes, 97).toString("base64");
-const batchCount = 1_000;
+/** As many records in a request, and as many requests at once, as the project's own client gets in `inLists` of clients/programs/work.mjs. */
+const batchCount = Math.min(5000, Math.floor(2e6 / job.valueBytes));
 const connectionCount = 4;
+
+/** Opens a connection that reads into one large buffer, as the project's own client does. A chunk is valid until `onChunk` returns. */
+function open(onOpen, onChunk) {
+  const buffer = Buffer.allocUnsafeSlow(1024 * 1024);
+  const callback = (length) => void onChunk(buffer.subarray(0, length));
+  return connect({ host: hostname, port: Number(port), onread: { buffer, callback } }, onOpen);
+}
+
+/** Answers are searched as strings of this length. V8 would ask the system for new memory for each longer one. */
+const pieceBytes = 64 * 1024;
+
+/** Returns a function that counts a text in one chunk after another. Two such texts are at least `distance` bytes apart. */
+function counterOf(text, distance) {
+  // The end of the last piece. A text that is in two pieces is found with it.
+  let rest = "";
+  return (chunk) => {
+    let count = 0;
+    for (let from = 0; from < chunk.length; from += pieceBytes) {
+      const piece = chunk.toString("latin1", from, from + pieceBytes);
+      if ((rest + piece.slice(0, text.length - 1)).includes(text)) count++;
+      for (let at = piece.indexOf(text); at >= 0; at = piece.indexOf(text, at + distance)) count++;
+      rest = (rest + piece.slice(1 - text.length)).slice(1 - text.length);
+    }
+    return count;
+  };
+}
 
 /** Sends v2 requests of many records on a few connections, each the next one when the last is answered. */
 async function produce(count) {
-  const body = `{"records":[${Array(batchCount).fill(`{"value":"${value}"}`).join(",")}]}`;
-  const type = "application/vnd.kafka.binary.v2+json";
-  const head = `POST /topics/${job.topic} HTTP/1.1\r\nHost: bench\r\nContent-Type: ${type}\r\nContent-Length: ${body.length}\r\n\r\n`;
-  const whole = Buffer.from(head + body);
+  const requestOf = (length) => {
+    const body = `{"records":[${Array(length).fill(`{"value":"${value}"}`).join(",")}]}`;
+    const type = "application/vnd.kafka.binary.v2+json";
+    const head = `POST /topics/${job.topic} HTTP/1.1\r\nHost: bench\r\nContent-Type: ${type}\r\nContent-Length: ${body.length}\r\n\r\n`;
+    return Buffer.from(head + body);
+  };
+  const whole = requestOf(batchCount);
   let left = count;
   const worker = () =>
     new Promise((resolve, reject) => {
       let answer = "";
       const next = () => {
         if (left <= 0) return resolve(socket.destroy());
+        socket.write(left >= batchCount ? whole : requestOf(left));
         left -= batchCount;
-        socket.write(whole);
       };
-      const socket = connect(Number(port), hostname, next);
-      socket.on("error", reject).on("data", (chunk) => {
+      const socket = open(next, (chunk) => {
         answer += chunk.latin1Slice();
         if (!answer.endsWith('"value_schema_id":null}')) return;
         if (!answer.startsWith("HTTP/1.1 200") || answer.includes('"error":"')) reject(new Error(answer.slice(0, 500)));
         answer = "";
         next();
-      });
+      }).on("error", reject);
     });
   await Promise.all(Array.from({ length: connectionCount }, worker));
 }
 
-/** How the answer to each stored record of a v3 request begins. */
-const stored = Buffer.from('"error_code":200');
-/** Each answer is longer than this: it also has the cluster, the topic, the offset and the time. */
+/** Each answer to a record of a v3 request is longer than this: it has the cluster, the topic, the offset and the time. */
 const answerBytesMin = 100;
 
 /** Sends all records on one v3 request, and counts the answers. */
 function stream(count) {
-  const records = Buffer.from(`{"value":{"type":"BINARY","data":"${value}"}}`.repeat(100));
-  const chunk = Buffer.concat([Buffer.from(`${records.length.toString(16)}\r\n`), records, Buffer.from("\r\n")]);
+  const chunkOf = (length) => {
+    const records = `{"value":{"type":"BINARY","data":"${value}"}}`.repeat(length);
+    return Buffer.from(`${records.length.toString(16)}\r\n${records}\r\n`);
+  };
+  const whole = chunkOf(batchCount);
+  const countStored = counterOf('"error_code":200', answerBytesMin);
+  const countEnds = counterOf("\r\n0\r\n\r\n", 1);
   return new Promise((resolve, reject) => {
-    let sent = 0;
+    let left = count;
     let answered = 0;
-    // The end of the last data. A text that is in two parts of the data is found with it.
-    let rest = Buffer.alloc(0);
-    const socket = connect(Number(port), hostname, () => {
+    const write = () => {
+      while (left > 0) {
+        const chunk = left >= batchCount ? whole : chunkOf(left);
+        left -= batchCount;
+        if (!socket.write(chunk)) return void socket.once("drain", write);
+      }
+      socket.write("0\r\n\r\n");
+    };
+    const begin = () => {
       socket.write(
         `POST ${job.cluster}/topics/${job.topic}/records HTTP/1.1\r\nHost: bench\r\nTransfer-Encoding: chunked\r\n\r\n`,
       );
-      const write = () => {
-        while (sent < count) {
-          sent += 100;
-          if (!socket.write(chunk)) return void socket.once("drain", write);
-        }
-        socket.write("0\r\n\r\n");
-      };
       write();
-    });
-    socket.on("error", reject).on("data", (chunk) => {
-      const data = Buffer.concat([rest, chunk]);
-      for (let at = data.indexOf(stored); at >= 0; at = data.indexOf(stored, at + answerBytesMin)) answered++;
-      rest = data.subarray(Math.max(0, data.length - stored.length + 1));
-      if (!data.includes("\r\n0\r\n\r\n", Math.max(0, data.length - 7))) return;
+    };
+    const socket = open(begin, (chunk) => {
+      answered += countStored(chunk);
+      if (countEnds(chunk.subarray(-7)) === 0) return;
       if (answered < count) reject(new Error(`${answered} of ${count} records were stored`));
       else resolve(socket.destroy());
-    });
+    }).on("error", reject);
   });
 }
 
@@ -84,27 +113,20 @@ const ask = (method, path, body) =>
     asked.on("error", reject).end(JSON.stringify(body));
   });
 
-/** What each record of an answer has once. */
-const offset = Buffer.from('"offset":');
-
 /** Sends a request for records again and again, and counts the records of the answers. Resolves when `count` have come. */
 function readRecords(path, count) {
   const whole = `GET ${path} HTTP/1.1\r\nHost: bench\r\nAccept: application/vnd.kafka.binary.v2+json\r\n\r\n`;
+  // A record is longer than its value in base64, so the next offset is at least that far away.
+  const countRecords = counterOf('"offset":', value.length);
   return new Promise((resolve, reject) => {
     let seen = 0;
-    // The end of the last data. A text that is in two parts of the data is found with it.
-    let rest = Buffer.alloc(0);
-    const socket = connect(Number(port), hostname, () => socket.write(whole));
-    socket.on("error", reject).on("data", (chunk) => {
-      const joined = Buffer.concat([rest, chunk.subarray(0, offset.length - 1)]);
-      if (joined.includes(offset)) seen++;
-      // A record is longer than its value in base64, so the next offset is at least that far away.
-      for (let at = chunk.indexOf(offset); at >= 0; at = chunk.indexOf(offset, at + value.length)) seen++;
+    const next = () => socket.write(whole);
+    const socket = open(next, (chunk) => {
+      seen += countRecords(chunk);
       if (seen >= count) return resolve(socket.destroy());
-      rest = chunk.subarray(1 - offset.length);
       // The list of the records ends with a bracket, which is nowhere else in an answer. The last chunk of the body may follow it.
-      if (chunk.includes("]", Math.max(0, chunk.length - 20))) socket.write(whole);
-    });
+      if (chunk.includes("]", Math.max(0, chunk.length - 20))) next();
+    }).on("error", reject);
   });
 }
 
@@ -120,16 +142,24 @@ async function consume(count) {
   });
   await ask("POST", `${path}/assignments`, { partitions });
   await ask("POST", `${path}/positions/beginning`, { partitions });
-  const started = performance.now();
-  await readRecords(`${path}/records?timeout=1000`, count);
-  return (performance.now() - started) / 1000;
+  return timed(() => readRecords(`${path}/records?timeout=1000`, count));
 }
 
-const works = { produce, stream, consume };
-if (job.measure !== "consume") await works[job.measure](job.count / 10);
-const startedMs = performance.now();
-const result = await works[job.measure](job.count);
-// Reading begins after some requests, so that measure tells its own time.
-const seconds = job.measure === "consume" ? result : (performance.now() - startedMs) / 1000;
-process.stdout.write(`${JSON.stringify({ perSecond: job.count / seconds })}\n`);
+async function timed(work) {
+  const cpuBefore = process.cpuUsage();
+  const startedMs = performance.now();
+  await work();
+  const seconds = (performance.now() - startedMs) / 1000;
+  const { system, user } = process.cpuUsage(cpuBefore);
+  return { perSecond: job.count / seconds, cpuMicros: (system + user) / job.count };
+}
+
+/** A short run first, so that the code is compiled. */
+async function warmed(work) {
+  await work(job.count / 10);
+  return timed(() => work(job.count));
+}
+
+const result = await (job.measure === "consume" ? consume(job.count) : warmed({ produce, stream }[job.measure]));
+process.stdout.write(`${JSON.stringify(result)}\n`);
 process.exit(0);
