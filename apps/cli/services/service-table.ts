@@ -37,6 +37,8 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "rest",
     title: "REST Proxy",
+    // Left to itself, V8 collects the whole heap so often for the buffers of fetches that reading takes up to twice the processor time.
+    heap: { growthPercent: 300 },
     secured: (folder) => [
       "schema.registry.url=https://localhost:8081",
       "schema.registry.basic.auth.credentials.source=SASL_INHERIT",
