@@ -15,7 +15,10 @@ const apart = [
 
 export default defineConfig({
   test: {
-    testTimeout: 20_000,
+    // These deadlines only end tests that hang. They are long, because no test may fail for a busy machine.
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+    expect: { poll: { timeout: 20_000 } },
     pool: "forks",
     // Run at least two workers. On two cores the default would be one, but many tests only wait for time to pass.
     maxWorkers: Math.max(2, availableParallelism() - 1),

@@ -113,7 +113,7 @@ export class AdminCalls {
     return [...this.cluster.metadata.brokers.keys()].sort((one, other) => one - other);
   }
 
-  /** Fetches the metadata if the client knows no broker yet. A request to a broker then need not fail once because that broker's address is unknown. */
+  /** Fetches the metadata if the client knows no broker yet. Otherwise the first request to a broker would fail, because its address is unknown. */
   async learnBrokers(options: CallOptions): Promise<void> {
     if (this.cluster.metadata.brokers.size === 0) await this.#refreshMetadata(options);
   }

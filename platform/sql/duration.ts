@@ -34,7 +34,7 @@ export function durationMs(text: string): number | null {
     const [, days = 0, hours = 0, minutes = 0, seconds = 0] = iso.map((part) => Number(part ?? 0));
     return ((days * 24 + hours) * 60 + minutes) * 60_000 + seconds * 1000;
   }
-  const [, amount, unit] = /^(\d+)\s*([a-z\u00b5]*)$/i.exec(trimmed) ?? [];
+  const [, amount, unit] = /^(\d+)\s*([a-zµ]*)$/i.exec(trimmed) ?? [];
   const factor =
     unit === undefined ? undefined : (units[unit.toLowerCase()] ?? units[unit.toLowerCase().replace(/s$/, "")]);
   return amount === undefined || factor === undefined ? null : Math.floor(Number(amount) * factor);

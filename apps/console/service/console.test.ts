@@ -13,7 +13,7 @@ test("lists answer only what has changed", async () => {
     .poll(
       async () => {
         list = await page.get("api/topics");
-        // The answer after the very first one has the whole list again, so wait for a later one.
+        // While the service still fills the list (`isFilling`), each answer has the whole list, so wait for a later one.
         return list.isFilling ? [] : list.rows.name;
       },
       { timeout: 15_000 },

@@ -86,8 +86,14 @@ export class Kept<Value> {
     return { value: this.#value, atMs: this.#atMs, error: this.#error };
   }
 
-  /** Reads the value again. Resolves when that has succeeded or failed. Calls that are made meanwhile wait for the same attempt. */
+  /** Reads the value again. Resolves when that has succeeded or failed. Calls meanwhile share that attempt, unless `outdate` was called in between. */
   refresh(): Promise<void> {
+    if (this.#running !== null && this.#isOutdated) return this.#running.then(() => this.#join());
+    return this.#join();
+  }
+
+  /** Returns the attempt that is running. Begins one if there is none. */
+  #join(): Promise<void> {
     this.#running ??= this.#attempt().finally(() => {
       this.#running = null;
     });

@@ -184,7 +184,7 @@ test("records of transactions show how those have ended, and an open one holds r
 
 test("Kafka's own records can be read", async () => {
   await admin.alterGroupOffsets("billing", [{ topic: "orders", partition: 0, offset: 7 }]);
-  const { rows } = await page.records({ topics: ["__consumer_offsets"], back: true, filter: { text: "billing" } });
+  const rows = await page.allRecords({ topics: ["__consumer_offsets"], back: true, filter: { text: "billing" } });
   expect(rows[0]!.key).toMatchObject({
     text: expect.stringContaining('"group":"billing","topic":"orders"'),
     schema: { type: "kafka", name: "offset commit" },

@@ -1,5 +1,4 @@
 // Reads the values of a CSV field from its text, and writes them, as Flink's format `csv` does.
-
 import { Decimal } from "@blumfeld/connect/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
