@@ -4,6 +4,7 @@ import { listenOn } from "../transport/listening.ts";
 
 export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
+export { freeChunk } from "./free-chunk.ts";
 export * from "./http-server.ts";
 export { type HttpFetch, securedFetch } from "./secured-fetch.ts";
 export { takeUpgrade } from "./upgraded.ts";
@@ -94,5 +95,3 @@ function serverOf(pages: Pages): Server {
   });
   return server;
 }
-
-export * from "./free-chunk.ts";

@@ -6,7 +6,7 @@ import { setFlagsFromString } from "node:v8";
 let isKeptSmall = false;
 
 /**
- * Collects garbage whenever the old generation of the heap has grown by `growthPercent`. By default, V8 lets a small heap grow by 300 %. Each collection costs
+ * Collects garbage whenever the old generation of the heap has grown by `growthPercent`. By default, V8 chooses up to 300 % by itself. Each collection costs
  * processor time: a Connect worker that copies records spends a tenth of its time on them at 40 %. Call this once, when the process starts.
  */
 export function collectGarbageEarly(growthPercent: number): void {

@@ -145,6 +145,7 @@ test("a rebalance does not commit the records of an answer that is still under w
     logger: silentLogger,
   });
   await instance.subscribe(["stuck"], null);
+  const endTurn = await instance.turn();
   const feed = await instance.beginRead();
   const options = { timeoutMs: 600_000, bytesMin: -1, timers: systemTimers, signal: new AbortController().signal };
   const read = (bytesMax: number) =>
@@ -157,6 +158,7 @@ test("a rebalance does not commit the records of an answer that is still under w
   expect(await admin.listGroupOffsets("stuck", [{ topic: "stuck", partition: 0 }])).toMatchObject([{ offset: 1 }]);
   expect(String((await firstChunk).value)).toContain('"offset":2');
   await unfinished.return(undefined);
+  endTurn();
   await instance.close();
 }, 90_000);
 

@@ -305,7 +305,9 @@ test("every address in an answer leads somewhere", async () => {
     const mayBeMissing = (path.endsWith("/reassignment") && !path.includes("/-/")) || path.includes("/lags/");
     expect([path, mayBeMissing && status === 404 ? 200 : status]).toEqual([path, 200]);
     for (const [, found] of JSON.stringify(body).matchAll(/"http:\/\/kafka\.test:8082([^"]*)"/g)) {
-      const isLikeOthers = /__consumer_offsets|topics\/(many|schemas)|configs\/./.test(found!);
+      const isLikeOthers = /__consumer_offsets|topics\/(many|schemas)|consumer-groups\/(un)?mixed|configs\/./.test(
+        found!,
+      );
       if (!isLikeOthers && !seen.has(found!) && seen.add(found!)) waiting.push(found!);
     }
   }

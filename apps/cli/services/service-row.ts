@@ -21,7 +21,7 @@ export interface ServiceRow {
    */
   neighbours?(addressOf: (name: string) => string | null): readonly string[];
   /**
-   * How the service's process saves memory. `small`: it mostly waits, so it keeps its heap as small as possible. `growthPercent`: it processes many
+   * How the service's process treats its heap. `small`: it mostly waits, so it keeps its heap as small as possible. `growthPercent`: it processes many
    * records, and collects garbage whenever its heap has grown by this much.
    */
   readonly heap?: "small" | { readonly growthPercent: number };

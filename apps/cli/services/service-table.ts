@@ -37,7 +37,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "rest",
     title: "REST Proxy",
-    // Left to itself, V8 collects the whole heap so often for the buffers of fetches that reading takes up to twice the processor time.
+    // Without a fixed growth, V8 collects the whole heap so often while the proxy fetches that reading takes up to twice the processor time.
     heap: { growthPercent: 300 },
     secured: (folder) => [
       "schema.registry.url=https://localhost:8081",

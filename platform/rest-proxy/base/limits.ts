@@ -11,7 +11,7 @@ export const restLimits = {
   jsonDepthMax: 1_000,
   /**
    * How many bytes (`streamedBytesOpenMax`) and records (`streamedRecordsOpenMax`) of one produce stream may be open. A record is open until Kafka has
-   * acknowledged it and the client has read its answer. While more are open, nothing is read from the client.
+   * acknowledged it and the client has read its answer. While more are open, no further record is produced, and the client has to wait.
    */
   streamedBytesOpenMax: 8 * mebibyte,
   streamedRecordsOpenMax: 20_000,

@@ -63,7 +63,7 @@ export class RecordFeed {
     this.#isNoted = false;
   }
 
-  /** `isDelivered`: whether the client has got the records. If not, the feed goes back to where it was at `begin`, and the next read returns them again. */
+  /** `isDelivered`: whether the whole answer was passed to the connection. If not, the feed goes back to where it was at `begin`, for the next read. */
   end(isDelivered: boolean): void {
     const begun = [...this.#begun.values()];
     const onEnd = this.#read?.onEnd ?? [];
@@ -142,7 +142,7 @@ export class RecordFeed {
     this.consumer.seek(where, offset);
   }
 
-  /** Drops the open batch and the beginning of the read in these partitions. Their positions were changed, or another member has them now. */
+  /** For these partitions, drops the open batch and forgets where the current read began. Their positions were changed, or another member has them now. */
   forget(partitions: readonly TopicPartitionInput[]): void {
     const open = this.#open?.batch;
     if (open !== undefined && partitions.some((where) => keyOf(where) === keyOf(open))) this.#open = null;

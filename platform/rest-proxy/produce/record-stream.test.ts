@@ -1,8 +1,10 @@
 // Streams of random records, cut at random places. What is sent to Kafka is compared with what JavaScript's own reader of JSON finds in the same text.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Producer, ProducerRecord } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { systemClock } from "@blumfeld/host/process";
 import { expect, test } from "vitest";
+import { restLimits } from "../base/limits.ts";
 import { MemoryBudget } from "../clients/memory-budget.ts";
 import type { SchemaStore } from "../schemas/schema-store.ts";
 import { PartEncoder } from "./part-encoder.ts";
@@ -16,9 +18,8 @@ interface Answer {
   readonly message?: string;
 }
 
-/** Sends the REST proxy a request with records, whose body arrives in these pieces. Returns the records that the proxy has sent to Kafka, and its answers. */
-async function produced(pieces: readonly Buffer[]): Promise<{ sent: ProducerRecord[]; answers: Answer[] }> {
-  const sent: ProducerRecord[] = [];
+/** What a stream needs, with a producer that adds its records to `sent`. */
+function partsOf(sent: ProducerRecord[]): RecordStreamParts {
   const producer = {
     send: (records: readonly ProducerRecord[]) => {
       const results = records.map(({ topic }, index) => ({
@@ -33,7 +34,7 @@ async function produced(pieces: readonly Buffer[]): Promise<{ sent: ProducerReco
   };
   const schemas = { writerFor: () => Promise.reject(new Error("there is no such schema")) };
   const counter = { add: () => {} };
-  const parts = {
+  return {
     topic: "t",
     clusterId: "c",
     producer: producer as unknown as Producer,
@@ -48,6 +49,12 @@ async function produced(pieces: readonly Buffer[]): Promise<{ sent: ProducerReco
     clock: systemClock,
     stop: new AbortController().signal,
   };
+}
+
+/** Sends the REST proxy a request with records, whose body arrives in these pieces. Returns the records that the proxy has sent to Kafka, and its answers. */
+async function produced(pieces: readonly Buffer[]): Promise<{ sent: ProducerRecord[]; answers: Answer[] }> {
+  const sent: ProducerRecord[] = [];
+  const parts = partsOf(sent);
   // Each piece is a copy, because the stream overwrites it.
   const body = (async function* () {
     for (const piece of pieces) yield [await Promise.resolve(Buffer.from(piece))];
@@ -181,4 +188,23 @@ test("a record whose key has an unknown schema and whose value is wrong too is o
   const { answers } = await produced([Buffer.from(`${wrong}{"value":{"type":"JSON","data":1}}`)]);
   // If the proxy left a rejected promise unhandled here, Vitest would report an error, and outside of tests Node.js would end the process.
   expect(answers.map(({ error_code: code }) => code)).toEqual([422, 200]);
+});
+
+test("a fast client that reads no answers is held up, and all memory is given back at the end", async () => {
+  const sent: ProducerRecord[] = [];
+  const parts = partsOf(sent);
+  const { freeBytes } = parts.budget;
+  const perChunk = 3_000;
+  const chunks = () => Array.from({ length: 16 }, () => Buffer.from("{}      ".repeat(perChunk)));
+  const body = (async function* () {
+    for (let round = 0; round < 3; round++) yield await Promise.resolve(chunks());
+  })();
+  const answers = produceStream(body, parts);
+  await nextTurn();
+  expect(sent.length).toBeGreaterThanOrEqual(restLimits.streamedRecordsOpenMax);
+  expect(sent.length).toBeLessThan(restLimits.streamedRecordsOpenMax + perChunk);
+  let freeBytesMin = freeBytes;
+  for await (const _ of answers) freeBytesMin = Math.min(freeBytesMin, parts.budget.freeBytes);
+  expect(freeBytes - freeBytesMin).toBeGreaterThan(2 * restLimits.streamedBytesAhead);
+  expect([sent.length, parts.budget.freeBytes]).toEqual([3 * 16 * perChunk, freeBytes]);
 });

@@ -99,6 +99,8 @@ class RecordStream {
   #heldBytes = 0;
   /** How much of that memory is reserved for reading further ahead than usual. */
   #aheadBytes = 0;
+  /** The reservation before that one. It is kept while the chunks that arrived under it are produced. */
+  #earlierAheadBytes = 0;
 
   constructor(queue: AnswerQueue, parts: RecordStreamParts) {
     this.#queue = queue;
@@ -120,16 +122,17 @@ class RecordStream {
           if (count === 0) throw refusal(restCodes.invalidPayload, "The body is empty: a record is expected");
           break;
         }
-        this.#reserveAhead(next.value);
+        const arrivedBytes = next.value.reduce((sum, { length }) => sum + length, 0);
         count += await this.#take(next.value);
         this.#account();
         await this.#queue.room();
+        this.#reserveAhead(arrivedBytes);
       }
       if (stop.reason instanceof HttpError) throw stop.reason;
     } catch (error) {
       this.#refuse(error);
     }
-    this.#parts.budget.free(this.#heldBytes + this.#aheadBytes);
+    this.#parts.budget.free(this.#heldBytes + this.#aheadBytes + this.#earlierAheadBytes);
     this.#queue.end();
     await discard(iterator);
   }
@@ -145,12 +148,13 @@ class RecordStream {
     });
   }
 
-  /** Decides by the chunks that have just arrived together whether the stream reads further ahead. */
-  #reserveAhead(chunks: readonly Buffer[]): void {
+  /** Decides whether the stream reads further ahead from the next chunks on. `arrivedBytes`: the size of the last chunks that arrived together. */
+  #reserveAhead(arrivedBytes: number): void {
     const { budget } = this.#parts;
     const { streamedBytesAhead, streamedBytesAllMax, streamedBytesMin } = restLimits;
-    budget.free(this.#aheadBytes);
-    const isFast = chunks.reduce((sum, { length }) => sum + length, 0) >= streamedBytesMin;
+    budget.free(this.#earlierAheadBytes);
+    this.#earlierAheadBytes = this.#aheadBytes;
+    const isFast = arrivedBytes >= streamedBytesMin;
     this.#aheadBytes = isFast && budget.freeBytes > streamedBytesAllMax / 2 ? streamedBytesAhead : 0;
     budget.take(this.#aheadBytes);
   }
@@ -172,7 +176,11 @@ class RecordStream {
   async #take(chunks: readonly Buffer[]): Promise<number> {
     const packed = this.#takePacked(chunks);
     let { count } = packed;
-    for (const chunk of packed.rest) count += await this.#takeSingly(chunk);
+    for (const chunk of packed.rest) {
+      await this.#queue.room();
+      if (this.#queue.isLeft) break;
+      count += await this.#takeSingly(chunk);
+    }
     return count;
   }
 
