@@ -86,6 +86,10 @@ export class JobRun {
     // Batch mode has no checkpoints while the query runs. Records leave the memory only after a checkpoint, so in batch mode they all stay in it.
     const isOnDisk = options.isStateOnDisk === true && options.isBatch !== true;
     this.#memory = new StateMemory(options.plan.operators, isOnDisk, options.stateRecordsMax);
+    this.#memory.watchPatterns(() => {
+      this.#checkState();
+      this.#abort.signal.throwIfAborted();
+    });
     this.#opened = new Promise((resolve) => {
       this.#onOpened = resolve;
     });

@@ -1,5 +1,5 @@
 // Watches how many records of their state the operators of a job have in memory, and frees memory if the state is on disk.
-import type { RowOperator } from "@blumfeld/flow/rows";
+import { Match, type RowOperator } from "@blumfeld/flow/rows";
 import { SqlError } from "../errors.ts";
 import { stateLimitSetting } from "./state-limit.ts";
 
@@ -27,6 +27,11 @@ export class StateMemory {
     this.#checkpointAt = isOnDisk ? this.#inUseMax : Number.POSITIVE_INFINITY;
   }
 
+  /** Makes the operators of MATCH_RECOGNIZE call `onExcess` as soon as one of them alone has too many records, even in the middle of its work. */
+  watchPatterns(onExcess: () => void): void {
+    for (const pattern of this.#patterns) pattern.limitHeldRows(this.#recordsMax, onExcess);
+  }
+
   /** Whether the job should take a checkpoint before its time, so that records can leave the memory. */
   get needsCheckpoint(): boolean {
     return this.#records > this.#checkpointAt;
@@ -49,10 +54,20 @@ export class StateMemory {
     const records = this.#records;
     if (records <= this.#recordsMax) return null;
     const kept = `The query has ${records} records of its state in memory, and ${stateLimitSetting} allows ${this.#recordsMax}`;
-    const ways = ["Let it forget old ones with 'table.exec.state.ttl' = '1 d'", "or allow more"];
-    if (!this.isOnDisk) ways.splice(1, 0, "keep them on disk with 'state.backend.type' = 'rocksdb'");
     // The error has the stage "plan", so the job is not restarted. After a restart, its state would soon have too many records again.
-    return new SqlError("plan", `${kept}. ${ways.join(", ")}.`);
+    return new SqlError("plan", `${kept}. ${this.#advice(records)}, or allow more.`);
+  }
+
+  #advice(records: number): string {
+    // The rows of a pattern have no time to live, and are never on disk.
+    if (this.#patterns.reduce((sum, { heldRowCount }) => sum + heldRowCount, 0) > records / 2)
+      return "Most are rows that MATCH_RECOGNIZE holds. Let its matches end sooner with WITHIN, see that the watermark advances";
+    const forget = "Let it forget old ones with 'table.exec.state.ttl' = '1 d'";
+    return this.isOnDisk ? forget : `${forget}, keep them on disk with 'state.backend.type' = 'rocksdb'`;
+  }
+
+  get #patterns(): readonly Match[] {
+    return this.#operators.filter((operator) => operator instanceof Match);
   }
 
   get #records(): number {

@@ -1,4 +1,5 @@
 // Finds the steps of a query whose state grows as long as the query runs, so that users are warned before it starts.
+import { canGrowWithoutEnd } from "@blumfeld/flow/rows";
 import type { ConnectedTable } from "../connectors/connector.ts";
 import type { PhysicalNode } from "./physical/node.ts";
 
@@ -12,10 +13,18 @@ const keyedBy: Readonly<Record<string, string>> = {
 
 const advice = "SET 'table.exec.state.ttl' = '1 d' lets the query forget what has not changed for a day";
 
-/** Returns a warning for each step whose state grows as long as the query runs. `isBounded` says whether reading a table comes to an end by itself. */
+const patternWarning =
+  "MATCH_RECOGNIZE keeps each row of a match that has begun, and its pattern can take rows without end: " +
+  "WITHIN INTERVAL '1' HOUR after the pattern gives up a match that takes longer than an hour.";
+
+/**
+ * Returns a warning for each step whose state grows as long as the query runs. `isBounded` says whether reading a table comes to an end by itself.
+ * `hasTimeToLive`: whether `table.exec.state.ttl` is set, which bounds all state but that of patterns.
+ */
 export function growingStateWarnings(
   last: readonly PhysicalNode[],
   isBounded: (table: ConnectedTable) => boolean,
+  hasTimeToLive: boolean,
 ): readonly string[] {
   const ends = new Map<PhysicalNode, boolean>();
   const warnings: string[] = [];
@@ -27,8 +36,9 @@ export function growingStateWarnings(
     const end =
       node.source === null ? inputs.every(Boolean) : node.source.kind === "rows" || isBounded(node.source.table);
     ends.set(node, end);
-    const kept = end || node.hasTimeToLive ? null : keptBy(node);
+    const kept = end || hasTimeToLive || node.hasTimeToLive ? null : keptBy(node);
     if (kept !== null) warnings.push(`${node.name} keeps ${kept}, and never forgets one: ${advice}.`);
+    if (!end && node.match?.withinMs === null && canGrowWithoutEnd(node.match.pattern)) warnings.push(patternWarning);
     return end;
   };
   for (const node of last) visit(node);

@@ -58,13 +58,13 @@ const planOf = (
   { abilities, settings }: PlanContext,
   sendsBefore: boolean,
 ): Plan => ({
-  warnings:
-    settings.isStreaming && settings.stateTtlMs === 0
-      ? growingStateWarnings(
-          outputs.map(({ step }) => step),
-          (table) => abilities(table).isBounded,
-        )
-      : [],
+  warnings: settings.isStreaming
+    ? growingStateWarnings(
+        outputs.map(({ step }) => step),
+        (table) => abilities(table).isBounded,
+        settings.stateTtlMs > 0,
+      )
+    : [],
   explain: () =>
     `== Optimized Physical Plan ==\n${outputs.map(({ step }) => explainPlan(step, settings.isStreaming, sendsBefore)).join("\n\n")}\n`,
   stateShape: (ofTable) =>

@@ -57,10 +57,26 @@ class Partition extends StateRecord {
   /** Complete matches that are not sent yet, because a match that began earlier may still become complete, and comes first. */
   complete: Attempt[] = [];
   rowCount = 0;
+  /** How many rows the open and the complete attempts had taken when they were last counted. */
+  takenCount = 0;
 
   constructor(groupBy: Row) {
     super();
     this.groupBy = groupBy;
+  }
+}
+
+/** A partition is saved as one record, however many rows it holds. For the limit of a job's state, each of these rows counts as a record too. */
+class PartitionTable extends StateTable<Partition> {
+  /** How many rows wait for the watermark, or were taken by attempts, in all partitions. */
+  heldRowCount = 0;
+
+  override get count(): number {
+    return super.count + this.heldRowCount;
+  }
+
+  override get countInMemory(): number {
+    return super.countInMemory + this.heldRowCount;
   }
 }
 
@@ -71,7 +87,8 @@ export class Match extends SingleInput {
   readonly #keyOfGroup: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, Partition>();
   readonly #due = new TimeQueue<Partition>();
-  readonly #state: StateTable<Partition>;
+  readonly #state: PartitionTable;
+  #limit: { readonly rowCountMax: number; readonly onExcess: () => void } | null = null;
 
   constructor(options: MatchOptions) {
     super();
@@ -79,17 +96,34 @@ export class Match extends SingleInput {
     this.#steps = patternSteps(options.pattern);
     this.#keyOf = keyOfColumns(options.partitionBy);
     this.#keyOfGroup = keyOfColumns([...options.partitionBy.keys()]);
-    this.#state = new StateTable<Partition>(this, {
+    this.#state = new PartitionTable(this, {
       ttlMs: 0,
       all: () => this.#partitions.values(),
       save: savePartition,
       load: (values) => {
         const partition = loadPartition(values);
         this.#partitions.set(this.#keyOfGroup(partition.groupBy), partition);
-        for (const time of partition.waiting.keys()) this.#due.add(time, partition);
+        for (const [time, rows] of partition.waiting) {
+          this.#due.add(time, partition);
+          this.#state.heldRowCount += rows.length;
+        }
+        this.#countTaken(partition);
         return partition;
       },
     });
+  }
+
+  /** How many rows wait for the watermark, or were taken by attempts. A row counts once for each attempt that has taken it. */
+  get heldRowCount(): number {
+    return this.#state.heldRowCount;
+  }
+
+  /**
+   * Calls `onExcess`, which may throw, whenever a row leaves more than `rowCountMax` rows held. A check from outside could come too late: one watermark can
+   * release all rows of a table, and n rows can begin n attempts that take n² / 2 rows together.
+   */
+  limitHeldRows(rowCountMax: number, onExcess: () => void): void {
+    this.#limit = { rowCountMax, onExcess };
   }
 
   override onRow(_kind: RowKind, row: Row): void {
@@ -104,6 +138,7 @@ export class Match extends SingleInput {
       this.#state.add(partition);
     } else this.#state.change(partition);
     if (timeOf === null) return this.#try(partition, row, time);
+    this.#state.heldRowCount++;
     const same = partition.waiting.get(time);
     if (same !== undefined) {
       same.push(row);
@@ -117,6 +152,7 @@ export class Match extends SingleInput {
     for (const { time: dueAt, what: partition } of this.#due.takeUntil(time)) {
       const rows = partition.waiting.get(dueAt)!.sort(this.#options.order);
       partition.waiting.delete(dueAt);
+      this.#state.heldRowCount -= rows.length;
       this.#state.change(partition);
       for (const row of rows) this.#try(partition, row, dueAt);
     }
@@ -137,6 +173,14 @@ export class Match extends SingleInput {
       this.#take(partition, steps.first, { row, number, startNumber: number, startTime: time, before: null });
     if (partition.attempts.length > attemptCountMax) partition.attempts = firstWays(partition.attempts);
     this.#sendComplete(partition);
+    this.#countTaken(partition);
+    if (this.#limit !== null && this.#state.heldRowCount > this.#limit.rowCountMax) this.#limit.onExcess();
+  }
+
+  #countTaken(partition: Partition): void {
+    const count = takenCountOf(partition.attempts) + takenCountOf(partition.complete);
+    this.#state.heldRowCount += count - partition.takenCount;
+    partition.takenCount = count;
   }
 
   /** Compares the row with these steps of the pattern, in their order. For a step that the row matches, adds a partial match that ends with this row. */
@@ -194,6 +238,13 @@ export class Match extends SingleInput {
       );
     return (start) => start < to.number;
   }
+}
+
+/** How many rows these attempts have taken. An attempt takes consecutive rows, so the numbers of its first and its last row tell that. */
+function takenCountOf(attempts: readonly Attempt[]): number {
+  let count = 0;
+  for (const { startNumber, taken } of attempts) count += taken.number - startNumber + 1;
+  return count;
 }
 
 /**

@@ -55,6 +55,31 @@ export function patternSteps(pattern: Pattern): PatternSteps {
   return { variables, first, next, isLast: variables.map((_, step) => last.includes(step)) };
 }
 
+/**
+ * Whether an attempt to match the pattern can take any number of rows without being complete, as in `A B+ C`. `isAtEnd`: whether the match is complete after
+ * this part. A repetition at the end, as in `A B+?`, does not count, because the match is sent as soon as it is complete.
+ */
+export function canGrowWithoutEnd(pattern: Pattern, isAtEnd = true): boolean {
+  switch (pattern.kind) {
+    case "variable":
+      return false;
+    case "choice":
+      return pattern.parts.some((part) => canGrowWithoutEnd(part, isAtEnd));
+    case "sequence": {
+      const lastNeeded = pattern.parts.findLastIndex((part) => !canBeEmpty(part));
+      return pattern.parts.some((part, at) => canGrowWithoutEnd(part, isAtEnd && at >= lastNeeded));
+    }
+    case "repeat":
+      return (pattern.max === null && !isAtEnd) || canGrowWithoutEnd(pattern.part, isAtEnd && pattern.min <= 1);
+  }
+}
+
+function canBeEmpty(pattern: Pattern): boolean {
+  if (pattern.kind === "variable") return false;
+  if (pattern.kind === "repeat") return pattern.min === 0 || canBeEmpty(pattern.part);
+  return pattern.kind === "choice" ? pattern.parts.some(canBeEmpty) : pattern.parts.every(canBeEmpty);
+}
+
 class StepBuilder {
   readonly variables: number[] = [];
   readonly next: NextStep[][] = [];

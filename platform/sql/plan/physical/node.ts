@@ -3,6 +3,7 @@ import type { RowOperator } from "@blumfeld/flow/rows";
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import type { Row } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";
+import type { MatchPlan } from "../logical/match.ts";
 import type { OperatorContext } from "./operator-context.ts";
 
 /** Which kinds of changes a step can send besides inserts. */
@@ -45,6 +46,8 @@ export interface PhysicalNode {
   readonly hasRandomUpdates: boolean;
   /** Whether everything that the step keeps has a time to live. */
   readonly hasTimeToLive: boolean;
+  /** What the step looks for, if it is that of MATCH_RECOGNIZE. */
+  readonly match?: MatchPlan;
   /** Whether the step works on each split of a source, such as a partition of a topic, separately. Such a step reads the split, or computes its watermark. */
   readonly isForSplit: boolean;
   /** The table or the constant rows that the step reads. Null for steps that get their rows from other steps. */

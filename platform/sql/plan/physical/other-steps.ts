@@ -124,6 +124,7 @@ export function planMatch(node: MatchPlanNode, planner: Planner): PhysicalNode {
     inputs: [input],
     columns,
     changes: insertsOnly,
+    match,
     create(operator) {
       const defines = match.defines.map((define) => (define === null ? null : matchValue(define, operator)));
       const measures = match.measures.map((measure) => matchValue(measure, operator));
