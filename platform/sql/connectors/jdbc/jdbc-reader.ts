@@ -44,6 +44,7 @@ async function* rowsOf(
   fetchRows: number,
 ): AsyncGenerator<Row[]> {
   const cursor = await session.open(sql, values);
+  let hasFailed = false;
   try {
     const reader = new RowReader(cursor.columns, reading, undefined);
     const form = rowForm(columns);
@@ -52,8 +53,12 @@ async function* rowsOf(
       if (found.length === 0) return;
       yield found.map((row) => (columns.length === 0 ? [] : form.toSql(reader.read(row))));
     }
+  } catch (error) {
+    hasFailed = true;
+    throw error;
   } finally {
-    await cursor.close();
+    // After a failure the caller closes the whole session. Closing the cursor of a lost connection would fail too, and its error would hide the first one.
+    if (!hasFailed) await cursor.close();
   }
 }
 
