@@ -10,6 +10,7 @@ import { namedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";
 import { openGatewaySession } from "../sql/gateway-session.ts";
+import { createJobsCommand } from "../sql/jobs-command.ts";
 import { runStatement, warnOfDropped } from "../sql/run-statements.ts";
 import type { ShellSession } from "../sql/shell-session.ts";
 import { openShell } from "../sql/sql-shell.ts";
@@ -24,7 +25,8 @@ Examples:
   blum sql --file job.sql                      all statements of a script, up to the first that fails
   blum sql --file job.sql --gateway http://localhost:8083
                                                the same on a Flink cluster
-  blum sql start                               the SQL gateway, for Flink's clients`;
+  blum sql start                               the SQL gateway, for Flink's clients
+  blum sql jobs                                its jobs, with rates, lag, watermarks and state sizes`;
 
 interface SqlFlags extends ConnectionFlags {
   readonly file?: string;
@@ -43,6 +45,7 @@ export function createSqlCommand(io: CliIo): Command {
     .option("--registry <url>", "the Schema Registry of tables and topics ($BLUM_REGISTRY)")
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect, [])
     .addCommand(start!)
+    .addCommand(createJobsCommand(io))
     .addHelpText("after", examples)
     .action((statements: string | undefined, flags: SqlFlags) => run(io, statements, flags));
 }

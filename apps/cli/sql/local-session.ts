@@ -7,8 +7,12 @@ import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process"
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { type Execution, type ResultChange, SqlEngine } from "@blumfeld/sql/session";
 import { printerOf, timeZone, utc } from "@blumfeld/sql/values";
+import { colors } from "../base/colors.ts";
 import type { CliIo } from "../base/io.ts";
-import { type ShellSession, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
+import { plainText } from "../base/plain-text.ts";
+import { jobFailure } from "./job-failure.ts";
+import { type ShellSession, type ShownDrop, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
+import { statementFailure } from "./statement-failure.ts";
 
 const kinds: readonly ShownKind[] = ["+I", "-U", "+U", "-D"];
 const pageRowsMax = 1_000;
@@ -32,6 +36,11 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
     random: systemRandom,
     logger: silentLogger,
     print: (line) => io.out(`${line}\n`),
+    // Without this warning, a job whose database is away would try again for ever, and look like one that waits for rows.
+    onRestart: (message, delayMs) =>
+      io.error(
+        `${colors.yellow("Warning:")} a job has failed, and starts again in ${(delayMs / 1000).toFixed(1)} s: ${plainText(message)}\n`,
+      ),
     cluster,
     ...(registry === undefined ? {} : { registry }),
   });
@@ -52,14 +61,26 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
       })),
     };
   };
-  /** How many dropped rows `takeDropped` has returned, by job and reason. */
+  /** How many rows and values `takeDropped` has returned, by job and reason. */
   const takenCounts = new Map<string, number>();
+  const untold = (jobId: string, counted: ShownDrop): ShownDrop[] => {
+    const key = `${jobId} ${counted.what} ${counted.reason}`;
+    const count = counted.count - (takenCounts.get(key) ?? 0);
+    takenCounts.set(key, counted.count);
+    return count === 0 ? [] : [{ ...counted, count }];
+  };
+  /** Throws the error again; as one sentence if a job has failed with it. */
+  const explain = (error: unknown): never => {
+    if (error instanceof Error && engine.jobs.all().some(({ status }) => status.error === error.message))
+      throw jobFailure(error);
+    throw error;
+  };
   return {
     async *run(statement) {
-      const execution = await runner.execute(statement);
+      const execution = await runner.execute(statement).catch(explain);
       try {
         for (;;) {
-          const changes = await execution.take(pageRowsMax, pageWaitMs);
+          const changes = await execution.take(pageRowsMax, pageWaitMs).catch(explain);
           yield pageOf(execution, changes ?? []);
           if (changes === null) return;
         }
@@ -70,17 +91,18 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
     /** Waits until all INSERT jobs have ended, or until the signal aborts: the jobs run in this process and would end with it. */
     async finish(signal) {
       const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
-      for (const job of engine.jobs.all()) await Promise.race([job.done, stopped]);
+      for (const job of engine.jobs.all())
+        await Promise.race([job.done, stopped]).catch((error: unknown) =>
+          explain(statementFailure(job.status.statement, error)),
+        );
     },
     takeDropped: () =>
-      engine.jobs.all().flatMap(({ id, status }) =>
-        status.dropped.flatMap((dropped) => {
-          const key = `${id} ${dropped.reason}`;
-          const count = dropped.count - (takenCounts.get(key) ?? 0);
-          takenCounts.set(key, dropped.count);
-          return count === 0 ? [] : [{ ...dropped, count }];
-        }),
-      ),
+      engine.jobs
+        .all()
+        .flatMap(({ id, status }) => [
+          ...status.dropped.flatMap((counted) => untold(id, { ...counted, what: "rows" })),
+          ...status.changedValues.flatMap((counted) => untold(id, { ...counted, what: "values" })),
+        ]),
     async close() {
       await runner.close();
       await engine.close();

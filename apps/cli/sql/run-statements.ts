@@ -57,10 +57,12 @@ export async function runStatement(
     io.error(`${colors.dim(`${rowCount} ${rowCount === 1 ? "row" : "rows"} · ${took}`)}\n`);
 }
 
-/** Tells the user of the rows that jobs have dropped since the last warning. A result without them would otherwise look complete. */
+/** Tells the user of the rows that jobs have dropped, and the values that they have changed, since the last warning. A result would otherwise look complete. */
 export function warnOfDropped(io: CliIo, session: ShellSession): void {
-  for (const { count, reason, sample } of session.takeDropped()) {
-    const text = `${count} ${count === 1 ? "row" : "rows"} left out: ${reason}${sample === "" ? "" : `. The last one: ${sample}`}`;
+  for (const { count, reason, sample, what } of session.takeDropped()) {
+    const counted =
+      what === "rows" ? `${count === 1 ? "row" : "rows"} left out` : `${count === 1 ? "value" : "values"} changed`;
+    const text = `${count} ${counted}: ${reason}${sample === "" ? "" : `. The last one: ${sample}`}`;
     io.error(`${colors.yellow("Warning:")} ${plainText(text)}\n`);
   }
 }

@@ -43,11 +43,12 @@ export interface ShownPage {
   readonly rows: readonly ShownRow[];
 }
 
-/** Rows that a job has left out for one reason, for example because they were late. */
+/** Rows that a job has left out for one reason, for example because they were late, or values that it has changed because they did not fit their column. */
 export interface ShownDrop {
+  readonly what: "rows" | "values";
   readonly reason: string;
   readonly count: number;
-  /** Describes the last of these rows. Empty if nothing is known of it. */
+  /** Describes the last of them. Empty if nothing is known of it. */
   readonly sample: string;
 }
 
@@ -56,7 +57,7 @@ export interface ShellSession {
   run(statement: string): AsyncIterable<ShownPage>;
   /** Waits for the jobs that run in this process and would end with it, but no longer than until the signal aborts. */
   finish(signal: AbortSignal): Promise<void>;
-  /** Returns the rows that the jobs in this process have dropped since the last call. */
+  /** Returns the rows that the jobs in this process have dropped, and the values that they have changed, since the last call. */
   takeDropped(): readonly ShownDrop[];
   close(): Promise<void>;
 }

@@ -74,6 +74,8 @@ export interface ConnectorHost {
   print(line: string): void;
   /** Counts a row that the connector has left out, for example because it cannot be decoded. `sample` describes the row in the job's status. */
   dropped(reason: string, sample: string): void;
+  /** Counts a value that does not fit its column and was read as another one, such as null. `sample` is the value's text. */
+  changed(reason: string, sample: string): void;
 }
 
 export interface SinkHost extends ConnectorHost {
@@ -119,6 +121,8 @@ export interface Source {
    * False: after a restart, the source could not continue from its present position. The job then takes no checkpoint until this is true again. Default: true.
    */
   readonly isDivisible?: boolean;
+  /** The source's lag: how many records the other system has that were not read yet. Getting it sends no request. Null or missing: it is not known. */
+  readonly pendingRecords?: number | null;
 }
 
 /**

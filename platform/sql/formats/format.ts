@@ -24,6 +24,8 @@ export interface FormatTable {
   readonly timeZone: string;
   /** Called for each record that the format drops because an option such as `ignore-parse-errors` allows it. Counts such records. */
   dropped(reason: string, sample: string): void;
+  /** Called for each value that does not fit its column and is read as another one, such as null. Missing if the table is only checked or written. */
+  changed?(reason: string, sample: string): void;
 }
 
 /** Receives each row that a reader finds. One record can give several rows. */

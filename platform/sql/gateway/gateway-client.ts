@@ -14,6 +14,27 @@ export interface GatewayPage {
   readonly rows: readonly { readonly kind: string; readonly fields: readonly (string | null)[] }[];
 }
 
+/** The figures that Blumfeld's gateway adds to Flink's fields of a job. */
+export interface JobFigures {
+  /** How many rows all sources have delivered per second, in the last ten seconds. */
+  readonly "rows-per-second": number;
+  /** The lag of the job's Kafka sources, in records. Null if none of them knows its lag. */
+  readonly "pending-records": number | null;
+  /** The lowest watermark of the job's steps, in milliseconds since 1970. Null if there is none. */
+  readonly watermark: number | null;
+  readonly "state-records": number;
+  /** The size of the stored state, as of the last checkpoint. */
+  readonly "state-bytes": number;
+}
+
+/** A job in the answer to `/jobs/overview`. Flink's JobManager sends none of the figures. */
+export interface ListedJob extends Partial<JobFigures> {
+  readonly jid: string;
+  readonly name: string;
+  readonly state: string;
+  readonly "start-time": number;
+}
+
 export interface GatewayClientOptions {
   /** The gateway's address, such as `http://localhost:8083`. */
   readonly url: string;
@@ -100,6 +121,13 @@ export class GatewayClient {
   }
 }
 
+/** Lists the jobs of Blumfeld's gateway, or of Flink's JobManager. This needs no session. */
+export async function listJobs(options: Pick<GatewayClientOptions, "fetch" | "url">): Promise<readonly ListedJob[]> {
+  const { jobs } = (await call(options, "GET", "/jobs/overview")) as { readonly jobs?: readonly ListedJob[] };
+  if (jobs === undefined) throw new GatewayFailure(`${options.url} does not answer with a list of jobs`);
+  return jobs;
+}
+
 const pageOf = ({ isQueryResult = false, jobID, resultKind, results }: ResultAnswer): GatewayPage => ({
   columns: results?.columns ?? [],
   isQueryResult,
@@ -109,7 +137,7 @@ const pageOf = ({ isQueryResult = false, jobID, resultKind, results }: ResultAns
 });
 
 async function call(
-  { fetch, url }: GatewayClientOptions,
+  { fetch, url }: Pick<GatewayClientOptions, "fetch" | "url">,
   method: string,
   path: string,
   body?: unknown,
@@ -125,7 +153,7 @@ async function call(
     const reason = cause instanceof Error ? cause.message : message;
     throw new GatewayFailure(
       `no SQL gateway answers at ${url}: ${reason}`,
-      "start one with `bin/sql-gateway.sh start` in Flink's folder, or name another with --gateway URL",
+      "start one with `blum sql start`, or with `bin/sql-gateway.sh start` in Flink's folder, or name another with --gateway URL",
     );
   }
   const text = await response.text();

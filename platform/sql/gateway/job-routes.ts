@@ -2,6 +2,7 @@
 import { answer, type HttpRequest } from "@blumfeld/service";
 import type { JobState, JobStatus, Jobs } from "../jobs/jobs.ts";
 import type { PlanStep } from "../jobs/runnable-plan.ts";
+import type { JobFigures } from "./gateway-client.ts";
 import { GatewayError } from "./gateway-error.ts";
 
 export interface JobRoute {
@@ -42,6 +43,22 @@ const timesOf = ({ endedMs, startedMs }: JobStatus, nowMs: number) => ({
   duration: (endedMs ?? nowMs) - startedMs,
 });
 
+const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
+
+/** Rounds a rate to two decimals. */
+const rounded = (rate: number): number => Math.round(rate * 100) / 100;
+
+function figuresOf({ endedMs, sources, stateBytes, steps, watermark }: JobStatus): JobFigures {
+  const lags = sources.flatMap(({ pendingRecords }) => pendingRecords ?? []);
+  return {
+    "rows-per-second": rounded(sumOf(sources.map(({ rowsPerSecond }) => rowsPerSecond))),
+    "pending-records": lags.length === 0 ? null : sumOf(lags),
+    watermark: finite(watermark),
+    "state-records": endedMs === null ? sumOf(steps.map(({ kept }) => kept)) : 0,
+    "state-bytes": stateBytes,
+  };
+}
+
 function overviewOf(status: JobStatus, nowMs: number) {
   const total = Math.max(1, status.steps.length);
   return {
@@ -52,6 +69,8 @@ function overviewOf(status: JobStatus, nowMs: number) {
     "last-modification": status.endedMs ?? status.startedMs,
     tasks: { total, ...countsOf(status.state, total) },
     "job-type": "STREAMING",
+    // Flink's answer does not have these fields.
+    ...figuresOf(status),
   };
 }
 
@@ -105,11 +124,17 @@ function detailsOf(status: JobStatus, nowMs: number) {
     statement: status.statement,
     error: status.error,
     restarts: status.restarts,
-    watermark: finite(status.watermark),
-    "state-bytes": status.stateBytes,
+    ...figuresOf(status),
+    sources: status.sources.map(({ pendingRecords, rows, rowsPerSecond, table }) => ({
+      table,
+      rows,
+      "rows-per-second": rounded(rowsPerSecond),
+      "pending-records": pendingRecords,
+    })),
     checkpoint: status.checkpoint,
     "kept-checkpoint": status.keptCheckpoint,
     dropped: status.dropped,
+    "changed-values": status.changedValues,
   };
 }
 

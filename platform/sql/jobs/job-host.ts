@@ -1,10 +1,10 @@
-// What a job provides to its operators and to the connectors of its tables, such as a clock. It also counts the rows that they drop.
+// What a job provides to its operators and to the connectors of its tables, such as a clock. It also counts dropped rows and changed values.
 import { createHash } from "node:crypto";
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { ConnectorHost, LookUp, SinkHost } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { Row } from "../values/value.ts";
-import type { DroppedRows } from "./job-status.ts";
+import { type ReasonCount, ReasonCounts } from "./reason-counts.ts";
 import type { PlanHost } from "./runnable-plan.ts";
 import { steadyClock } from "./steady-clock.ts";
 
@@ -22,7 +22,8 @@ export interface JobHostOptions {
 
 export class JobHost {
   readonly #options: JobHostOptions;
-  readonly #dropped = new Map<string, { count: number; sample: string }>();
+  readonly #dropped = new ReasonCounts();
+  readonly #changed = new ReasonCounts();
   readonly connector: ConnectorHost;
 
   constructor(options: JobHostOptions) {
@@ -35,12 +36,17 @@ export class JobHost {
       random: () => random.uint32() / 2 ** 32,
       timeZone,
       print,
-      dropped: (reason, sample) => this.#drop(reason, sample),
+      dropped: (reason, sample) => this.#dropped.add(reason, sample),
+      changed: (reason, sample) => this.#changed.add(reason, sample),
     };
   }
 
-  get dropped(): readonly DroppedRows[] {
-    return [...this.#dropped].map(([reason, dropped]) => ({ reason, ...dropped }));
+  get dropped(): readonly ReasonCount[] {
+    return this.#dropped.all;
+  }
+
+  get changedValues(): readonly ReasonCount[] {
+    return this.#changed.all;
   }
 
   /** What one run of the job provides to its sinks. `number` is the place of the sink among the sinks of the job. */
@@ -65,22 +71,13 @@ export class JobHost {
     return {
       now: steadyClock(connector.now),
       random: connector.random,
-      onDropped: (operator, reason) => this.#drop(`${reason} in ${operator}`, ""),
+      onDropped: (operator, reason) => this.#dropped.add(`${reason} in ${operator}`, ""),
       openLookUp: (table, key, columns) => {
         const lookUp = this.#options.connectors.of(table).lookUp!(table, key, columns, connector);
         lookUps.push(lookUp);
         return (wanted, answer, fail) => void lookUp.find(wanted).then((rows) => answer(rows as readonly Row[]), fail);
       },
     };
-  }
-
-  #drop(reason: string, sample: string): void {
-    const dropped = this.#dropped.get(reason);
-    if (dropped === undefined) this.#dropped.set(reason, { count: 1, sample });
-    else {
-      dropped.count++;
-      dropped.sample = sample;
-    }
   }
 }
 

@@ -165,6 +165,7 @@ function runs(store = new MemoryStore()): Runs {
     timeZone: "UTC",
     print() {},
     dropped() {},
+    changed() {},
   };
   const options: Omit<JobRunOptions, "openSink"> = {
     name: "sums",
@@ -296,6 +297,7 @@ test("a job that fails again and again ends with the result of one that never do
       timeZone: "UTC",
       print() {},
       dropped() {},
+      changed() {},
     };
     const options: Omit<JobRunOptions, "plan"> = {
       name: "sums",

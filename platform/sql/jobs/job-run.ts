@@ -266,6 +266,7 @@ export class JobRun {
       ready: () => this.#ready(),
       settled: () => this.#afterRows(),
       nowMs: () => clock.monotonicMs(),
+      pendingRecords: () => this.#sources[number]?.pendingRecords ?? null,
     });
     this.#feeds.push(feed);
     const source = openSource(plan, host);

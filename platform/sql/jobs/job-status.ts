@@ -1,17 +1,13 @@
 // The status of a job: its state, its progress, its last error, and the rows that it has dropped.
 import type { JobProgress } from "./job-run.ts";
+import type { ReasonCount } from "./reason-counts.ts";
 import type { PlanStep } from "./runnable-plan.ts";
 import type { SourceProgress } from "./source-feed.ts";
 
 /** The states of a job, with Flink's names. */
 export type JobState = "RUNNING" | "RESTARTING" | "FINISHED" | "CANCELED" | "FAILED" | "SUSPENDED";
 
-export interface DroppedRows {
-  readonly reason: string;
-  readonly count: number;
-  /** Describes the last row that was dropped for this reason. Empty if nothing is known of the row. */
-  readonly sample: string;
-}
+export type DroppedRows = ReasonCount;
 
 export interface JobStatus {
   readonly id: string;
@@ -31,6 +27,8 @@ export interface JobStatus {
   readonly checkpoint: JobProgress;
   readonly stateBytes: number;
   readonly dropped: readonly DroppedRows[];
+  /** The values that did not fit their columns and were read as other ones, such as null. Their rows were kept. */
+  readonly changedValues: readonly ReasonCount[];
   /** The folder with the last checkpoint of a job that has ended, from which a new job can begin; null if it was not kept. */
   readonly keptCheckpoint: string | null;
 }

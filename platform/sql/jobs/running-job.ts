@@ -27,6 +27,8 @@ export interface JobsOptions {
   readonly logger: Logger;
   /** Outputs a line of the connector `print`. */
   readonly print: (line: string) => void;
+  /** Called when a job has failed with this message, and will be started again after `delayMs`. For programs that show no log. */
+  readonly onRestart?: (message: string, delayMs: number) => void;
 }
 
 export interface NewJob {
@@ -117,6 +119,7 @@ export class RunningJob {
         this.#phase = "RESTARTING";
         this.#restarts++;
         logger.warn({ job: job.name, id, error: how, delayMs }, "a job has failed and is started again");
+        options.onRestart?.(how, delayMs);
       },
       onGivenUp: () => void this.#end("FAILED"),
     });
@@ -142,6 +145,7 @@ export class RunningJob {
       checkpoint: run?.progress ?? { checkpoint: 0, checkpointedMs: 0, checkpointTookMs: 0 },
       stateBytes: this.#beginning.store.state.approximateBytes(),
       dropped: this.#host.dropped,
+      changedValues: this.#host.changedValues,
       keptCheckpoint: null,
     };
   }
@@ -262,7 +266,9 @@ export class RunningJob {
     this.#hasProgressed ||= (this.#run?.progress.checkpoint ?? 0) > 0;
     const isForClient = this.#results !== null;
     this.#phase = phase;
-    this.#last = { ...this.status, endedMs: this.#options.clock.wallMs(), stateBytes: 0 };
+    const { status } = this;
+    const sources = status.sources.map((source) => ({ ...source, rowsPerSecond: 0, pendingRecords: null }));
+    this.#last = { ...status, sources, endedMs: this.#options.clock.wallMs(), stateBytes: 0 };
     this.#run = null;
     this.#results = null;
     try {

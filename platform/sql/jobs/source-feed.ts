@@ -1,6 +1,7 @@
 // Gives the rows of one source to the query, and knows how far each split of the source was read.
 import { endOfInput, type RowInput } from "@blumfeld/flow/rows";
 import type { SourceOutput } from "../connectors/connector.ts";
+import { RowRate } from "./row-rate.ts";
 import type { PlannedSource } from "./runnable-plan.ts";
 
 interface OpenSplit {
@@ -20,27 +21,41 @@ export interface SourceFeedOptions {
   /** Resolves when the sinks have room for more rows, and other work has had its turn. */
   readonly settled: () => Promise<void>;
   readonly nowMs: () => number;
+  /** Returns the source's lag in records, or null if it is not known. */
+  readonly pendingRecords: () => number | null;
 }
 
 export interface SourceProgress {
   readonly table: string;
   /** How many rows the source has delivered since the job was last started or restarted. */
   readonly rows: number;
+  /** How many rows the source has delivered per second, in the last ten seconds. */
+  readonly rowsPerSecond: number;
+  /** The source's lag, with Flink's name for it: how many records are still to be read. Null if that is not known. Only Kafka's sources know it. */
+  readonly pendingRecords: number | null;
 }
 
 export class SourceFeed implements SourceOutput {
   readonly #options: SourceFeedOptions;
   readonly #splits = new Map<string, OpenSplit>();
+  readonly #rate: RowRate;
   #rows = 0;
   /** Whether a row of this source could not be decoded or processed. */
   hasFailed = false;
 
   constructor(options: SourceFeedOptions) {
     this.#options = options;
+    this.#rate = new RowRate(options.nowMs());
   }
 
   get progress(): SourceProgress {
-    return { table: this.#options.plan.table.path.join("."), rows: this.#rows };
+    const { nowMs, pendingRecords, plan } = this.#options;
+    return {
+      table: plan.table.path.join("."),
+      rows: this.#rows,
+      rowsPerSecond: this.#rate.perSecond(nowMs()),
+      pendingRecords: pendingRecords(),
+    };
   }
 
   open(split: string): number | null {
@@ -67,12 +82,14 @@ export class SourceFeed implements SourceOutput {
       open.isIdle = false;
       open.input.onIdle(false);
     }
+    const rowsBefore = this.#rows;
     try {
       push(open.input);
     } catch (error) {
       this.hasFailed = true;
       throw error;
     }
+    this.#rate.add(this.#rows - rowsBefore, open.lastRowsMs);
     this.#options.positions.set(this.#keyOf(split), position);
     await this.#options.settled();
   }

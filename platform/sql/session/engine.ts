@@ -35,13 +35,15 @@ export interface SqlEngineOptions {
   readonly logger?: Logger;
   /** Gets each line that the connector `print` writes. Default: standard output. */
   readonly print?: (line: string) => void;
+  /** Called when a job has failed with this message, and will be started again after `delayMs`. The logger is told of that too. */
+  readonly onRestart?: (message: string, delayMs: number) => void;
   /** The settings with which Kafka's clients reach a cluster. If they are given, the topics of this cluster are tables without CREATE TABLE. */
   readonly cluster?: Readonly<Record<string, string>>;
   /** The Schema Registry for tables that do not name one, and for topics that are read without CREATE TABLE. */
   readonly registry?: RegistryConnection;
 }
 
-type OptionalParts = "cluster" | "registry";
+type OptionalParts = "cluster" | "onRestart" | "registry";
 type AllOptions = Required<Omit<SqlEngineOptions, OptionalParts>> & Pick<SqlEngineOptions, OptionalParts>;
 
 const standardOptions = (): AllOptions => ({

@@ -15,7 +15,7 @@ const text = { kind: "VARCHAR", length: 2_147_483_647, nullable: true } as const
 
 const zoneOf = ({ timeZone: name }: Pick<ConnectorHost, "timeZone">): TimeZone => timeZone(name) ?? utc;
 
-function formatTableOf(files: FileTable, host: Pick<ConnectorHost, "dropped" | "timeZone">): FormatTable {
+function formatTableOf(files: FileTable, host: Pick<ConnectorHost, "changed" | "dropped" | "timeZone">): FormatTable {
   return {
     columns: files.fileColumns,
     options: files.format.options,
@@ -23,6 +23,7 @@ function formatTableOf(files: FileTable, host: Pick<ConnectorHost, "dropped" | "
     isKey: false,
     timeZone: host.timeZone,
     dropped: (reason, sample) => host.dropped(reason, sample),
+    changed: (reason, sample) => host.changed(reason, sample),
   };
 }
 
@@ -83,7 +84,7 @@ export function fileConnector(findFormat: FindFormat): Connector {
     abilities(table) {
       const files = fileTable(table);
       const format = findFormat(files.format.name);
-      format.check(formatTableOf(files, { timeZone: "UTC", dropped() {} }));
+      format.check(formatTableOf(files, { timeZone: "UTC", dropped() {}, changed() {} }));
       const kinds: readonly RowKind[] = format.kinds.length > 1 ? format.kinds : [rowKinds.insert];
       return {
         sends: kinds,

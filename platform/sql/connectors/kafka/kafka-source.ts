@@ -31,6 +31,9 @@ export class KafkaSource implements Source {
   /** Whether a source without an end has determined where it begins to read. Partitions that are found later are read from their beginning. */
   #hasBegun = false;
   #consumer: Consumer | null = null;
+  /** The offset at which this run has begun in each partition. */
+  readonly #starts: Offsets = new Map();
+  #hasReadAll = false;
   /** The partitions whose offsets are not committed to the consumer group yet, each with the offset of its next record. */
   readonly #read = new Map<string, TopicPartitionInput & { readonly offset: number }>();
   /** Settles when the last commit to the consumer group has succeeded or failed. */
@@ -80,12 +83,30 @@ export class KafkaSource implements Source {
     try {
       for await (const batch of consumer.batches(until === undefined ? { signal } : { signal, until }))
         await this.#deliver(batch, output);
+      this.#hasReadAll = !signal.aborted;
     } finally {
       hasEnded = true;
       this.#consumer = null;
       (search as TimerHandle | null)?.cancel();
       await atMost(this.#committing, lastCommitMsMax, this.#host.timers);
     }
+  }
+
+  /**
+   * The sum of the partitions' lags, as of the last fetches. A source with an end counts up to that end. Any other has no lag until each partition has answered
+   * a fetch, because a sum without some partitions would look too good.
+   */
+  get pendingRecords(): number | null {
+    if (this.#consumer === null) return this.#hasReadAll ? 0 : null;
+    const fetched = new Map(this.#consumer.lags().map((lag) => [splitName(lag), lag]));
+    let records = 0;
+    for (const [split, start] of this.#starts) {
+      const lag = fetched.get(split);
+      const end = this.#ends?.get(split) ?? lag?.endOffset;
+      if (end === undefined) return null;
+      records += Math.max(0, end - (lag?.position ?? start));
+    }
+    return records;
   }
 
   save(): Uint8Array {
@@ -160,10 +181,12 @@ export class KafkaSource implements Source {
     // offsets again, and could miss records that were written in the meantime. All start offsets are passed on at once, so that no checkpoint has only some of
     // them.
     await Promise.all([...start].map(([split, offset]) => output.deliver(split, offset, () => {})));
-    return partitions.map(({ partition, topic }) => {
-      const split = splitName({ partition, topic });
-      return { topic, partition, startAt: { offset: positions.get(split) ?? start.get(split)! } };
-    });
+    for (const [split, position] of positions) this.#starts.set(split, position ?? start.get(split)!);
+    return partitions.map(({ partition, topic }) => ({
+      topic,
+      partition,
+      startAt: { offset: this.#starts.get(splitName({ partition, topic }))! },
+    }));
   }
 
   #untilOf(partitions: readonly TopicPartitionInput[]): (TopicPartitionInput & { offset: number })[] {

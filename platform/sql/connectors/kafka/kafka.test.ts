@@ -39,6 +39,7 @@ function jobHost(): SinkHost {
     random: () => 0.5,
     print() {},
     dropped() {},
+    changed() {},
     jobName: "job",
     jobId: "0".repeat(32),
     number: 0,
@@ -64,6 +65,34 @@ test("exactly-once tables on one cluster share a transaction, whatever their pre
   expect(sinks[0]!.transaction).not.toBeNull();
   expect(sinks[1]!.transaction).toBe(sinks[0]!.transaction);
   for (const sink of sinks) await sink.close();
+});
+
+test.each<readonly [string, Readonly<Record<string, string>>]>([
+  ["without an end", {}],
+  ["with an end", { "scan.bounded.mode": "latest-offset" }],
+])("a source %s knows how many records it has not read yet", async (_name, options) => {
+  const broker = await startSubject({});
+  try {
+    await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+    for (const value of ["a", "b", "c"]) await producer.send({ topic: "behind", partition: 0, value });
+    const table = tableOf(broker.bootstrap, { topic: "behind", "scan.startup.mode": "earliest-offset", ...options });
+    const source = kafka.source!(table, [0], jobHost());
+    expect(source.pendingRecords).toBeNull();
+    const abort = new AbortController();
+    const lags: unknown[] = [];
+    const output: SourceOutput = {
+      open: () => null,
+      async deliver(_split, position) {
+        if (position > 0) lags.push(source.pendingRecords);
+        if (position === 3) abort.abort();
+      },
+      async end() {},
+    };
+    await source.run(output, abort.signal, null).catch((error: unknown) => expect(error).toBe(abort.signal.reason));
+    expect(lags).toEqual([2, 1, 0]);
+  } finally {
+    await broker.close();
+  }
 });
 
 test("partitions that were added while a job was stopped are read from their beginning", async () => {

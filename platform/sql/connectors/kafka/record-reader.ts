@@ -51,6 +51,7 @@ export class RecordReader implements BatchReader {
       topic: options.topics[0] ?? null,
       timeZone: host.timeZone,
       dropped: (reason: string, sample: string) => host.dropped(reason, sample),
+      changed: (reason: string, sample: string) => host.changed(reason, sample),
     };
     this.#key =
       fromKey.length === 0 || formats.key === null

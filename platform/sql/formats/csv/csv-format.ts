@@ -48,6 +48,7 @@ function optionsOf(table: FormatTable): CsvOptions {
     hasPlainDecimals: !options.boolean("write-bigdecimal-in-scientific-notation", true),
     ignoresMoreFields: options.boolean("ignore-trailing-unmappable"),
     needsAllFields: options.boolean("fail-on-missing-columns"),
+    table,
   };
   options.finish();
   return result;
@@ -56,7 +57,7 @@ function optionsOf(table: FormatTable): CsvOptions {
 function reader(table: FormatTable, wanted: readonly number[]): RowReader {
   const options = optionsOf(table);
   const count = table.columns.length;
-  const readers = wanted.map((place) => fieldReader(table.columns[place]!.type, options));
+  const readers = wanted.map((place) => fieldReader(table.columns[place]!.type, options, table.columns[place]!.name));
   const read = (text: string): readonly Value[] => {
     const fields = splitLine(text, options.style);
     if (fields === null) throw new BadCsv("there is no line");

@@ -3,13 +3,15 @@ import { Decimal } from "@blumfeld/connect/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import { dayOf, isDate } from "../../values/calendar.ts";
-import { decimalText, parseDecimal } from "../../values/decimal.ts";
+import { decimalText } from "../../values/decimal.ts";
 import { doubleText, floatText } from "../../values/java-number-text.ts";
 import { parseFloating } from "../../values/parse-number.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";
+import { booleanParser, changeCounter, decimalParser } from "../base/changed-values.ts";
 import { ownText } from "../base/own-text.ts";
 import { readTime, readTimestamp, writeDate, writeTime, writeTimestamp } from "../base/times.ts";
+import type { FormatTable } from "../format.ts";
 import { BadCsv } from "./line.ts";
 
 export interface CsvValueOptions {
@@ -18,6 +20,8 @@ export interface CsvValueOptions {
   readonly isEmptyNull: boolean;
   readonly ignoresErrors: boolean;
   readonly hasPlainDecimals: boolean;
+  /** Counts the values that do not fit their columns, and are read as other ones. */
+  readonly table: Pick<FormatTable, "changed">;
 }
 
 type ReadField = (text: string) => Value;
@@ -43,13 +47,13 @@ function date(text: string): Value | undefined {
  * The function that reads a value of this type from a whole field, or from one element of an array or a row inside a field. It returns undefined if the text
  * does not fit.
  */
-function parserOf(type: SqlType, options: CsvValueOptions): Parse {
+function parserOf(type: SqlType, options: CsvValueOptions, column: string): Parse {
   switch (type.kind) {
     case "CHAR":
     case "VARCHAR":
       return ownText;
     case "BOOLEAN":
-      return (text) => text.trim().toLowerCase() === "true";
+      return booleanParser(options.table, column, type);
     case "TINYINT":
       return integer(-128, 127);
     case "SMALLINT":
@@ -68,7 +72,7 @@ function parserOf(type: SqlType, options: CsvValueOptions): Parse {
     case "DOUBLE":
       return parseFloating;
     case "DECIMAL":
-      return (text) => parseDecimal(text, type.precision, type.scale);
+      return decimalParser(options.table, column, type);
     case "DATE":
       return date;
     case "TIME":
@@ -81,18 +85,18 @@ function parserOf(type: SqlType, options: CsvValueOptions): Parse {
       return (text) =>
         /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0 ? Buffer.from(text, "base64") : undefined;
     default:
-      return listParser(type, options);
+      return listParser(type, options, column);
   }
 }
 
-function listParser(type: SqlType, options: CsvValueOptions): Parse {
+function listParser(type: SqlType, options: CsvValueOptions, column: string): Parse {
   const { elementDelimiter } = options;
   if (type.kind === "ARRAY") {
-    const read = fieldReader(type.element, options);
+    const read = fieldReader(type.element, options, `${column}[]`);
     return (text) => (text === "" ? [] : text.split(elementDelimiter).map(read));
   }
   if (!("fields" in type)) throw new SqlError("validate", `CSV has no form for ${typeText(type)}`);
-  const readers = type.fields.map((field) => fieldReader(field.type, options));
+  const readers = type.fields.map((field) => fieldReader(field.type, options, `${column}.${field.name}`));
   return (text) => {
     if (text === "") return null;
     const parts = text.split(elementDelimiter);
@@ -100,15 +104,19 @@ function listParser(type: SqlType, options: CsvValueOptions): Parse {
   };
 }
 
-export function fieldReader(type: SqlType, options: CsvValueOptions): ReadField {
-  const parse = parserOf(type, options);
+/** Makes the function that reads a field. `column` is the name under which values that do not fit are counted. */
+export function fieldReader(type: SqlType, options: CsvValueOptions, column: string): ReadField {
+  const parse = parserOf(type, options, column);
+  const countNull = changeCounter(options.table, column, type, "null");
   const { ignoresErrors, isEmptyNull, nullText } = options;
   return (text) => {
     if (text === nullText || (isEmptyNull && text === "")) return null;
     const value = parse(text);
     if (value !== undefined) return value;
-    if (ignoresErrors) return null;
-    throw new BadCsv(`'${text.slice(0, 60)}' is no ${typeText(type)}`);
+    if (!ignoresErrors) throw new BadCsv(`'${text.slice(0, 60)}' is no ${typeText(type)}`);
+    // An empty field is how CSV writes null, so no value is lost.
+    if (text !== "") countNull(text);
+    return null;
   };
 }
 

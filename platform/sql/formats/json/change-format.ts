@@ -90,11 +90,11 @@ interface Opened {
 
 function opened(format: ChangeFormat, table: FormatTable, columns: readonly Field[]): Opened {
   const options = new FormatOptions(format.name, table.options);
-  const shared = jsonOptions(options);
+  const shared = jsonOptions(options, table);
   const parts = {
     row: orNull(rowReader(columns, shared.read, null)),
     oldRow: orNull(rowReader(columns, shared.read, undefined)),
-    text: jsonReader({ kind: "VARCHAR", length: 2_147_483_647, nullable: true }, shared.read),
+    text: jsonReader({ kind: "VARCHAR", length: 2_147_483_647, nullable: true }, shared.read, "a field of the message"),
   };
   const inside = format.inside?.(options) ?? null;
   const own = format.fields(parts, options);
@@ -120,7 +120,7 @@ function readerFor(format: ChangeFormat, table: FormatTable, wanted: readonly nu
   const readers = new Map(Object.entries(own));
   for (const source of sources)
     if (typeof source !== "number" && !readers.has(source.field))
-      readers.set(source.field, jsonReader(source.fieldType, shared.read));
+      readers.set(source.field, jsonReader(source.fieldType, shared.read, source.field));
   const readMessage = messageReader(readers);
   const read = inside === null ? readMessage : insideReader(inside, readMessage);
   const isPlain = columns.length === wanted.length;

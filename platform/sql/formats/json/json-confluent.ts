@@ -14,7 +14,7 @@ const name = "json-confluent";
 
 const optionsOf = (table: FormatTable, session: SessionRegistry) =>
   registryOptions(name, table, session, (options) => ({
-    ...rowOptions(options, name),
+    ...rowOptions(options, name, table),
     /**
      * The id of the registered schema that rows are written with. Null: they are written with the schema in the option `schema` or, if that is not set, with
      * one that is made from the table's columns.

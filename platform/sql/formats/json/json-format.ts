@@ -12,14 +12,14 @@ const name = "json";
 
 function optionsOf(table: FormatTable): JsonOptions {
   const options = new FormatOptions(name, table.options);
-  const read = rowOptions(options, name);
+  const read = rowOptions(options, name, table);
   options.finish();
   return read;
 }
 
 /** Reads the options of formats whose records are rows as JSON. `format`: the name of the format, for errors. */
-export function rowOptions(options: FormatOptions, format: string): JsonOptions {
-  const shared = jsonOptions(options);
+export function rowOptions(options: FormatOptions, format: string, table: FormatTable): JsonOptions {
+  const shared = jsonOptions(options, table);
   const failsOnMissingField = options.boolean("fail-on-missing-field");
   options.boolean("decode.json-parser.enabled");
   if (failsOnMissingField && shared.read.ignoresErrors)

@@ -1,5 +1,6 @@
 // The options that `json` and the formats of change data capture with JSON have in common.
 import type { FormatOptions } from "../base/options.ts";
+import type { FormatTable } from "../format.ts";
 import type { JsonReadOptions } from "./read-values.ts";
 import type { JsonWriteOptions } from "./write-values.ts";
 
@@ -8,10 +9,10 @@ export interface JsonOptions {
   readonly write: JsonWriteOptions;
 }
 
-export function jsonOptions(options: FormatOptions): JsonOptions {
+export function jsonOptions(options: FormatOptions, table: FormatTable): JsonOptions {
   const timestamps = options.choice("timestamp-format.standard", ["SQL", "ISO-8601"], "SQL");
   return {
-    read: { timestamps, failsOnMissingField: false, ignoresErrors: options.boolean("ignore-parse-errors") },
+    read: { timestamps, failsOnMissingField: false, ignoresErrors: options.boolean("ignore-parse-errors"), table },
     write: {
       timestamps,
       nullKeys: options.choice("map-null-key.mode", ["FAIL", "DROP", "LITERAL"], "FAIL"),

@@ -2,13 +2,14 @@
 import { parseJson, writeJson } from "@blumfeld/schemas/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
-import { parseDecimal } from "../../values/decimal.ts";
 import { parseFloating } from "../../values/parse-number.ts";
 import type { Row, Value, Whole } from "../../values/value.ts";
 import { parseVariant } from "../../values/variant.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";
+import { booleanParser, changeCounter, decimalParser } from "../base/changed-values.ts";
 import { ownText } from "../base/own-text.ts";
 import { readDate, readTime, readTimestamp, type TimestampStyle } from "../base/times.ts";
+import type { FormatTable } from "../format.ts";
 import type { JsonScanner } from "./scanner.ts";
 
 export interface JsonReadOptions {
@@ -16,6 +17,8 @@ export interface JsonReadOptions {
   readonly failsOnMissingField: boolean;
   /** Whether a value that does not fit the type of its column becomes null. */
   readonly ignoresErrors: boolean;
+  /** Counts the values that do not fit their columns, and are read as other ones. */
+  readonly table: Pick<FormatTable, "changed">;
 }
 
 /** Reads the value that begins at the scanner's position, and moves the scanner behind it. */
@@ -42,6 +45,14 @@ function scalar(scanner: JsonScanner): string | null {
   return scanner.plain();
 }
 
+/** Moves past the next value, of whatever kind, and returns its JSON text. */
+function skipped(scanner: JsonScanner): string {
+  scanner.peek();
+  const start = scanner.at;
+  scanner.skip();
+  return scanner.text.slice(start, scanner.at);
+}
+
 function fromScalar(type: SqlType, read: ReadText): ReadJson {
   return (scanner) => {
     const start = scanner.at;
@@ -61,14 +72,21 @@ const ranges: Readonly<Record<string, readonly [Whole, Whole]>> = {
   INTERVAL_TIME: [int64Min, int64Max],
 };
 
-/** Reads whole numbers. For INT and BIGINT, the fraction of a JSON number is cut off. A JSON string must have a whole number in it. */
-function integerReader(type: SqlType): ReadJson {
+/** Reads whole numbers. For INT and BIGINT, the fraction of a JSON number is cut off as in Flink, and counted. A JSON string must have a whole number. */
+function integerReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   const [min, max] = ranges[type.kind]!;
   const isCut = type.kind !== "TINYINT" && type.kind !== "SMALLINT";
   const inRange = (value: Whole): Whole | undefined => (value >= min && value <= max ? value : undefined);
   const slow: ReadText = (text) => (/^\s*[+-]?\d+\s*$/.test(text) ? inRange(whole(BigInt(text.trim()))) : undefined);
   const readText = fromScalar(type, slow);
-  const readNumber = fromScalar(type, (text) => slow(text) ?? inRange(Math.trunc(Number(text)) + 0));
+  const countCut = changeCounter(options.table, column, type, "its whole part");
+  const cut: ReadText = (text) => {
+    const number = Number(text);
+    const value = inRange(Math.trunc(number) + 0);
+    if (value !== undefined && value !== number) countCut(text);
+    return value;
+  };
+  const readNumber = fromScalar(type, (text) => slow(text) ?? cut(text));
   return (scanner) => {
     const start = scanner.at;
     const value = scanner.smallInteger();
@@ -90,21 +108,19 @@ const readString: ReadJson = (scanner) => {
   return writeJson(parseJson(scanner.text.slice(start, scanner.at)));
 };
 
-function readerOf(type: SqlType, options: JsonReadOptions): ReadJson {
+function readerOf(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   switch (type.kind) {
-    case "BOOLEAN":
-      return (scanner) => {
-        const text = scalar(scanner);
-        if (text === null) scanner.skip();
-        return text !== null && text.trim().toLowerCase() === "true";
-      };
+    case "BOOLEAN": {
+      const parse = booleanParser(options.table, column, type);
+      return (scanner) => parse(scalar(scanner) ?? skipped(scanner));
+    }
     case "TINYINT":
     case "SMALLINT":
     case "INT":
     case "BIGINT":
     case "INTERVAL_MONTH":
     case "INTERVAL_TIME":
-      return integerReader(type);
+      return integerReader(type, options, column);
     case "FLOAT":
       return fromScalar(type, (text) => {
         const number = parseFloating(text);
@@ -112,8 +128,10 @@ function readerOf(type: SqlType, options: JsonReadOptions): ReadJson {
       });
     case "DOUBLE":
       return fromScalar(type, parseFloating);
-    case "DECIMAL":
-      return fromScalar(type, (text) => parseDecimal(text.trim(), type.precision, type.scale));
+    case "DECIMAL": {
+      const parse = decimalParser(options.table, column, type);
+      return fromScalar(type, (text) => parse(text.trim()));
+    }
     case "CHAR":
     case "VARCHAR":
       return readString;
@@ -132,30 +150,25 @@ function readerOf(type: SqlType, options: JsonReadOptions): ReadJson {
     case "TIMESTAMP_LTZ":
       return fromScalar(type, (text) => readTimestamp(text, type, options.timestamps));
     case "VARIANT":
-      return (scanner) => {
-        scanner.peek();
-        const start = scanner.at;
-        scanner.skip();
-        return parseVariant(scanner.text.slice(start, scanner.at), true);
-      };
+      return (scanner) => parseVariant(skipped(scanner), true);
     default:
-      return constructedReader(type, options);
+      return constructedReader(type, options, column);
   }
 }
 
-function constructedReader(type: SqlType, options: JsonReadOptions): ReadJson {
+function constructedReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   if (type.kind === "ARRAY") {
-    const read = jsonReader(type.element, options);
+    const read = jsonReader(type.element, options, `${column}[]`);
     return typed(type, 0x5b, (scanner) => {
       const values: Value[] = [];
       scanner.eachElement(() => values.push(read(scanner)));
       return values;
     });
   }
-  if (type.kind === "MAP" && isCharacter(type.key)) return mapReader(type, type.value, options);
+  if (type.kind === "MAP" && isCharacter(type.key)) return mapReader(type, type.value, options, column);
   if (type.kind === "MULTISET" && isCharacter(type.element))
-    return mapReader(type, { kind: "INT", nullable: true }, options);
-  if ("fields" in type) return typed(type, 0x7b, rowReader(type.fields, options, null));
+    return mapReader(type, { kind: "INT", nullable: true }, options, column);
+  if ("fields" in type) return typed(type, 0x7b, rowReader(type.fields, options, null, `${column}.`));
   throw new SqlError("validate", `JSON has no form for ${typeText(type)}`);
 }
 
@@ -167,8 +180,8 @@ function typed(type: SqlType, first: number, read: ReadJson): ReadJson {
   };
 }
 
-function mapReader(type: SqlType, valueType: SqlType, options: JsonReadOptions): ReadJson {
-  const read = jsonReader(valueType, options);
+function mapReader(type: SqlType, valueType: SqlType, options: JsonReadOptions, column: string): ReadJson {
+  const read = jsonReader(valueType, options, `${column}[]`);
   return typed(type, 0x7b, (scanner) => {
     const entries = new Map<string, Value>();
     scanner.eachField((name) => entries.set(ownText(name), read(scanner)));
@@ -176,10 +189,11 @@ function mapReader(type: SqlType, valueType: SqlType, options: JsonReadOptions):
   });
 }
 
-/** Makes the function that reads values of this type. It also reads null. */
-export function jsonReader(type: SqlType, options: JsonReadOptions): ReadJson {
-  const read = readerOf(type, options);
+/** Makes the function that reads values of this type. It also reads null. `column` is the name under which values that do not fit are counted. */
+export function jsonReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
+  const read = readerOf(type, options, column);
   if (!options.ignoresErrors) return (scanner) => (scanner.isNull() ? null : read(scanner));
+  const countNull = changeCounter(options.table, column, type, "null");
   return (scanner) => {
     if (scanner.isNull()) return null;
     const start = scanner.at;
@@ -188,7 +202,7 @@ export function jsonReader(type: SqlType, options: JsonReadOptions): ReadJson {
     } catch (error) {
       if (!(error instanceof BadValue)) throw error;
       scanner.at = start;
-      scanner.skip();
+      countNull(skipped(scanner));
       return null;
     }
   };
@@ -196,14 +210,16 @@ export function jsonReader(type: SqlType, options: JsonReadOptions): ReadJson {
 
 /**
  * Makes the function that reads a JSON object as a row with these fields, and skips the object's other fields. Most records have their fields in the same
- * order, so after each field the next one is tried first. Fields that the object does not have get the value `absent`.
+ * order, so after each field the next one is tried first. Fields that the object does not have get the value `absent`. `prefix` is the path of a nested
+ * row, such as `buyer.`.
  */
 export function rowReader(
   fields: readonly Field[],
   options: JsonReadOptions,
   absent: Value | undefined,
+  prefix = "",
 ): (scanner: JsonScanner) => Row {
-  const readers = fields.map(({ type }) => jsonReader(type, options));
+  const readers = fields.map(({ name, type }) => jsonReader(type, options, prefix + name));
   const quoted = fields.map(({ name }) => JSON.stringify(name));
   const places = new Map(fields.map(({ name }, index) => [name, index]));
   const count = fields.length;

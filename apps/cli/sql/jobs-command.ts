@@ -1,0 +1,59 @@
+// `blum sql jobs`: lists the jobs of a SQL gateway with their rates, lag, watermarks and state sizes.
+import { type ListedJob, listJobs } from "@blumfeld/sql/client";
+import { Command } from "commander";
+import { bytesText } from "../base/bytes-text.ts";
+import { type CliIo, report } from "../base/io.ts";
+import { type Column, textTable } from "../base/text-table.ts";
+
+/** Where `blum sql start` listens. */
+const gatewayDefault = "http://127.0.0.1:8084";
+
+interface JobsFlags {
+  readonly gateway?: string;
+  readonly json?: boolean;
+}
+
+const rowOf = (job: ListedJob) => ({
+  id: job.jid,
+  name: job.name,
+  state: job.state,
+  startedMs: job["start-time"],
+  rowsPerSecond: job["rows-per-second"] ?? null,
+  pendingRecords: job["pending-records"] ?? null,
+  watermarkMs: job.watermark ?? null,
+  stateRecords: job["state-records"] ?? null,
+  stateBytes: job["state-bytes"] ?? null,
+});
+
+const shown = (figure: number | null, text: (figure: number) => string = String): string =>
+  figure === null ? "-" : text(figure);
+
+/** A watermark is any BIGINT, so it may be beyond the years that a date can have. It is then shown as a number. */
+const timeText = (ms: number): string => new Date(ms).toJSON() ?? `${ms}`;
+
+const columns: readonly Column<ReturnType<typeof rowOf>>[] = [
+  { title: "JOB", cell: ({ id }) => id },
+  { title: "STATE", cell: ({ state }) => state },
+  { title: "ROWS/S", align: "right", cell: (job) => shown(job.rowsPerSecond, (rate) => rate.toFixed(1)) },
+  { title: "LAG", align: "right", cell: (job) => shown(job.pendingRecords) },
+  { title: "WATERMARK", cell: (job) => shown(job.watermarkMs, timeText) },
+  { title: "STATE RECORDS", align: "right", cell: (job) => shown(job.stateRecords) },
+  { title: "STATE SIZE", align: "right", cell: (job) => shown(job.stateBytes, bytesText) },
+  { title: "NAME", cell: ({ name }) => name },
+];
+
+export function createJobsCommand(io: CliIo): Command {
+  return (
+    new Command("jobs")
+      .description("List the jobs of a SQL gateway, with their rates, lag, watermarks and state sizes.")
+      .option("--gateway <url>", `the SQL gateway (default ${gatewayDefault})`)
+      .option("--json", "print the result as JSON")
+      // `sql` has these options too, and commander gives their values to it. So read the options of both commands.
+      .action((_flags: JobsFlags, command: Command) => run(io, command.optsWithGlobals<JobsFlags>()))
+  );
+}
+
+async function run(io: CliIo, { gateway = gatewayDefault, json }: JobsFlags): Promise<void> {
+  const rows = (await listJobs({ url: gateway, fetch })).map(rowOf);
+  report(io, { json }, rows, () => (rows.length === 0 ? `${gateway} has no jobs.\n` : textTable(columns, rows)));
+}

@@ -1,0 +1,29 @@
+// Counts what a job has dropped or changed, by reason, and keeps the last sample of each reason.
+
+export interface ReasonCount {
+  readonly reason: string;
+  readonly count: number;
+  /** Describes the last row or value that was counted for this reason. Empty if nothing is known of it. */
+  readonly sample: string;
+}
+
+/** A reason may quote the record, so bad input could make any number of them. Those that come after this many are counted together. */
+export const reasonCountMax = 100;
+
+export class ReasonCounts {
+  readonly #counts = new Map<string, { count: number; sample: string }>();
+
+  get all(): readonly ReasonCount[] {
+    return [...this.#counts].map(([reason, counted]) => ({ reason, ...counted }));
+  }
+
+  add(reason: string, sample: string): void {
+    const name = this.#counts.size < reasonCountMax || this.#counts.has(reason) ? reason : "other reasons";
+    const counted = this.#counts.get(name);
+    if (counted === undefined) this.#counts.set(name, { count: 1, sample });
+    else {
+      counted.count++;
+      counted.sample = sample;
+    }
+  }
+}
