@@ -1,9 +1,8 @@
 // Constant folding: some parts of an expression have the same result for every row. They are computed when the query is planned, and not again for each row.
 import { SqlError } from "../errors.ts";
-import { characterCount, firstCharacters } from "../functions/cast/caster.ts";
-import { isNumeric, type SqlType } from "../types/index.ts";
-import type { Value } from "../values/value.ts";
+import { isNumeric } from "../types/index.ts";
 import { compile } from "./compile.ts";
+import { isConstant } from "./constants.ts";
 import type { RunContext, TypedExpression } from "./typed.ts";
 
 /**
@@ -12,29 +11,26 @@ import type { RunContext, TypedExpression } from "./typed.ts";
  * with a column `x` gives infinity.
  */
 export function foldConstants(expression: TypedExpression, context: RunContext): TypedExpression {
-  if (expression.kind !== "call") return expression;
-  const args = expression.args.map((arg) => foldConstants(arg, context));
-  const folded: TypedExpression = args.every((arg, index) => arg === expression.args[index])
-    ? expression
-    : { ...expression, args };
-  if (!expression.fn.isDeterministic || args.length === 0 || !args.every((arg) => arg.kind === "literal"))
-    return folded;
-  const [, divisor] = args;
-  if (expression.fn.name === "/" && isNumeric(divisor!.type) && divisor!.kind === "literal" && divisor!.value === 0)
-    throw new SqlError("plan", "division by zero", expression.at);
-  try {
-    return { kind: "literal", value: fitted(compile(folded, context)([]), expression.type), type: expression.type };
-  } catch (error) {
-    if (error instanceof SqlError) return folded;
-    throw error;
-  }
+  checkDivisors(expression, context);
+  return folded(expression, context);
 }
 
-/**
- * If a call has only constant arguments, it is computed in advance. A result of type CHAR is then cut or padded to the length of its type: UPPER('ß') gives one
- * letter. For a column that contains 'ß', nothing is cut, and UPPER gives the two letters 'SS'.
- */
-function fitted(value: Value, type: SqlType): Value {
-  if (type.kind !== "CHAR" || typeof value !== "string") return value;
-  return firstCharacters(value, type.length).padEnd(type.length + value.length - characterCount(value));
+function checkDivisors(expression: TypedExpression, context: RunContext): void {
+  if (expression.kind !== "call") return;
+  for (const arg of expression.args) checkDivisors(arg, context);
+  if (expression.fn.name !== "/" || !isConstant(expression)) return;
+  const divisor = folded(expression.args[1]!, context);
+  if (isNumeric(divisor.type) && divisor.kind === "literal" && divisor.value === 0)
+    throw new SqlError("plan", "division by zero", expression.at);
+}
+
+function folded(expression: TypedExpression, context: RunContext): TypedExpression {
+  if (expression.kind !== "call") return expression;
+  if (!isConstant(expression)) return { ...expression, args: expression.args.map((arg) => folded(arg, context)) };
+  try {
+    return { kind: "literal", value: compile(expression, context)([]), type: expression.type };
+  } catch (error) {
+    if (error instanceof SqlError) return expression;
+    throw error;
+  }
 }

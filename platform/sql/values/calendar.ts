@@ -6,6 +6,13 @@ export const dayMs = 86_400_000;
 export const hourMs = 3_600_000;
 export const minuteMs = 60_000;
 
+/**
+ * How far a computed date or time may be from 1970, in either direction: about 273,000 years, like a JavaScript Date. Not much farther, a number cannot hold
+ * every millisecond any more.
+ */
+export const distanceDaysMax = 100_000_000;
+export const distanceMsMax = distanceDaysMax * dayMs;
+
 export interface CalendarDate {
   /** The year. The year before year 1 is 0. */
   readonly year: number;

@@ -19,6 +19,7 @@ import { compileRow } from "../compile.ts";
 import { foldConstants } from "../fold.ts";
 import { emptyScope } from "../scope.ts";
 import { typeExpression, typeValue } from "../type-expression.ts";
+import { type Step, stepsOf } from "./steps.ts";
 
 interface Answer {
   readonly expr?: string;
@@ -85,6 +86,8 @@ function isClose(found: unknown, expected: unknown, type: SqlType): boolean {
   }
   if (type.kind === "ARRAY" && Array.isArray(found) && Array.isArray(expected) && found.length === expected.length)
     return found.every((each, index) => isClose(each, expected[index], type.element));
+  if (type.kind === "ROW" && Array.isArray(found) && Array.isArray(expected) && found.length === expected.length)
+    return found.every((each, index) => isClose(each, expected[index], type.fields[index]!.type));
   return isDeepStrictEqual(found, expected);
 }
 
@@ -93,10 +96,36 @@ interface Found {
   /** The values of the expressions, for each input row. */
   readonly rows: readonly (readonly PlainJson[])[];
   readonly texts: readonly string[];
+  /** The calls that lead to the value for the input row with this index. */
+  readonly steps: (row: number) => readonly Step[];
 }
 
-/** Describes each answer that differs from Flink's. Undefined: the case cannot run here, because it has Java functions or values that only Java has. */
-export function differencesIn(each: ExpressionCase): readonly string[] | undefined {
+/** An input row for which an expression has another value here than in Flink, or is printed otherwise. */
+export interface DifferingRow {
+  readonly type: SqlType;
+  readonly flinks: PlainJson;
+  /** Whether the values are equal, and only their printed texts differ. */
+  readonly isOnlyPrinted: boolean;
+  readonly steps: readonly Step[];
+}
+
+export interface Difference {
+  /** The expression, and how the answers differ. */
+  readonly text: string;
+  /** The message of Flink's error, if only Flink fails. */
+  readonly flinksError?: string;
+  /** The rows that differ. Missing: the difference is not one of values, but of types or errors. */
+  readonly rows?: readonly DifferingRow[];
+}
+
+/**
+ * Describes each answer that differs from Flink's, except for those that `isAllowed` accepts. Undefined: the case cannot run here, because it has Java
+ * functions or values that only Java has.
+ */
+export function differencesIn(
+  each: ExpressionCase,
+  isAllowed: (difference: Difference) => boolean = () => false,
+): readonly string[] | undefined {
   const columns = (each.columns ?? []).map(([name, type]) => ({ name, type: typeOf(type) }));
   const plain = (each.rows ?? (each.row === undefined ? [[]] : [each.row])).map((row) => row.map(given));
   if (each.functions !== undefined || plain.some((row) => row.includes(undefined))) return undefined;
@@ -113,7 +142,8 @@ export function differencesIn(each: ExpressionCase): readonly string[] | undefin
     column: (path: readonly string[], at: Parameters<typeof emptyScope.column>[1]) => columnOf(columns, path, at),
   };
   const compute = (text: string): Found => {
-    const typed = select(text).map((node) => foldConstants(typeValue(node, scope), context));
+    const written = select(text).map((node) => typeValue(node, scope));
+    const typed = written.map((expression) => foldConstants(expression, context));
     const types = typed.map(({ type }) => type);
     const computed = rows.map(compileRow(typed, context));
     const print = printerOf(types[0]!, { zone: timeZone(zoneName) ?? utc, isResult: true });
@@ -121,6 +151,7 @@ export function differencesIn(each: ExpressionCase): readonly string[] | undefin
       types,
       rows: computed.map((row) => row.map((value, index) => toPlainJson(value, types[index]!))),
       texts: computed.map(([value]) => (value === null ? printedNull : print(value!))),
+      steps: (row) => stepsOf(written[0]!, rows[row]!, context),
     };
   };
   return each.results.flatMap((answer) => {
@@ -133,14 +164,16 @@ export function differencesIn(each: ExpressionCase): readonly string[] | undefin
             () => compute(answer.types === undefined ? `${text} AS v` : text),
             each.row !== undefined,
           );
-    return difference === null ? [] : [`${text!.slice(0, 300)}: ${difference}`];
+    if (difference === null) return [];
+    const described = `${text!.slice(0, 300)}: ${difference.text}`;
+    return isAllowed({ ...difference, text: described }) ? [] : [described];
   });
 }
 
 const asNumber = (value: PlainJson, { kind }: SqlType): PlainJson =>
   (kind === "FLOAT" || kind === "DOUBLE") && typeof value === "string" && /\d/.test(value) ? Number(value) : value;
 
-function differenceIn(answer: Answer, compute: () => Found, isList: boolean): string | null {
+function differenceIn(answer: Answer, compute: () => Found, isList: boolean): Difference | null {
   const { error } = answer;
   // For a few expressions, Flink generates Java code that does not compile or that fails with a NullPointerException. Such an error is no answer to compare
   // with.
@@ -150,35 +183,51 @@ function differenceIn(answer: Answer, compute: () => Found, isList: boolean): st
     found = compute();
   } catch (thrown) {
     if (!(thrown instanceof SqlError)) throw thrown;
-    if (error === undefined) return `fails in the stage ${thrown.stage}: ${thrown.message}`;
+    if (error === undefined) return { text: `fails in the stage ${thrown.stage}: ${thrown.message}` };
     if (thrown.stage !== error.stage && !isList)
-      return `fails in the stage ${thrown.stage}, not ${error.stage}: ${thrown.message}`;
+      return { text: `fails in the stage ${thrown.stage}, not ${error.stage}: ${thrown.message}` };
     const at = thrown.at === null ? null : [thrown.at.line, thrown.at.column, thrown.at.endLine, thrown.at.endColumn];
-    if (error.at?.length !== 4 || at === null || isDeepStrictEqual(at, error.at)) return null;
-    return `the error's place is ${at.join()}, not ${error.at.join()}`;
+    // Flink names line 0 if the error is in a CAST that it has added itself.
+    if (error.at?.length !== 4 || error.at[0] === 0 || at === null || isDeepStrictEqual(at, error.at)) return null;
+    return { text: `the error's place is ${at.join()}, not ${error.at.join()}` };
   }
   if (error !== undefined) {
     // Flink reports a null in a NOT NULL column only when it writes the row. This project's result contains the null, and there is no error.
     if (error.message.includes("EnforcerException") && found.rows.some((row) => row.includes(null))) return null;
-    return `is ${JSON.stringify(found.rows)}, and does not fail in the stage ${error.stage}`;
+    const text = `is ${JSON.stringify(found.rows)}, and does not fail in the stage ${error.stage}: ${error.message.slice(0, 200)}`;
+    return { text, flinksError: error.message };
   }
   return valueDifference(answer, found);
 }
 
-function valueDifference(answer: Answer, { rows, texts, types }: Found): string | null {
+function valueDifference(answer: Answer, { rows, steps, texts, types }: Found): Difference | null {
   const typeTexts = types.map(typeText);
   const expectedTypes = answer.types ?? [answer.type!];
   if (!isDeepStrictEqual(typeTexts, expectedTypes))
-    return `has the type ${typeTexts.join()}, not ${expectedTypes.join()}`;
+    return { text: `has the type ${typeTexts.join()}, not ${expectedTypes.join()}` };
   const found = answer.types === undefined ? rows.map((row) => row[0]!) : rows[0]!;
   const expected = answer.values!.map(given);
-  const isWrong = found.some(
+  const areWrong = found.map(
     (value, index) =>
       expected[index] !== undefined &&
       !isClose(value, asNumber(expected[index], types[index] ?? types[0]!), types[index] ?? types[0]!),
   );
-  if (isWrong || found.length < expected.length) return `is ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`;
-  const isExact = types[0]!.kind !== "FLOAT" && types[0]!.kind !== "DOUBLE";
-  if (answer.text === undefined || !isExact || isDeepStrictEqual(texts, answer.text)) return null;
-  return `is printed as ${JSON.stringify(texts)}, not ${JSON.stringify(answer.text)}`;
+  const valuesText = `is ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`;
+  if (found.length < expected.length) return { text: valuesText };
+  const type = types[0]!;
+  const expectedTexts = (type.kind !== "FLOAT" && type.kind !== "DOUBLE" && answer.text) || texts;
+  const isWrong = areWrong.includes(true);
+  if (!isWrong && isDeepStrictEqual(texts, expectedTexts)) return null;
+  const text = isWrong ? valuesText : `is printed as ${JSON.stringify(texts)}, not ${JSON.stringify(expectedTexts)}`;
+  if (answer.types !== undefined || texts.length !== expectedTexts.length) return { text };
+  const differing = [...found.keys()].filter((row) => areWrong[row] || texts[row] !== expectedTexts[row]);
+  return {
+    text,
+    rows: differing.map((row) => ({
+      type,
+      flinks: answer.values![row]!,
+      isOnlyPrinted: !areWrong[row],
+      steps: steps(row),
+    })),
+  };
 }

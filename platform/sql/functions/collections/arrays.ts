@@ -34,18 +34,12 @@ function withElement(definition: FunctionDefinition): FunctionDefinition {
     const [array, element] = given.args;
     if (given.args.length !== 2 || array!.type.kind !== "ARRAY") throw misfit(given, definition.forms);
     const own = array!.type.element;
-    if (
-      element!.type.kind === "NULL" ||
-      isImplicitCast(orNull(element!.type), orNull(own)) ||
-      areTexts(own, element!.type)
-    )
+    if (element!.type.kind === "NULL" || isImplicitCast(orNull(element!.type), orNull(own)))
       return definition.call({ ...given, args: [array!, converted(element!, own)] });
     throw misfit(given, definition.forms);
   };
   return { ...definition, call };
 }
-
-const areTexts = (one: SqlType, other: SqlType): boolean => isCharacter(one) && isCharacter(other);
 
 /** For functions that take several arrays, such as ARRAY_UNION: converts all of them to one type. */
 function alike(definition: FunctionDefinition): FunctionDefinition {
@@ -126,9 +120,9 @@ function sorted(type: SqlType): (values: Values, isAscending?: boolean, nullsFir
   };
 }
 
-/** ARRAY_SLICE: the elements from `start` to `end`, both included. Positions count from 1, and negative ones from the end. */
+/** ARRAY_SLICE: the elements from `start` to `end`, both included. Positions count from 1, and negative ones from the end. Position 0 means 1. */
 function sliced(values: Values, start: number, end = values.length): Value {
-  const place = (given: number): number => (given < 0 ? values.length + given + 1 : given === 0 ? 1 : given);
+  const place = (given: number): number => (given < 0 ? values.length + given + 1 : given) || 1;
   const from = Math.max(1, place(start));
   const to = place(end);
   return to < from || from > values.length ? [] : values.slice(from - 1, to);

@@ -24,6 +24,7 @@ import { type Call, type FunctionDefinition, misfit, simpleFunction } from "../b
 import { takes } from "../base/parameters.ts";
 import { loosely, strictly } from "../base/strict.ts";
 import { converted } from "../cast/convert.ts";
+import { withType } from "../operators/conditions.ts";
 import { itemOfVariant } from "./variant-items.ts";
 
 const scalar = (name: string, compile: ScalarFunction["compile"]): ScalarFunction => ({
@@ -44,7 +45,7 @@ function alike(args: readonly TypedExpression[], { at, name }: Call): readonly [
     const shown = [...new Set(args.map((arg) => typeText(orNull(arg.type))))].join(", ");
     throw new SqlError("validate", `${name} takes values of one type, not ${shown}`, at);
   }
-  return [type, args.map((arg) => converted(arg, type))];
+  return [type, args.map((arg) => withType(arg, type, at, "validate"))];
 }
 
 function arrayOf(call: Call): TypedExpression {
@@ -132,6 +133,9 @@ function itemOf(call: Call): TypedExpression {
     return item(itemOfArray, orNull(type.element));
   }
   if (type.kind === "MAP") {
+    // A text or a whole number is searched as it is. Cut to the type of the keys, it could become equal to a key that it is not.
+    const isAsItIs = [isCharacter, isInteger].some((isOfFamily) => isOfFamily(type.key) && isOfFamily(index.type));
+    if (isAsItIs) return item(itemOfMap, orNull(type.value));
     const isFit = isNumeric(type.key) === isNumeric(index.type) && isCharacter(type.key) === isCharacter(index.type);
     if (isFit) return item(itemOfMap, orNull(type.value), [value, converted(index, type.key)]);
   }

@@ -12,6 +12,8 @@ import { jsonConverter, jsonText, parsedJson, type ToJson } from "./values.ts";
 /** Functions whose result is JSON text. Inside JSON_OBJECT and JSON_ARRAY, such a result becomes a part of the JSON instead of a string. */
 const jsonMakers: ReadonlySet<string> = new Set(["JSON", "JSON_OBJECT", "JSON_ARRAY"]);
 
+const isJson = (arg: TypedExpression): boolean => arg.kind === "call" && jsonMakers.has(arg.fn.name);
+
 const embedded: ToJson = (text) => {
   const parsed = parsedJson(text as string);
   if ("problem" in parsed)
@@ -21,7 +23,7 @@ const embedded: ToJson = (text) => {
 
 /** The function that converts an argument of JSON_OBJECT or JSON_ARRAY to JSON. */
 function converterOf(arg: TypedExpression, { at, name }: Call): ToJson {
-  if (arg.kind === "call" && jsonMakers.has(arg.fn.name)) return embedded;
+  if (isJson(arg)) return embedded;
   const convert = arg.type.kind === "NULL" ? null : jsonConverter(arg.type);
   if (convert === null) throw new SqlError("plan", `${name} has no JSON form for ${typeText(arg.type)}`, at);
   return convert;
@@ -143,6 +145,30 @@ function triedVariant(text: string, allowsRepeatedKeys?: boolean): Value {
   }
 }
 
+const jsonString = simpleFunction("JSON_STRING", {
+  group: "json",
+  forms: ["JSON_STRING(value)"],
+  about: "The value as JSON.",
+  takes: [takes([anyOrNull])],
+  gives([type], _args, call) {
+    if (jsonConverter(type!) === null)
+      throw new SqlError("validate", `JSON_STRING has no JSON form for ${typeText(type!)}`, call.at);
+    return stringType;
+  },
+  make: ([type]) => {
+    const convert = jsonConverter(type!)!;
+    return (value: Value) => jsonText(convert(value));
+  },
+});
+
+const unchangedJson: ScalarFunction = { name: "JSON_STRING", isDeterministic: true, compile: ([json]) => json! };
+
+/** JSON_STRING. The result of JSON_OBJECT or JSON_ARRAY is JSON already, and is not quoted as a string. */
+function stringOf(call: Call): TypedExpression {
+  const typed = jsonString.call(call);
+  return typed.kind === "call" && isJson(call.args[0]!) ? { ...typed, fn: unchangedJson } : typed;
+}
+
 export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
   define(
     "JSON_OBJECT",
@@ -157,21 +183,7 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
     arrayOf,
   ),
   define("JSON", "JSON(text)", "Puts a text that is JSON into JSON_OBJECT or JSON_ARRAY as it is.", onlyInJson),
-  simpleFunction("JSON_STRING", {
-    group: "json",
-    forms: ["JSON_STRING(value)"],
-    about: "The value as JSON.",
-    takes: [takes([anyOrNull])],
-    gives([type], _args, call) {
-      if (jsonConverter(type!) === null)
-        throw new SqlError("validate", `JSON_STRING has no JSON form for ${typeText(type!)}`, call.at);
-      return stringType;
-    },
-    make: ([type]) => {
-      const convert = jsonConverter(type!)!;
-      return (value: Value) => jsonText(convert(value));
-    },
-  }),
+  { ...jsonString, call: stringOf },
   simpleFunction("JSON_QUOTE", {
     group: "json",
     forms: ["JSON_QUOTE(text)"],

@@ -95,7 +95,7 @@ const realOf = (text: string): Json => (/\d/.test(text) ? new JsonNumber(text) :
 function isoText(value: Whole, precision: number): string {
   const text = timestampText(value, precision).replace(" ", "T");
   const { ms, nanos } = momentOf(value, precision);
-  return nanos === 0 && ms % 1000 === 0 ? text.slice(0, 19) : text.replace(/0+$/, "");
+  return nanos === 0 && ms % 1000 === 0 ? text.replace(/\.0*$/, "") : text.replace(/0+$/, "");
 }
 
 function partConverter(type: SqlType): ToJson | null {

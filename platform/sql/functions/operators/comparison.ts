@@ -71,9 +71,12 @@ function isSameFamily(left: SqlType, right: SqlType): boolean {
   return left.kind === right.kind || !(isDateTime(left) || isDateTime(right) || isInterval(left) || isInterval(right));
 }
 
-/** Converts one side of a comparison. A text that is compared with a date or time is read as a date or time; if that fails, the comparison gives null. */
-function toCompared(arg: TypedExpression, target: SqlType, { at }: Call): TypedExpression {
-  if (isCharacter(arg.type) && isDateTime(target)) return castTo(arg, target, true, at);
+/**
+ * Converts one side of a comparison. A text that is compared with a date or time is read as a date or time. If it is none, = and <> give null, and comparisons
+ * of order, such as <, fail.
+ */
+function toCompared(arg: TypedExpression, target: SqlType, call: Call): TypedExpression {
+  if (isCharacter(arg.type) && isDateTime(target)) return castTo(arg, target, !isOrder(call), call.at);
   return converted(arg, target);
 }
 

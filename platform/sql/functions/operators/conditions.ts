@@ -64,8 +64,8 @@ function sharedType(results: readonly TypedExpression[], name: string, at: Place
   throw new SqlError("validate", `${name} has results of types that do not go together: ${shown}`, at);
 }
 
-/** Converts a result of CASE or COALESCE to the common type. If that is a date or time, numbers and intervals are refused. */
-function withType(result: TypedExpression, type: SqlType, at: Place, stage: Stage): TypedExpression {
+/** Converts one of several values, such as the results of CASE, to their common type. If that is a date or time, numbers and intervals are refused. */
+export function withType(result: TypedExpression, type: SqlType, at: Place, stage: Stage): TypedExpression {
   if (isDateTime(type) && isNumeric(result.type))
     throw castError(result.type, type, at, result.kind === "literal" ? "validate" : stage);
   if (isDateTime(type) && isInterval(result.type)) throw castError(result.type, type, at, "validate");

@@ -11,9 +11,9 @@ import {
   timeIntervalType,
   withNullable,
 } from "../../types/index.ts";
-import { addMonths, dayMs, momentOf, timestampOf } from "../../values/calendar.ts";
+import { addMonths, dayMs, distanceDaysMax, distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
 import type { Value, Whole } from "../../values/value.ts";
-import { addWhole, subtractWhole, whole, wrapLong } from "../../values/whole.ts";
+import { addWhole, floorRemainderWhole, subtractWhole, whole, wrapLong } from "../../values/whole.ts";
 import type { Call } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
 import { toDouble } from "../cast/numbers.ts";
@@ -62,30 +62,30 @@ const shifts = { "+": shift("+"), "-": shift("-") } as const;
 
 /**
  * Makes the function that adds an interval to a date or time, or subtracts it if `sign` is −1. For a DATE, only the whole days of the interval count. A TIME
- * that goes beyond midnight begins at 00:00 again.
+ * that goes beyond midnight begins at 00:00 again. A result that is too far from 1970 is null, like a DECIMAL that has too many digits.
  */
 export function shifted(type: SqlType, isMonths: boolean, sign: number): Implementation {
   switch (type.kind) {
     case "DATE":
-      if (isMonths) return (days: number, months: number) => addMonths(days, months * sign);
-      return (days: number, ms: Whole) => days + Math.trunc((Number(ms) * sign) / dayMs);
+      if (isMonths) return (days: number, months: number) => within(addMonths(days, months * sign), distanceDaysMax);
+      return (days: number, ms: Whole) => within(days + Math.trunc((Number(ms) * sign) / dayMs), distanceDaysMax);
     case "TIME":
       if (isMonths) return (ms: number) => ms;
-      return (time: number, ms: Whole) => (((time + Number(ms) * sign) % dayMs) + dayMs) % dayMs;
+      return (time: number, ms: Whole) => (time + floorRemainderWhole(ms, dayMs) * sign + dayMs) % dayMs;
     default:
       return shiftedTimestamp("precision" in type ? type.precision : 3, isMonths, sign);
   }
 }
 
+const within = (value: number, sizeMax: number): number | null => (Math.abs(value) <= sizeMax ? value : null);
+
 function shiftedTimestamp(precision: number, isMonths: boolean, sign: number): Implementation {
-  if (!isMonths && precision <= 3) return (value: Whole, ms: Whole) => Number(value) + Number(ms) * sign;
+  if (!isMonths && precision <= 3)
+    return (value: Whole, ms: Whole) => within(Number(value) + Number(ms) * sign, distanceMsMax);
   return (value: Whole, interval: Whole) => {
     const { ms, nanos } = momentOf(value, precision);
-    return timestampOf(
-      isMonths ? msPlusMonths(ms, Number(interval) * sign) : ms + Number(interval) * sign,
-      nanos,
-      precision,
-    );
+    const result = isMonths ? msPlusMonths(ms, Number(interval) * sign) : ms + Number(interval) * sign;
+    return Math.abs(result) <= distanceMsMax ? timestampOf(result, nanos, precision) : null;
   };
 }
 

@@ -70,10 +70,11 @@ function plainText(value: Value, type: SqlType): string {
   if (type.kind !== "TIMESTAMP" && type.kind !== "TIMESTAMP_LTZ") return printerOf(type, { zone: utc })(value);
   const text = timestampText(value as Whole, 9 >= type.precision ? type.precision : 9).replace(" ", "T");
   const { ms, nanos } = momentOf(value as Whole, type.precision);
-  if (nanos === 0 && ms % 60_000 === 0) return text.slice(0, 16);
-  if (nanos === 0 && ms % 1000 === 0) return text.slice(0, 19);
+  const [seconds = "", fraction = ""] = text.split(".");
+  if (nanos === 0 && ms % 60_000 === 0) return seconds.slice(0, -":00".length);
+  if (nanos === 0 && ms % 1000 === 0) return seconds;
   const digits = nanos === 0 ? 3 : nanos % 1000 === 0 ? 6 : 9;
-  return text.padEnd(20 + digits, "0").slice(0, 20 + digits);
+  return `${seconds}.${fraction.padEnd(digits, "0").slice(0, digits)}`;
 }
 
 const grouped = (digits: string, flags: string): string =>

@@ -13,10 +13,14 @@ export const lengthOf = (text: string): number => (hasPairs(text) ? Array.from(t
 
 export const reversed = (text: string): string => Array.from(text).reverse().join("");
 
-/** The position of the first `part` that begins at `from` or later, or −1. The first character has the position 0. */
+/**
+ * The position of the first `part` that begins at `from` or later, or −1. The first character has the position 0. As in Flink, an empty part is always found at
+ * position 0, whatever `from` is.
+ */
 export function indexOf(text: string, part: string, from: number): number {
-  if (!hasPairs(text)) return part === "" ? Math.min(from, text.length) : text.indexOf(part, from);
-  const start = Array.from(text).slice(0, from).join("").length;
+  if (part === "") return 0;
+  if (!hasPairs(text)) return text.indexOf(part, from);
+  const start = slice(text, 0, Math.max(0, from)).length;
   const found = text.indexOf(part, start);
   return found < 0 ? -1 : lengthOf(text.slice(0, found));
 }

@@ -33,13 +33,23 @@ const singleByte = (max: number): Charset => ({
 const swapped = (value: Uint8Array): Buffer => Buffer.from(buffer(value)).swap16();
 const wholePairs = (value: Uint8Array): Uint8Array => value.subarray(0, value.length - (value.length % 2));
 
+/**
+ * Replaces what is malformed in a text that was read from UTF-16 with U+FFFD, as Java does: a last byte without a second one, a low surrogate alone, and a high
+ * surrogate together with whatever stands in the place of its low one.
+ */
+const wellFormed = (read: string, byteCount: number): string =>
+  (byteCount % 2 === 0 ? read : `${read}\ufffd`).replace(
+    /([\ud800-\udbff][\udc00-\udfff])|[\ud800-\udbff].?|[\udc00-\udfff]/gs,
+    (_, pair: string | undefined) => pair ?? "\ufffd",
+  );
+
 const utf16Little: Charset = {
   encode: (value) => Buffer.from(value, "utf16le"),
-  decode: (value) => buffer(value).toString("utf16le"),
+  decode: (value) => wellFormed(buffer(value).toString("utf16le"), value.length),
 };
 const utf16Big: Charset = {
   encode: (value) => swapped(Buffer.from(value, "utf16le")),
-  decode: (value) => swapped(wholePairs(value)).toString("utf16le"),
+  decode: (value) => wellFormed(swapped(wholePairs(value)).toString("utf16le"), value.length),
 };
 
 const utf32 = (value: string): Uint8Array => {
@@ -48,6 +58,17 @@ const utf32 = (value: string): Uint8Array => {
   for (const [index, point] of points.entries()) result.writeUInt32BE(point, index * 4);
   return result;
 };
+
+/** Reads UTF-32. A number that is no character becomes U+FFFD, and so do bytes that are left at the end. */
+function textOfUtf32(value: Uint8Array): string {
+  const source = buffer(value);
+  let result = "";
+  for (let at = 0; at < source.length; at += 4) {
+    const point = at + 4 <= source.length ? source.readUInt32BE(at) : null;
+    result += point === null || point > 0x10ffff ? "\ufffd" : String.fromCodePoint(point);
+  }
+  return result;
+}
 
 /** The character sets that ENCODE and DECODE know, by their Java names in upper case. */
 const charsets: Readonly<Record<string, Charset>> = {
@@ -65,13 +86,7 @@ const charsets: Readonly<Record<string, Charset>> = {
       return utf16Big.decode(value[0] === 0xfe && value[1] === 0xff ? value.subarray(2) : value);
     },
   },
-  "UTF-32": {
-    encode: utf32,
-    decode: (value) =>
-      String.fromCodePoint(
-        ...Array.from({ length: value.length >> 2 }, (_, index) => buffer(value).readUInt32BE(index * 4)),
-      ),
-  },
+  "UTF-32": { encode: utf32, decode: textOfUtf32 },
 };
 const aliases: Readonly<Record<string, string>> = {
   UTF8: "UTF-8",

@@ -68,6 +68,7 @@ function instr(value: string, part: string, start = 1, nth = 1): number {
     const found = instr(reversed(value), reversed(part), -start, nth);
     return found === 0 ? 0 : lengthOf(value) + 2 - found - lengthOf(part);
   }
+  if (part === "") return 1;
   let from = start;
   let index = 0;
   for (let count = 0; count < nth; count++) {
@@ -290,7 +291,7 @@ export const textFunctions: readonly FunctionDefinition[] = [
     make:
       () =>
       (part: string, value: string, from = 1) =>
-        indexOf(value, part, Math.max(0, from - 1)) + 1,
+        indexOf(value, part, from - 1) + 1,
   }),
   define("INSTR", {
     forms: ["INSTR(text, part[, start[, occurrence]])"],

@@ -91,6 +91,8 @@ function extracted(unit: string, call: Call): TypedExpression {
   if (call.args.length !== 1 || !isKnown) throw misfit(call, [`EXTRACT(${unit} FROM time)`]);
   if (value!.type.kind === "TIME" && clockFields[unit] === undefined)
     throw new SqlError("plan", `a TIME has no ${unit}`, call.at);
+  if (value!.type.kind === "DATE" && (unit === "MICROSECOND" || unit === "NANOSECOND"))
+    throw new SqlError("plan", `a DATE has no ${unit}`, call.at);
   return {
     kind: "call",
     fn: extract(unit),

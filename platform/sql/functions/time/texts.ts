@@ -13,7 +13,7 @@ import {
   timestampLtzType,
   timestampType,
 } from "../../types/index.ts";
-import { dayMs, momentOf, timestampOf } from "../../values/calendar.ts";
+import { dayMs, distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
 import { parseDate, parseTimestamp } from "../../values/date-time-text.ts";
 import { type TimeZone, timeZone, utc } from "../../values/time-zone.ts";
 import type { Value, Whole } from "../../values/value.ts";
@@ -27,9 +27,6 @@ import { dateTimeReader } from "./read-date-time.ts";
 
 const define = (name: string, declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
   simpleFunction(name, { ...declared, group: "time" });
-
-/** A JavaScript Date can be at most this many milliseconds before or after 1970. For other times, FROM_UNIXTIME returns NULL. */
-const dateMsMax = 8.64e15;
 
 const standard = "yyyy-MM-dd HH:mm:ss";
 
@@ -203,7 +200,7 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
       const write = oldWriters();
       return (seconds: Whole, pattern = standard) => {
         const ms = zone.toLocal(Number(wrapLong(multiplyWhole(seconds, 1000))));
-        return Math.abs(ms) <= dateMsMax ? write(pattern)(ms) : null;
+        return Math.abs(ms) <= distanceMsMax ? write(pattern)(ms) : null;
       };
     },
   }),

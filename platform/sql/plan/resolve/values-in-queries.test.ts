@@ -1,0 +1,28 @@
+// Tests values in whole queries: constants, which the planner leaves to the job, and the cases in which Flink's own answer is wrong and cannot be recorded.
+import { expect, test } from "vitest";
+import { finalRows } from "../testing/final-rows.ts";
+
+const columns = "(i INT, t STRING, e DATE, p TIMESTAMP(3)) WITH ('connector' = 'rows')";
+const row = ["+I", 2_147_483_647, "ab", "9999-12-31", "1960-05-05 00:00:00.000"] as const;
+
+test.each<[string, unknown]>([
+  ["TRY_CAST(-12345678.9 AS FLOAT)", -12_345_680],
+  ["TIME '10:11:12' + INTERVAL '1.5' SECOND", "10:11:13.000"],
+  ["UPPER('straße')", "STRASS"],
+  ["CAST(p AS DATE)", "1960-05-05"],
+  ["CAST(TIMESTAMP '1969-12-31 12:00:00' AS DATE)", "1969-12-31"],
+  ["CAST(p + INTERVAL '13' HOUR AS TIME) > TIME '12:00:00'", true],
+  ["CAST(e + INTERVAL '1' DAY AS STRING)", "+10000-01-01"],
+  ["CAST(TIMESTAMPADD(YEAR, -1962, p) AS STRING)", "-0002-05-05 00:00:00.000"],
+  ["JSON_STRING(TIMESTAMPADD(YEAR, 10000, p))", '"+11960-05-05T00:00:00"'],
+  ["PRINTF('%s', TIMESTAMPADD(YEAR, 10000, p))", "+11960-05-05T00:00"],
+  ["TIMESTAMPADD(YEAR, i, e)", null],
+  ["TIMESTAMPADD(DAY, i, e)", null],
+  ["TIMESTAMPADD(MONTH, i, p)", null],
+  ["TIMESTAMPADD(DAY, i, p)", null],
+  ["MAP['a', 5][t]", null],
+  ["MAP[CAST(1 AS TINYINT), 5][257]", null],
+  ["MAP[1, 5][CAST(1 AS BIGINT)]", 5],
+])("%s", (expression, value) => {
+  expect(finalRows(`SELECT ${expression} FROM x`, { x: [columns, row] })).toEqual([[value]]);
+});
