@@ -17,7 +17,7 @@ import type { ClientReport } from "../runner/report.ts";
 import { Choices } from "./random/choices.ts";
 import { hasSameEffect } from "./random/effect.ts";
 import { randomExpressions } from "./random/expressions.ts";
-import { isFlinksFault } from "./random/flinks-faults.ts";
+import { isAllowed, withTrueTypes } from "./random/flinks-faults.ts";
 import { randomQuery } from "./random/queries.ts";
 import { refusedQuery } from "./random/refused-queries.ts";
 
@@ -35,16 +35,17 @@ type Answer = GoldenCase | ExpressionCase;
 const isExpressions = (answer: Answer): answer is ExpressionCase => !("query" in answer);
 
 function differencesOf(answer: Answer): readonly string[] {
-  if (isExpressions(answer)) return differencesIn(answer) ?? [];
+  if (isExpressions(answer)) return differencesIn(answer, isAllowed) ?? [];
   const ours = runCase(answer, () => []);
   // If Blumfeld and Flink both refuse a query, only the stage at which they refuse it is compared. They may name different places in the query: Blumfeld a
   // single word, and Flink a longer part that begins with it.
   if (answer.error && ours.error?.stage === answer.error.stage) return [];
-  const { got, wanted } = compare(answer, ours);
+  const { got, wanted } = compare(withTrueTypes(answer), ours);
   if (isDeepStrictEqual(got, wanted) || hasSameEffect(ours.results[0], answer)) return [];
   const reasons = [ours.error && `ours: ${ours.error.message}`, answer.error && `Flink's: ${answer.error.message}`];
   const why = reasons.filter((reason) => reason).join("; ");
-  return [`${answer.query}: ${JSON.stringify(got)} instead of ${JSON.stringify(wanted)}${why && ` (${why})`}`];
+  const text = `${answer.query}: ${JSON.stringify(got)} instead of ${JSON.stringify(wanted)}${why && ` (${why})`}`;
+  return isAllowed({ text, ...(answer.error && !ours.error && { flinksError: answer.error.message }) }) ? [] : [text];
 }
 
 /** Lets Flink run the queries and expressions in `questions`. Flink answers them in order, so if it ends early, the last ones have no answer. */
@@ -80,7 +81,7 @@ export async function runQueries({ say }: { readonly say: (line: string) => void
   const asked = [...queries, ...expressions];
   const { answers, output } = await answersOf(asked);
   const checks = answers.map((answer): Check => {
-    const differences = differencesOf(answer).filter((difference) => !isFlinksFault(difference));
+    const differences = differencesOf(answer);
     return { name: answer.id, ok: differences.length === 0, why: `${differences.join("\n")} (COMPAT_SEED=${seed})` };
   });
   const expressionCount = expressions.length * expressionsPerTable;

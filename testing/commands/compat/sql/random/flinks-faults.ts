@@ -1,6 +1,14 @@
-// Differences between Blumfeld and Flink that are allowed, because Flink's answer is wrong or depends on chance.
+// Differences between Blumfeld and Flink that are allowed, because Flink's answer is wrong or depends on chance, and the few that Blumfeld has chosen.
+// docs/sql/language.md lists them for users. A rule names the cause of a difference, so that it does not hide a fault of Blumfeld in the same function.
+import type { Difference, DifferingRow } from "../../../../../platform/sql/expressions/testing/golden-expressions.ts";
+import type { Step } from "../../../../../platform/sql/expressions/testing/steps.ts";
+import type { GoldenCase } from "../../../../../platform/sql/plan/testing/golden-case.ts";
+import { isBinary, isCharacter, isConstructed, isTimestamp } from "../../../../../platform/sql/types/index.ts";
+import { dateOf, dayMs, distanceMsMax, msOf } from "../../../../../platform/sql/values/calendar.ts";
+import type { MapValue, Value, Whole } from "../../../../../platform/sql/values/value.ts";
 
-const allowed: readonly RegExp[] = [
+/** Faults that are known by the description of the difference. */
+const described: readonly RegExp[] = [
   // Flink prints the entries of a map in the order of a hash table.
   /: is printed as .*\{.*=.*\}/,
   // ROUND and TRUNCATE of NaN and Infinity fail in Flink.
@@ -9,16 +17,126 @@ const allowed: readonly RegExp[] = [
   /^(ROUND|TRUNCATE)\(.*: is \[/,
   // Flink splits a character past U+FFFF into two halves.
   /^JSON_QUOTE\(.*\\ud8/,
-  // For INSTR, Flink generates Java code that does not compile.
-  /^INSTR\(/,
   // In a query with DISTINCT and FILTER, Flink computes the variance of a single whole number as -1.
   /(VAR|STDDEV)_SAMP\(a\).*DISTINCT|DISTINCT.*(VAR|STDDEV)_SAMP\(a\)/,
   // In Flink, a streaming query with OFFSET returns more rows than LIMIT allows.
   /LIMIT \d+ OFFSET/,
   // LAG writes a null into a column that Flink takes for NOT NULL, or Flink generates Java code that does not compile.
   /Flink's: (EnforcerException|CompileException|NullPointerException)/,
-  // Flink's TO_DATE with a pattern returns a date in a far year if it cannot read the text.
-  /\+17054/,
+  // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
+  /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES)\b/,
 ];
 
-export const isFlinksFault = (difference: string): boolean => allowed.some((fault) => fault.test(difference));
+/** Crashes of Flink where Blumfeld has an answer: what the query or expression must contain, and Flink's message. */
+const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
+  // Flink cannot look a key up in the result of these functions.
+  [/MAP_(UNION|FROM_ARRAYS)\(.*\)\[/, /^ClassCastException: .*MapDataForMap\w+ cannot be cast to .*GenericMapData/],
+  // Flink's planner takes a divisor for a literal although it is a call.
+  [/ \/ /, /^ClassCastException: .*RexCall cannot be cast to .*RexLiteral/],
+  // Flink's planner simplifies a CASE, and then finds that the result has become NOT NULL.
+  [/CASE WHEN/, /^AssertionError: Cannot add expression of different type to set/],
+  // Flink tries to compute all of two billion digits.
+  [/(ROUND|TRUNCATE)\(/, /^ArithmeticException: BigInteger would overflow/],
+  // INSTR from the smallest INT calls itself without end.
+  [/INSTR\(/, /^StackOverflowError/],
+  // The end of the part that OVERLAY replaces overflows.
+  [/OVERLAY\(/, /^StringIndexOutOfBoundsException: begin -2147\d{6},/],
+  // TRY_CAST of NaN or Infinity to DECIMAL fails instead of giving NULL.
+  [/TRY_CAST\(.* AS DECIMAL/, /^NumberFormatException: Character [NI] is neither a decimal digit/],
+  // No crash, but a gap: in batch mode, Flink has no DISTINCT aggregates for GROUP BY TUMBLE(…), HOP(…) and SESSION(…).
+  [/DISTINCT.* GROUP BY .*(TUMBLE|HOP|SESSION)\(/, /^TableException: DISTINCT aggregates are currently not supported/],
+];
+
+const isKnown = ({ value }: Step): boolean => value !== null && value !== undefined;
+
+/** Whether a call gives NULL although none of its arguments is NULL. */
+const makesNull = ({ args, value }: Step): boolean => value === null && args.every(isKnown);
+
+const isDated = ({ kind }: Step["type"]): boolean => kind === "DATE" || kind.startsWith("TIMESTAMP");
+
+/** The milliseconds since 1970 of a date or timestamp. NaN for NULL and for other types, so that every comparison with it is false. */
+function msIn(step: Step): number {
+  const { type, value } = step;
+  if (!isKnown(step)) return Number.NaN;
+  if (type.kind === "DATE") return (value as number) * dayMs;
+  return isTimestamp(type) && "precision" in type ? msOf(value as Whole, type.precision) : Number.NaN;
+}
+
+const averageMonthMs = (365.2425 * dayMs) / 12;
+
+/** Roughly the milliseconds since 1970 that FROM_UNIXTIME, or a date or timestamp with an interval, should come to. NaN for other calls. */
+function aimedMs({ args: [first, second], name }: Step): number {
+  if (name === "FROM_UNIXTIME") return Number(first!.value) * 1000;
+  if ((name !== "+" && name !== "-") || !second?.type.kind.startsWith("INTERVAL")) return Number.NaN;
+  const intervalMs = Number(second.value) * (second.type.kind === "INTERVAL_MONTH" ? averageMonthMs : 1);
+  return msIn(first!) + (name === "+" ? intervalMs : -intervalMs);
+}
+
+const yearAt = (ms: number): number => dateOf(Math.floor(ms / dayMs)).year;
+
+/** Whether a date or timestamp, or one inside an array or row, is before the year 0 or after 9999. A TIMESTAMP_LTZ counts if it is so in some time zone. */
+function hasLongYear(step: Step): boolean {
+  if (isConstructed(step.type)) return step.args.some(hasLongYear);
+  const zoneMs = step.type.kind === "TIMESTAMP_LTZ" ? dayMs : 0;
+  return yearAt(msIn(step) - zoneMs) < 0 || yearAt(msIn(step) + zoneMs) > 9999;
+}
+
+function containsNull({ type, value }: Step): boolean {
+  if (type.kind === "MAP") return (value as MapValue).values.includes(null);
+  return type.kind === "ARRAY" && (value as readonly Value[]).includes(null);
+}
+
+const isCast = ({ name }: Step): boolean => name === "CAST" || name === "TRY_CAST";
+
+/** Calls for which Flink's value is wrong. A row may differ only if one of its calls is such a call, with such arguments. */
+const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
+  // Flink prints four characters for every year: the last digits of a year after 9999, and signs such as `)+)-` for one before 0.
+  (step, { isOnlyPrinted, steps }) => isOnlyPrinted && step === steps[0] && hasLongYear(step),
+  (step) => isCast(step) && isCharacter(step.type) && hasLongYear(step.args[0]!),
+  // Flink's calendar, which counts Julian days, is wrong before the year -4800.
+  (step) => yearAt(msIn(step)) < -4800,
+  // More than 273,000 years from 1970, Blumfeld gives NULL. Flink goes farther, until its months or days overflow.
+  (step) => makesNull(step) && Math.abs(aimedMs(step)) > distanceMsMax,
+  // Flink rounds a TIMESTAMP before 1970 towards 1970: its DATE is the next day, and its TIME is negative.
+  (step) =>
+    isCast(step) &&
+    (step.type.kind === "DATE" || step.type.kind === "TIME") &&
+    step.args.some((from) => from.type.kind === "TIMESTAMP" && msIn(from) % dayMs < 0),
+  // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
+  ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
+  // For a text that does not fit the pattern, Flink's TO_DATE gives a day in the year 5471 or 17054. If the expression gives a date, it must be about that one.
+  (step, { flinks, type }) =>
+    step.name === "TO_DATE" &&
+    step.args.length === 2 &&
+    makesNull(step) &&
+    (!isDated(type) || /^(54[67]\d|\+170[45]\d)-/.test(String(flinks))),
+  // For a key that is missing in a map that was made with MAP[…], Flink gives -1 instead of NULL.
+  ({ args: [map, key], name }) =>
+    name === "ITEM" && map!.name === "MAP" && isKnown(map!) && !(map!.value as MapValue).keys.includes(key!.value!),
+  // PRINTF writes the address of a Java object.
+  ({ args, name }) =>
+    name === "PRINTF" && args.some((arg) => isKnown(arg) && (isConstructed(arg.type) || isBinary(arg.type))),
+  // Whether two equal arrays or maps with a NULL in them are equal depends on how Flink happens to hold them in memory.
+  ({ args, name, value }) => (name === "=" || name === "<>") && value === (name === "=") && args.every(containsNull),
+  // A search from the smallest INT overflows, and begins at the greatest one.
+  ({ args, name }) => (name === "LOCATE" || name === "POSITION") && args[2]?.value === -(2 ** 31),
+];
+
+const isFlinksFaultIn = (row: DifferingRow): boolean =>
+  row.steps.some((step) => wrongCalls.some((isWrong) => isWrong(step, row)));
+
+export function isAllowed({ flinksError, rows, text }: Difference): boolean {
+  if (described.some((fault) => fault.test(text))) return true;
+  if (flinksError !== undefined) return crashes.some(([part, message]) => part.test(text) && message.test(flinksError));
+  return rows?.every(isFlinksFaultIn) ?? false;
+}
+
+/** Corrects the types of a query: Flink takes VAR_SAMP and STDDEV_SAMP of a NOT NULL column for NOT NULL, but they are null for a single row. */
+export function withTrueTypes(answer: GoldenCase): GoldenCase {
+  if (answer.schema === undefined) return answer;
+  const samples = [...(answer.query ?? "").matchAll(/(?:VAR|STDDEV)_SAMP\(\w+\) AS (\w+)/g)].map(([, name]) => name);
+  const schema = answer.schema.map(
+    ([name, type]) => [name, samples.includes(name) ? type.replace(/ NOT NULL$/, "") : type] as const,
+  );
+  return { ...answer, schema };
+}

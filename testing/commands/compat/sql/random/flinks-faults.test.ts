@@ -1,0 +1,29 @@
+// Tests that a fault of Flink excuses only the rows in which its cause occurs.
+import { expect, test } from "vitest";
+import { differencesIn } from "../../../../../platform/sql/expressions/testing/golden-expressions.ts";
+import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
+import { isAllowed } from "./flinks-faults.ts";
+
+/** How many differences are left if Flink gives `flinks` for an expression of the column `x`. */
+function differenceCount(expr: string, types: readonly [x: string, result: string], x: PlainJson, flinks: PlainJson) {
+  const results = [{ expr, type: types[1], values: [flinks] }];
+  return differencesIn({ id: "", columns: [["x", types[0]]], rows: [[x]], results }, isAllowed)!.length;
+}
+
+type Pair = readonly [x: PlainJson, flinks: PlainJson];
+
+test.each<[string, readonly [string, string], Pair, Pair]>([
+  [
+    "CAST(x AS DATE)",
+    ["TIMESTAMP(0)", "DATE"],
+    ["1960-05-05 12:00:00", "1960-05-06"],
+    ["1960-05-05 00:00:00", "1960-05-06"],
+  ],
+  ["TO_DATE(x, 'yyyy')", ["STRING", "DATE"], ["abc", "5471-09-27"], ["abc", "2020-01-01"]],
+  ["MAP['a', 5][x]", ["STRING", "INT"], ["b", -1], ["a", -1]],
+  ["TIMESTAMPADD(YEAR, x, DATE '2020-01-01')", ["INT", "DATE"], [2_147_483_647, "2019-01-01"], [70_000, "2019-01-01"]],
+  ["LOCATE('a', 'a', x)", ["INT", "INT"], [-2_147_483_648, 0], [-1, 0]],
+])("%s", (expr, types, withCause, withoutCause) => {
+  expect(differenceCount(expr, types, ...withCause)).toBe(0);
+  expect(differenceCount(expr, types, ...withoutCause)).toBe(1);
+});
