@@ -71,7 +71,7 @@ export function makeFilter(input: LogicalNode, conditions: readonly TypedExpress
   return filter;
 }
 
-const nullable = (columns: readonly PlanColumn[]): readonly PlanColumn[] =>
+export const nullableColumns = (columns: readonly PlanColumn[]): readonly PlanColumn[] =>
   columns.map((column) => (column.type.nullable ? column : { ...column, type: orNull(column.type) }));
 
 export function makeJoin(
@@ -82,8 +82,8 @@ export function makeJoin(
   rest: Partial<Pick<JoinNode, "asOf" | "ttlMs" | "lookUp">> = {},
 ): JoinNode {
   const { asOf = null, lookUp = null, ttlMs = [null, null] } = rest;
-  const leftColumns = type === "right" || type === "full" ? nullable(left.columns) : left.columns;
-  const rightColumns = type === "left" || type === "full" ? nullable(right.columns) : right.columns;
+  const leftColumns = type === "right" || type === "full" ? nullableColumns(left.columns) : left.columns;
+  const rightColumns = type === "left" || type === "full" ? nullableColumns(right.columns) : right.columns;
   const columns = type === "semi" || type === "anti" ? leftColumns : [...leftColumns, ...rightColumns];
   return { kind: "join", type, left, right, conditions, asOf, lookUp, ttlMs, columns };
 }
@@ -105,7 +105,17 @@ function inGroup(call: AggregateCall): AggregateCall {
   return hasResult ? { ...call, type: notNull(call.type) } : call;
 }
 
-const neverEmpty: ReadonlySet<string> = new Set(["SUM", "MIN", "MAX", "AVG", "FIRST_VALUE", "LAST_VALUE"]);
+/** VAR_SAMP and STDDEV_SAMP are not among these functions, although Flink counts them: they are null for a single row. */
+const neverEmpty: ReadonlySet<string> = new Set([
+  "SUM",
+  "MIN",
+  "MAX",
+  "AVG",
+  "FIRST_VALUE",
+  "LAST_VALUE",
+  "VAR_POP",
+  "STDDEV_POP",
+]);
 
 export function makeAggregate(
   input: LogicalNode,

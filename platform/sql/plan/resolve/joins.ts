@@ -3,7 +3,7 @@ import { type Place, SqlError } from "../../errors.ts";
 import { type Scope, type TypedExpression, typeExpression } from "../../expressions/index.ts";
 import type { ExpressionNode, TableNode } from "../../syntax/tree.ts";
 import { callFunction, conjunctsOf } from "../base/expression.ts";
-import { makeFilter, makeJoin } from "../logical/make.ts";
+import { makeFilter, makeJoin, nullableColumns } from "../logical/make.ts";
 import type { JoinKind, LogicalNode } from "../logical/node.ts";
 import { decorrelate } from "./decorrelate.ts";
 import type { Environment } from "./environment.ts";
@@ -150,7 +150,7 @@ function joinFunction(
   const { node } = made;
   const names = table.right.kind === "alias" ? table.right.columns : null;
   const alias = table.right.kind === "alias" ? [table.right.name] : null;
-  const added = node.columns.slice(start);
+  const added = type === "left" ? nullableColumns(node.columns.slice(start)) : node.columns.slice(start);
   if (names !== null && names.length !== added.length)
     throw new SqlError(
       "validate",
@@ -172,6 +172,7 @@ function joinFunction(
     table.on === null
       ? []
       : conjunctsOf(typeCondition(table.on, scopeOf(new Columns(visible, environment.outer), environment)));
-  if (node.kind === "correlate") return { node: { ...node, keepsAll: type === "left", conditions: on }, visible };
-  return { node: makeFilter(node, on), visible };
+  if (node.kind !== "correlate") return { node: makeFilter(node, on), visible };
+  const columns = [...left.node.columns, ...added];
+  return { node: { ...node, keepsAll: type === "left", conditions: on, columns }, visible };
 }

@@ -158,7 +158,7 @@ function combine(body: Extract<QueryBody, { kind: "set" }>, environment: Environ
     const union = makeUnion([one, other], columns);
     return body.all ? union : makeDistinct(union);
   }
-  if (body.all) return combineAll(one, other, body);
+  if (body.all) return withTypesOf(columns, combineAll(one, other, body));
   const equal = columns.map((_, index) =>
     callFunction(
       "IS NOT DISTINCT FROM",
@@ -169,7 +169,15 @@ function combine(body: Extract<QueryBody, { kind: "set" }>, environment: Environ
       body.at,
     ),
   );
-  return makeDistinct(makeJoin(body.operation === "INTERSECT" ? "semi" : "anti", one, other, equal));
+  return withTypesOf(
+    columns,
+    makeDistinct(makeJoin(body.operation === "INTERSECT" ? "semi" : "anti", one, other, equal)),
+  );
+}
+
+/** The rows of INTERSECT and EXCEPT all come from the left query. Still, as in Flink, a column of the result is nullable if it is so in either query. */
+function withTypesOf(common: readonly PlanColumn[], node: LogicalNode): LogicalNode {
+  return { ...node, columns: node.columns.map((column, index) => ({ ...column, type: common[index]!.type })) };
 }
 
 function fitted(node: LogicalNode, columns: readonly PlanColumn[]): LogicalNode {

@@ -5,6 +5,7 @@ import type { ExpressionNode, TableNode } from "../../syntax/tree.ts";
 import { intType, notNull, orNull, type SqlType } from "../../types/index.ts";
 import type { MapValue, Row, Value } from "../../values/value.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
+import { nullableColumns } from "../logical/make.ts";
 import type { CorrelateNode, LogicalNode } from "../logical/node.ts";
 import { resolveChangelogFunction } from "./changelog-functions.ts";
 import type { Environment } from "./environment.ts";
@@ -39,7 +40,7 @@ export function resolveTableFunction(
     values.map((arg) => typeExpression(arg.kind === "named" ? arg.value : arg, scope)),
   );
   if (found === null) throw new SqlError("validate", `there is no table function ${call.path.join(".")}`, call.at);
-  const node = correlate(input, call.path.join("."), found.args, found.columns, found.rowsOf);
+  const node = correlate(input, call.path.join("."), found.args, nullableColumns(found.columns), found.rowsOf);
   return { node: found.later === undefined ? node : { ...node, later: found.later } };
 }
 
@@ -59,7 +60,6 @@ function correlate(
   columns: readonly PlanColumn[],
   rowsOf: (args: Row) => Iterable<Row>,
 ): CorrelateNode {
-  const nullable = columns.map((column) => ({ ...column, type: orNull(column.type) }));
   return {
     kind: "correlate",
     input,
@@ -68,7 +68,7 @@ function correlate(
     rowsOf,
     conditions: [],
     keepsAll: false,
-    columns: [...input.columns, ...nullable],
+    columns: [...input.columns, ...columns],
   };
 }
 
@@ -80,11 +80,10 @@ function unnest(table: Extract<TableNode, { kind: "unnest" }>, input: LogicalNod
   const { columns, rowsOf } = elementsOf(typed.type, value.at);
   if (!table.withOrdinality) return correlate(input, "UNNEST", [typed], columns, ([list]) => rowsOf(list!));
   const ordinality = plainColumn("ORDINALITY", notNull(intType));
-  const node = correlate(input, "UNNEST", [typed], [...columns, ordinality], function* ([list]) {
+  return correlate(input, "UNNEST", [typed], [...columns, ordinality], function* ([list]) {
     let number = 0;
     for (const row of rowsOf(list!)) yield [...row, ++number];
   });
-  return { ...node, columns: [...node.columns.slice(0, -1), ordinality] };
 }
 
 interface Elements {
@@ -127,7 +126,9 @@ function elementOf(type: SqlType): {
     return { columns: [plainColumn("EXPR$0", type)], rowOf: (element) => [element] };
   const nulls = type.fields.map(() => null);
   return {
-    columns: type.fields.map(({ name, type: fieldType }) => plainColumn(name, fieldType)),
+    columns: type.fields.map(({ name, type: fieldType }) =>
+      plainColumn(name, type.nullable ? orNull(fieldType) : fieldType),
+    ),
     rowOf: (element) => (element as Row | null) ?? nulls,
   };
 }
