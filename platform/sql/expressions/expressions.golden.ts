@@ -16,11 +16,6 @@ const faults: readonly RegExp[] = [
   /^'𝄞' > '￮': is \[true\]/,
   /^s > t: is \[true,/,
   /^GREATEST\(s, t\): is \["𝄞"/,
-  // Flink rounds the last moment of 1969 up to 1970.
-  /^CAST\(t6 AS DATE\): is \["1969-12-31",null\], not \["1970-01-01",null\]$/,
-  /^CAST\(t6 AS TIME\): is \["23:59:59.000",null\], not \["00:00:00.000",null\]$/,
-  // Flink prints only the last four digits of a year. Everything else must be the same.
-  /: is printed as (\[.*")\+1(\d{4}-.*\]), not \1\2$/,
 ];
 
 describe.each(["scalars", "expressions", "functions"])("Expressions of %s", (name) => {

@@ -4,16 +4,13 @@ import type { Whole } from "./value.ts";
 
 const two = (value: number): string => (value < 10 ? `0${value}` : String(value));
 
-/** Writes a year as ISO 8601 does: with at least four digits, and with a sign if it is before 0 or after 9999. */
-function yearText(year: number): string {
-  const digits = String(Math.abs(year)).padStart(4, "0");
-  return year < 0 ? `-${digits}` : year > 9999 ? `+${digits}` : digits;
-}
+/** Writes the last four digits of a year, with a minus if it is before 0. As in Flink, the others are left out: the year 12020 becomes 2020. */
+const four = (year: number): string => (year < 0 ? "-" : "") + String((Math.abs(year) % 10_000) + 10_000).slice(1);
 
 /** Writes a date: `2020-02-29`. */
 export function dateText(days: number): string {
   const { day, month, year } = dateOf(days);
-  return `${yearText(year)}-${two(month)}-${two(day)}`;
+  return `${four(year)}-${two(month)}-${two(day)}`;
 }
 
 const clockText = (ms: number): string =>

@@ -31,22 +31,22 @@ export function timeCaster(from: SqlType, to: SqlType, zone: TimeZone): Caster |
   }
 }
 
+/** The day of a local time, as days since 1970-01-01. As in Flink, a time before 1970 counts as the next day, unless it is midnight. */
+const dayOfMs = (ms: number): number => Math.trunc(ms / dayMs) + 0;
+
 function dateCaster(from: SqlType, zone: TimeZone): Caster | null {
   if (isCharacter(from)) return (value) => parseDate(value as string) ?? undefined;
   switch (from.kind) {
     case "DATE":
       return (value) => value;
     case "TIMESTAMP":
-      return (value) => Math.floor(msOf(value as Whole, from.precision) / dayMs);
+      return (value) => dayOfMs(msOf(value as Whole, from.precision));
     case "TIMESTAMP_LTZ":
       return (value) => Math.floor(zone.toLocal(msOf(value as Whole, from.precision)) / dayMs);
     default:
       return null;
   }
 }
-
-/** The milliseconds since midnight of a local time, also of one before 1970. */
-const timeOfDay = (ms: number): number => ms - Math.floor(ms / dayMs) * dayMs;
 
 function clockCaster(from: SqlType, precision: number, zone: TimeZone): Caster | null {
   const step = 10 ** Math.max(0, 3 - precision);
@@ -60,9 +60,12 @@ function clockCaster(from: SqlType, precision: number, zone: TimeZone): Caster |
     case "TIME":
       return (value) => cut(value as number);
     case "TIMESTAMP":
-      return (value) => cut(timeOfDay(msOf(value as Whole, from.precision)));
+      return (value) => cut(msOf(value as Whole, from.precision) % dayMs);
     case "TIMESTAMP_LTZ":
-      return (value) => cut(timeOfDay(zone.toLocal(msOf(value as Whole, from.precision))));
+      return (value) => {
+        const local = zone.toLocal(msOf(value as Whole, from.precision));
+        return cut(local - Math.floor(local / dayMs) * dayMs);
+      };
     default:
       return null;
   }

@@ -14,10 +14,10 @@ type Pair = readonly [x: PlainJson, flinks: PlainJson];
 
 test.each<[string, readonly [string, string], Pair, Pair]>([
   [
-    "CAST(x AS DATE)",
-    ["TIMESTAMP(0)", "DATE"],
-    ["1960-05-05 12:00:00", "1960-05-06"],
-    ["1960-05-05 00:00:00", "1960-05-06"],
+    "CAST(x AS TIME)",
+    ["TIMESTAMP(0)", "TIME(0)"],
+    ["1960-05-05 12:00:00", "-12:00:00.000"],
+    ["1980-05-05 12:00:00", "-12:00:00.000"],
   ],
   ["TO_DATE(x, 'yyyy')", ["STRING", "DATE"], ["abc", "5471-09-27"], ["abc", "2020-01-01"]],
   ["MAP['a', 5][x]", ["STRING", "INT"], ["b", -1], ["a", -1]],

@@ -74,11 +74,11 @@ function aimedMs({ args: [first, second], name }: Step): number {
 
 const yearAt = (ms: number): number => dateOf(Math.floor(ms / dayMs)).year;
 
-/** Whether a date or timestamp, or one inside an array or row, is before the year 0 or after 9999. A TIMESTAMP_LTZ counts if it is so in some time zone. */
-function hasLongYear(step: Step): boolean {
-  if (isConstructed(step.type)) return step.args.some(hasLongYear);
+/** Whether a date or timestamp, or one inside an array or row, is before the year 0. A TIMESTAMP_LTZ counts if it is so in some time zone. */
+function hasNegativeYear(step: Step): boolean {
+  if (isConstructed(step.type)) return step.args.some(hasNegativeYear);
   const zoneMs = step.type.kind === "TIMESTAMP_LTZ" ? dayMs : 0;
-  return yearAt(msIn(step) - zoneMs) < 0 || yearAt(msIn(step) + zoneMs) > 9999;
+  return yearAt(msIn(step) - zoneMs) < 0;
 }
 
 function containsNull({ type, value }: Step): boolean {
@@ -90,17 +90,17 @@ const isCast = ({ name }: Step): boolean => name === "CAST" || name === "TRY_CAS
 
 /** Calls for which Flink's value is wrong. A row may differ only if one of its calls is such a call, with such arguments. */
 const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
-  // Flink prints four characters for every year: the last digits of a year after 9999, and signs such as `)+)-` for one before 0.
-  (step, { isOnlyPrinted, steps }) => isOnlyPrinted && step === steps[0] && hasLongYear(step),
-  (step) => isCast(step) && isCharacter(step.type) && hasLongYear(step.args[0]!),
+  // Flink prints signs such as `)+)-` for a year before 0.
+  (step, { isOnlyPrinted, steps }) => isOnlyPrinted && step === steps[0] && hasNegativeYear(step),
+  (step) => isCast(step) && isCharacter(step.type) && hasNegativeYear(step.args[0]!),
   // Flink's calendar, which counts Julian days, is wrong before the year -4800.
   (step) => yearAt(msIn(step)) < -4800,
   // More than 273,000 years from 1970, Blumfeld gives NULL. Flink goes farther, until its months or days overflow.
   (step) => makesNull(step) && Math.abs(aimedMs(step)) > distanceMsMax,
-  // Flink rounds a TIMESTAMP before 1970 towards 1970: its DATE is the next day, and its TIME is negative.
+  // Flink writes the TIME of a TIMESTAMP before 1970 with negative hours and minutes.
   (step) =>
     isCast(step) &&
-    (step.type.kind === "DATE" || step.type.kind === "TIME") &&
+    step.type.kind === "TIME" &&
     step.args.some((from) => from.type.kind === "TIMESTAMP" && msIn(from) % dayMs < 0),
   // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
   ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
