@@ -76,7 +76,7 @@ function endQuietlyOnClosedPipe(): void {
 export async function main(): Promise<void> {
   endQuietlyOnClosedPipe();
   const args = process.argv.slice(2);
-  const compiled = args[0] === "sql" ? (await import("./sql/load-compiled.ts")).loadCompiledSql() : undefined;
+  const compiled = args[0] === "sql" ? (await import("./load-sql.ts")).loadCompiledSql() : undefined;
   process.exitCode = await (compiled?.runSql ?? runBlum)(args, processIo);
   endWhenWritten();
 }

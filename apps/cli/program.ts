@@ -1,4 +1,4 @@
-// Commander's program for `blum`, and the exit code of a run. Imports no command, so that a bundle can hold a single one (sql/compiled-entry.ts).
+// Commander's program for `blum`, and the exit code of a run. Imports no command, so that a bundle can hold a single one (sql-entry.ts).
 import { Command, CommanderError } from "commander";
 import { errorColors } from "./base/colors.ts";
 import { printFailure } from "./base/failure.ts";

@@ -44,7 +44,7 @@ async function buildCompiled() {
   const common = { absWorkingDir: root, outdir: "dist" };
   const linked = { ...common, sourcemap: "linked" };
   await build({ ...commonJsOptions, ...linked, entryPoints: { server: "apps/server/index.ts", ...libraryEntries } });
-  await build({ ...sqlOptions, ...linked, entryPoints: { sql: "apps/cli/sql/compiled-entry.ts" } });
+  await build({ ...sqlOptions, ...linked, entryPoints: { sql: "apps/cli/sql-entry.ts" } });
   const program = join(root, "dist", "store-compiled.mjs");
   await build({ ...bundleOptions, ...common, splitting: false, entryPoints: ["tools/build/store-compiled.ts"] });
   try {

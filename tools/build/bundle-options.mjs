@@ -66,7 +66,7 @@ const librariesApart = {
   },
 };
 
-/** How `blum sql` is bundled for apps/cli/sql/load-compiled.ts. */
+/** How `blum sql` is bundled for apps/cli/load-sql.ts. */
 export const sqlOptions = { ...commonJsOptions, plugins: [...commonJsOptions.plugins, librariesApart] };
 
 /** The programs that host/process/thread.ts runs: the names of their bundles and their sources. A thread is loaded as text, so each bundle is a single file. */

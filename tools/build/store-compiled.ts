@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadCompiled, pathBesideBundle, storeCompiled } from "@blumfeld/host/process";
 import type { Server } from "../../apps/cli/base/load-server.ts";
-import type { CompiledSql } from "../../apps/cli/sql/load-compiled.ts";
+import type { CompiledSql } from "../../apps/cli/load-sql.ts";
 import { runTypicalSql } from "./typical-sql.ts";
 
 const serverPath = pathBesideBundle("server.cjs")!;

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { GatewayClient } from "@blumfeld/sql/client";
 import { type CliIo, processIo } from "../../apps/cli/base/io.ts";
-import type { CompiledSql } from "../../apps/cli/sql/load-compiled.ts";
+import type { CompiledSql } from "../../apps/cli/load-sql.ts";
 
 const writeOrders = (bootstrap: string): string => `
   CREATE TABLE written (id BIGINT, total DOUBLE, customer ROW<name STRING>) WITH (

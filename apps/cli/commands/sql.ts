@@ -70,6 +70,7 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
         exitCode.usage,
       );
   } finally {
+    warnOfDropped(io, session);
     await session.close();
   }
 }
@@ -120,7 +121,6 @@ async function runScript(
       });
     }
     await session.finish(stop.signal);
-    warnOfDropped(io, session);
   } finally {
     forget();
   }

@@ -13,7 +13,9 @@ import { jobFailure } from "./job-failure.ts";
 let broker: RunningBroker;
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-reports-"));
 /** A database that loses each connection. */
-const database = createServer((socket) => socket.once("data", () => socket.destroy()));
+const database = createServer((socket) =>
+  socket.once("data", () => socket.destroy()).on("error", () => socket.destroy()),
+);
 
 const blum = (input: string, ...args: readonly string[]) =>
   runBlumWith({ environment: { BLUM_BOOTSTRAP: broker.bootstrap }, input }, ...args);
@@ -73,7 +75,7 @@ INSERT INTO counts SELECT n, COUNT(*) FROM times GROUP BY n`;
 
 const tables = (): string => `
 CREATE TABLE away (n INT) WITH ('connector' = 'jdbc', 'table-name' = 't', 'sink.max-retries' = '0', 'lookup.max-retries' = '0',
-  'url' = 'jdbc:postgresql://127.0.0.1:${(database.address() as AddressInfo).port}/shop');
+  'url' = 'jdbc:postgresql://127.0.0.1:${(database.address() as AddressInfo).port}/shop?connectTimeout=600');
 CREATE TABLE bad (n INT) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '${folder}');
 CREATE TABLE nowhere (n INT) WITH ('connector' = 'blackhole');`;
 

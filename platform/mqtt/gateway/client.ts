@@ -4,6 +4,8 @@
 //   new → connecting   CONNECT came; AUTH packets may follow
 //   connecting → open  CONNACK 0 was sent
 //   any → closed       the connection has ended, or is ending
+
+import { limits } from "../base/limits.ts";
 import {
   encodeAuth,
   encodeConnack,
@@ -28,7 +30,6 @@ import { MqttProblem, protocolError, reason, UnsupportedVersion } from "../packe
 import { neverExpires, type Session } from "../session/session.ts";
 import { Authentication } from "./authentication.ts";
 import type { Gateway } from "./gateway.ts";
-import { limits } from "./limits.ts";
 import type { Channel, ClientUser } from "./ports.ts";
 
 type Stage = "new" | "connecting" | "open" | "closed";

@@ -5,12 +5,12 @@
 // client costs hardly any memory, and delays nobody.
 import type { Logger } from "@blumfeld/core/base";
 import type { RecordCursor } from "@blumfeld/core/model";
+import { limits } from "../base/limits.ts";
+import { copyOf, isBehind, laterOf, type Places } from "../base/places.ts";
 import { bytesOf } from "../session/message-bytes.ts";
 import type { Session, Subscription } from "../session/session.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
-import { limits } from "./limits.ts";
 import { AttributesReader, type Message } from "./message.ts";
-import { copyOf, isBehind, laterOf, type Places } from "./places.ts";
 import type { History, RecordBatch } from "./ports.ts";
 import { RecentBatches } from "./recent-batches.ts";
 import type { Sending } from "./sending.ts";

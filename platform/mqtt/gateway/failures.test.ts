@@ -3,10 +3,10 @@ import { expect, test, vi } from "vitest";
 import { ack, connect, disconnect, publish, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
 import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
 import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
+import { limits } from "../base/limits.ts";
 import { packetType } from "../packets/packet.ts";
 import { reason } from "../packets/reason-codes.ts";
 import type { Gateway } from "./gateway.ts";
-import { limits } from "./limits.ts";
 import type { ClientUser } from "./ports.ts";
 
 const lasting = { sessionExpirySeconds: 1_000 };

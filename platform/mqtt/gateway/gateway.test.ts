@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 import { ack, disconnect, publish, subscribe, unsubscribe } from "../../../testing/support/mqtt/client-packets.ts";
 import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
 import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
+import { limits } from "../base/limits.ts";
 import { packetType } from "../packets/packet.ts";
 import { reason } from "../packets/reason-codes.ts";
 import type { Client } from "./client.ts";
 import { Distributor } from "./distributor.ts";
-import { limits } from "./limits.ts";
 import type { ClientUser, Groups, SharedRecord } from "./ports.ts";
 
 const lasting = { sessionExpirySeconds: 1_000 };

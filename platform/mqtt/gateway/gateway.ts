@@ -1,5 +1,8 @@
 // The gateway's core: all sessions, and what happens to them when clients connect or disconnect, and when time passes. It never waits and does no IO: it
 // reaches Kafka, clients and time through the interfaces in ports.ts.
+
+import { limits } from "../base/limits.ts";
+import type { Places } from "../base/places.ts";
 import type { ConnectPacket } from "../packets/packet.ts";
 import { MqttProblem, reason } from "../packets/reason-codes.ts";
 import type { Delivery } from "../session/outbox.ts";
@@ -8,9 +11,7 @@ import { storedSession, willBytes } from "../session/session-row.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
 import { Client } from "./client.ts";
 import { Distributor } from "./distributor.ts";
-import { limits } from "./limits.ts";
 import { Ownership } from "./ownership.ts";
-import type { Places } from "./places.ts";
 import type { Channel, ClientUser, GatewayPorts } from "./ports.ts";
 import { Progress } from "./progress.ts";
 import { Publishing } from "./publishing.ts";

@@ -7,13 +7,14 @@
 // If a gateway is gone, the leader of the remaining gateways takes over its sessions. If the lost gateway starts again before that, it continues them itself.
 // In both cases the brokers first shut out the producer of its old process. So a process that was only suspended cannot write its old state over the new one.
 // A gateway that has shut down in an orderly way is not fenced: it stores nothing more, and its next process may already be using the same transactional id.
+
+import { limits } from "../base/limits.ts";
+import { earlierOf, laterOf } from "../base/places.ts";
 import { reason } from "../packets/reason-codes.ts";
 import type { Session } from "../session/session.ts";
 import { restoreSession } from "../session/session-row.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
-import { limits } from "./limits.ts";
-import { earlierOf, laterOf } from "./places.ts";
 
 /** Called with null when the session can be opened on this gateway, or with a reason code if the client is refused. */
 type Taken = (code: number | null) => void;

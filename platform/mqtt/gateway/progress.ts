@@ -1,10 +1,10 @@
 // How far this gateway has written and read the Kafka topics with messages. Stores the gateway's own record in the topic of sessions, so that its sessions can
 // continue at the right offsets after a crash.
 import type { RecordMetadata } from "@blumfeld/client";
+import { copyOf, isBehind, laterOf } from "../base/places.ts";
 import type { Session } from "../session/session.ts";
 import { sessionKey } from "../session/session-row.ts";
 import type { Gateway } from "./gateway.ts";
-import { copyOf, isBehind, laterOf } from "./places.ts";
 import type { Written } from "./ports.ts";
 
 export class Progress {

@@ -5,6 +5,7 @@
 //   QoS 2  PUBREC when they have the record and, in the same transaction, the packet identifier. So a client that sends the message again, to any gateway and
 //          after any crash, gets a PUBREC and no second record. PUBCOMP when the stored identifier is deleted: the client may then use it for another message.
 import type { ProducerRecord, RecordMetadata } from "@blumfeld/client";
+import { limits } from "../base/limits.ts";
 import type { PublishPacket } from "../packets/packet.ts";
 import { packetType } from "../packets/packet.ts";
 import { noProperties, type Properties } from "../packets/properties.ts";
@@ -16,7 +17,6 @@ import { receiptKey } from "../session/session-row.ts";
 import type { KafkaPlace } from "../topics/topic-rules.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
-import { limits } from "./limits.ts";
 import { headersOf, type PublishedMessage } from "./message.ts";
 import type { WriteFailure } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 // The latest batches from Kafka, up to a limit of bytes. A client that reads a little more slowly than messages arrive is served from these batches, and
 // nothing is copied for it.
-import { copyOf, isBehind } from "./places.ts";
+import { copyOf, isBehind } from "../base/places.ts";
 import type { RecordBatch } from "./ports.ts";
 
 export class RecentBatches {

@@ -1,12 +1,12 @@
 // Sends messages to a session's client: chooses the QoS, keeps within the client's limits, and repeats what was under way on an earlier connection.
 import type { Clock } from "@blumfeld/core/base";
+import type { Places } from "../base/places.ts";
 import type { Qos } from "../packets/packet.ts";
 import type { Properties } from "../packets/properties.ts";
 import type { Delivery } from "../session/outbox.ts";
 import type { Session, Subscription } from "../session/session.ts";
 import type { Client } from "./client.ts";
 import type { Message } from "./message.ts";
-import type { Places } from "./places.ts";
 import type { StateWriter } from "./state-writer.ts";
 
 export interface SendingParts {

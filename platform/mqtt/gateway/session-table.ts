@@ -6,8 +6,9 @@
 // gateway:RUN                   a gateway, by the id that it got at its start, and how far its live sessions have read
 //
 // A live session gets each record as soon as it arrives.
+
+import type { StoredPositions } from "../base/places.ts";
 import type { StoredSession } from "../session/session-row.ts";
-import type { StoredPositions } from "./places.ts";
 
 export interface GatewayRow {
   /** The gateway's name, which stays the same when it starts again. */

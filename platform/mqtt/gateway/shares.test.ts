@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import { ack, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
 import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
 import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
+import { limits } from "../base/limits.ts";
 import { packetType } from "../packets/packet.ts";
 import { reason } from "../packets/reason-codes.ts";
-import { limits } from "./limits.ts";
 import type { Groups } from "./ports.ts";
 
 /** A gateway whose shared subscription gets the records that the test gives it. */

@@ -3,12 +3,12 @@
 //
 // Kafka can commit a group's offset only up to the first unacknowledged message. So if a member is late with an acknowledgement, the group goes on without it.
 import type { Clock } from "@blumfeld/core/base";
+import { limits } from "../base/limits.ts";
+import type { Places } from "../base/places.ts";
 import type { Session, Subscription } from "../session/session.ts";
 import { matches } from "../topics/topic-name.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
-import { limits } from "./limits.ts";
 import { attributesOf, type Message } from "./message.ts";
-import type { Places } from "./places.ts";
 import type { Groups, SharedRecord } from "./ports.ts";
 import type { Sending } from "./sending.ts";
 

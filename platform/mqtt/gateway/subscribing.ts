@@ -1,4 +1,6 @@
 // Subscriptions: checks the filters, asks which Kafka topics the user may read, and answers when the session's state is stored.
+
+import { limits } from "../base/limits.ts";
 import { encodeSuback, encodeUnsuback } from "../packets/encode.ts";
 import type { SubscribePacket, UnsubscribePacket } from "../packets/packet.ts";
 import { protocolError, reason } from "../packets/reason-codes.ts";
@@ -6,7 +8,6 @@ import type { Session, Subscription } from "../session/session.ts";
 import { parseFilter } from "../topics/topic-name.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
-import { limits } from "./limits.ts";
 
 /** How many bytes the filter takes in the stored session. */
 const storedBytes = (filter: string): number => Buffer.byteLength(JSON.stringify(filter));

@@ -1,7 +1,7 @@
 // Reads older records for clients that are far behind or come back. A few consumers do this for all of them. A consumer is used only while records are read,
 // never while a client takes them, so slow clients do not keep others waiting.
 import { type ClientOptions, Consumer } from "@blumfeld/client";
-import type { Places } from "../gateway/places.ts";
+import type { Places } from "../base/places.ts";
 import type { History, HistoryRead } from "../gateway/ports.ts";
 import { recordBatch } from "./message-feed.ts";
 

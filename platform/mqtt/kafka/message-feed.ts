@@ -2,7 +2,7 @@
 // of QoS 2 are written in transactions.
 import { type ClientOptions, Consumer, type MessageBatch } from "@blumfeld/client";
 import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
-import type { Places } from "../gateway/places.ts";
+import type { Places } from "../base/places.ts";
 import type { RecordBatch } from "../gateway/ports.ts";
 import { FeedPace } from "./feed-pace.ts";
 

@@ -2,9 +2,9 @@
 import { Admin, type Message } from "@blumfeld/client";
 import { machineName } from "@blumfeld/host/process";
 import { defineService, type ServiceContext, ServiceRefused, type StartedService, TopicTable } from "@blumfeld/service";
+import { limits } from "../base/limits.ts";
+import { Places } from "../base/places.ts";
 import { Gateway, type GatewaySettings } from "../gateway/gateway.ts";
-import { limits } from "../gateway/limits.ts";
-import { Places } from "../gateway/places.ts";
 import { GatewayGroup } from "../kafka/gateway-group.ts";
 import { HistoryReader } from "../kafka/history-reader.ts";
 import { MessageFeed } from "../kafka/message-feed.ts";

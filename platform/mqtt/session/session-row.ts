@@ -1,7 +1,7 @@
 // A session as JSON, in the topic of sessions. The key of its record is `session:CLIENT_ID`. For each message of QoS 2 that a client has sent and not released,
 // there is a record with the key `received:PACKET_ID:CLIENT_ID`, written in one transaction with the message.
-import { limits } from "../gateway/limits.ts";
-import { isBehind, type Places, type StoredPositions } from "../gateway/places.ts";
+import { limits } from "../base/limits.ts";
+import { isBehind, type Places, type StoredPositions } from "../base/places.ts";
 import type { Will } from "../packets/packet.ts";
 import type { Delivery } from "./outbox.ts";
 import { Session, type SessionLimits, type Subscription } from "./session.ts";

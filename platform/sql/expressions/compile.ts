@@ -4,6 +4,7 @@ import type { Row, Value } from "../values/value.ts";
 import { fitterOf, isConstant } from "./constants.ts";
 import type { Compute, RunContext, TypedExpression } from "./typed.ts";
 
+/** The result of a constant call is fitted to its type, as in Flink (constants.ts). A fitted result is computed only once. */
 export function compile(expression: TypedExpression, context: RunContext): Compute {
   if (expression.kind !== "call" || !isConstant(expression)) return closureOf(expression, context, compile);
   const compute = compileUnfitted(expression, context);

@@ -11,8 +11,8 @@ export function isConstant(expression: TypedExpression): boolean {
 
 /**
  * Makes the function that fits the result of a constant call to its type. Null: the result stays as it is. A CHAR is cut or padded to its length, so UPPER('ß')
- * gives one letter. A TIME(0) loses its milliseconds, and a FLOAT keeps seven digits. Nothing is cut from results that depend on a column, or from those on the
- * way to the constant.
+ * gives one letter. A TIME(0) loses its milliseconds, and a FLOAT keeps seven digits. Nothing is cut from results that depend on a column, or from the inner
+ * calls of a constant expression.
  */
 export function fitterOf(constant: TypedExpression): ((value: Value) => Value) | null {
   const { type } = constant;

@@ -61,7 +61,7 @@ export class StateMemory {
   #advice(records: number): string {
     // The rows of a pattern have no time to live, and are never on disk.
     if (this.#patterns.reduce((sum, { heldRowCount }) => sum + heldRowCount, 0) > records / 2)
-      return "Most are rows that MATCH_RECOGNIZE holds. Let its matches end sooner with WITHIN, see that the watermark advances";
+      return "Most are rows that MATCH_RECOGNIZE holds. Let its matches end sooner with WITHIN, make sure that the watermark advances";
     const forget = "Let it forget old ones with 'table.exec.state.ttl' = '1 d'";
     return this.isOnDisk ? forget : `${forget}, keep them on disk with 'state.backend.type' = 'rocksdb'`;
   }

@@ -1,8 +1,8 @@
 // A simulated cluster of MQTT gateways, with a simulated Kafka and virtual time.
 import { seededRandom } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
+import { Places } from "../../../platform/mqtt/base/places.ts";
 import { Gateway } from "../../../platform/mqtt/gateway/gateway.ts";
-import { Places } from "../../../platform/mqtt/gateway/places.ts";
 import type { ClientUser, Groups } from "../../../platform/mqtt/gateway/ports.ts";
 import type { StoredSessionLimits } from "../../../platform/mqtt/gateway/session-room.ts";
 import { TopicRules } from "../../../platform/mqtt/topics/topic-rules.ts";

@@ -3,7 +3,7 @@
 import type { ProducerRecord, RecordMetadata } from "@blumfeld/client";
 import type { seededRandom } from "@blumfeld/core/base";
 import { RecordBatchBuilder, RecordCursor } from "@blumfeld/core/model";
-import type { Places } from "../../../platform/mqtt/gateway/places.ts";
+import type { Places } from "../../../platform/mqtt/base/places.ts";
 import type { History, Ledger, MessageLog, RecordBatch } from "../../../platform/mqtt/gateway/ports.ts";
 import type { Process, VirtualClock } from "./virtual-clock.ts";
 

@@ -59,6 +59,8 @@ class Partition extends StateRecord {
   rowCount = 0;
   /** How many rows the open and the complete attempts had taken when they were last counted. */
   takenCount = 0;
+  /** Whether the partition is in the queue of those whose attempts will exceed WITHIN. */
+  isExpiring = false;
 
   constructor(groupBy: Row) {
     super();
@@ -87,6 +89,8 @@ export class Match extends SingleInput {
   readonly #keyOfGroup: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, Partition>();
   readonly #due = new TimeQueue<Partition>();
+  /** The partitions with open attempts, each at the time when its oldest attempt exceeds WITHIN. */
+  readonly #expiring = new TimeQueue<Partition>();
   readonly #state: PartitionTable;
   #limit: { readonly rowCountMax: number; readonly onExcess: () => void } | null = null;
 
@@ -108,6 +112,7 @@ export class Match extends SingleInput {
           this.#state.heldRowCount += rows.length;
         }
         this.#countTaken(partition);
+        this.#expireLater(partition);
         return partition;
       },
     });
@@ -119,8 +124,8 @@ export class Match extends SingleInput {
   }
 
   /**
-   * Calls `onExcess`, which may throw, whenever a row leaves more than `rowCountMax` rows held. A check from outside could come too late: one watermark can
-   * release all rows of a table, and n rows can begin n attempts that take n² / 2 rows together.
+   * Calls `onExcess`, which may throw, if more than `rowCountMax` rows are held after a row was tried. A check from outside could come too late: one
+   * watermark can release all rows of a table, and n rows can begin n attempts that take n² / 2 rows together.
    */
   limitHeldRows(rowCountMax: number, onExcess: () => void): void {
     this.#limit = { rowCountMax, onExcess };
@@ -156,7 +161,27 @@ export class Match extends SingleInput {
       this.#state.change(partition);
       for (const row of rows) this.#try(partition, row, dueAt);
     }
+    for (const { what: partition } of this.#expiring.takeUntil(time)) this.#expire(partition, time);
     super.advance(time);
+  }
+
+  #expireLater(partition: Partition): void {
+    const { timeOf, withinMs } = this.#options;
+    if (withinMs === null || timeOf === null || partition.isExpiring || partition.attempts.length === 0) return;
+    partition.isExpiring = true;
+    // The attempts are in the order in which they began.
+    this.#expiring.add(partition.attempts[0]!.startTime + withinMs, partition);
+  }
+
+  /** Gives up the attempts that no row after this watermark can continue. Otherwise a partition that gets no more rows would keep them for ever. */
+  #expire(partition: Partition, watermark: number): void {
+    const withinMs = this.#options.withinMs!;
+    partition.isExpiring = false;
+    partition.attempts = partition.attempts.filter(({ startTime }) => startTime + withinMs > watermark);
+    this.#state.change(partition);
+    this.#sendComplete(partition);
+    this.#countTaken(partition);
+    this.#expireLater(partition);
   }
 
   #try(partition: Partition, row: Row, time: number): void {
@@ -174,6 +199,7 @@ export class Match extends SingleInput {
     if (partition.attempts.length > attemptCountMax) partition.attempts = firstWays(partition.attempts);
     this.#sendComplete(partition);
     this.#countTaken(partition);
+    this.#expireLater(partition);
     if (this.#limit !== null && this.#state.heldRowCount > this.#limit.rowCountMax) this.#limit.onExcess();
   }
 

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { build } from "esbuild";
 import { expect, onTestFinished, test } from "vitest";
 
-const root = fileURLToPath(new URL("../../..", import.meta.url));
+const root = fileURLToPath(new URL("../..", import.meta.url));
 const isBuilt = existsSync(join(root, "dist", "blum.mjs"));
 const contents = `
   import { scalarFunction, sql } from "@blumfeld/sql/functions";

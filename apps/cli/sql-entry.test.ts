@@ -1,8 +1,8 @@
 // Tests that the entry of the bundle for `blum sql` prints and ends as `blum` does.
 import { expect, test } from "vitest";
-import { processIo } from "../base/io.ts";
-import { runBlum } from "../main.ts";
-import { runSql } from "./compiled-entry.ts";
+import { processIo } from "./base/io.ts";
+import { runBlum } from "./main.ts";
+import { runSql } from "./sql-entry.ts";
 
 async function outcomeOf(run: typeof runBlum, args: readonly string[]) {
   const printed = { out: "", error: "" };

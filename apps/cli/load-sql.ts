@@ -1,7 +1,7 @@
 // Loads `blum sql` together with the code that V8 has compiled from it during the build (tools/build/store-compiled.ts).
 import { collectGarbageEarly, loadCompiled, pathBesideBundle } from "@blumfeld/host/process";
 
-export type CompiledSql = typeof import("./compiled-entry.ts");
+export type CompiledSql = typeof import("./sql-entry.ts");
 
 /** The state of a job is in the heap. With V8's default, garbage could take three times as much memory again. */
 const heapGrowthPercent = 60;
