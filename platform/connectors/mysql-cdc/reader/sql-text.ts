@@ -4,7 +4,7 @@ import type { ColumnDefinition, TableDefinition, TableName } from "../tables/def
 export const quoteName = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 export const quoteTable = ({ database, name }: TableName): string => `${quoteName(database)}.${quoteName(name)}`;
 
-/** A text in quotes, for a session whose `sql_mode` is empty. */
+/** Returns the text as a string literal of MySQL. It escapes backslashes, so the session's `sql_mode` must not have NO_BACKSLASH_ESCAPES. */
 export function quoteText(text: string): string {
   return `'${text.replace(/[\\']/g, (sign) => (sign === "'" ? "''" : "\\\\"))}'`;
 }
