@@ -13,7 +13,7 @@ const heapGrowthPercent = 60;
 export function loadCompiledSql(): CompiledSql | undefined {
   const path = pathBesideBundle("sql.cjs");
   const compiled = path === null ? undefined : (loadCompiled(path) as CompiledSql | undefined);
-  // V8 refuses stored code after one of its flags has changed, so this comes second.
+  // V8 refuses stored code after one of its flags has changed, so the heap's flag is set only after the code is loaded.
   collectGarbageEarly(heapGrowthPercent);
   return compiled;
 }

@@ -48,7 +48,7 @@ export interface ShownDrop {
   readonly what: "rows" | "values";
   readonly reason: string;
   readonly count: number;
-  /** Describes the last of them. Empty if nothing is known of it. */
+  /** Describes the last dropped row or changed value. Empty if there is no description. */
   readonly sample: string;
 }
 

@@ -99,7 +99,7 @@ class RecordStream {
   #heldBytes = 0;
   /** How much of that memory is reserved for reading further ahead than usual. */
   #aheadBytes = 0;
-  /** The reservation before that one. It is kept while the chunks that arrived under it are produced. */
+  /** The previous value of `#aheadBytes`. That memory stays reserved until the chunks that were read ahead into it are produced. */
   #earlierAheadBytes = 0;
 
   constructor(queue: AnswerQueue, parts: RecordStreamParts) {

@@ -59,7 +59,7 @@ export class Downloads {
   }
 }
 
-/** What the request is about. Rejects if one of its partitions cannot be read. */
+/** Returns the partitions and offsets that the download covers. Rejects if one of the partitions cannot be read. */
 async function wholeScope(view: ClusterView, request: DownloadRequest): Promise<Scope> {
   // If the request names no place to begin, the file has everything from the beginning.
   const scope = await scopeOf(view, { from: request.back === true ? "newest" : "oldest", ...request });

@@ -1,4 +1,4 @@
-// V8 does not copy a long part of a string, but refers to the whole string. A column's text would so keep the text of its whole record in memory, for as long
+// V8 does not copy a long substring, but refers to the whole string. So a column's text would keep the text of its whole record in memory, for as long
 // as a query's state has the column.
 
 /** V8 copies parts of a string that are shorter than this. */
