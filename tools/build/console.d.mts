@@ -1,1 +1,1 @@
-export function buildConsole(root: string): Promise<string[]>;
+export function buildConsole(root: string, folder?: string): Promise<string[]>;

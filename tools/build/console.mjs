@@ -7,7 +7,7 @@ import { build } from "esbuild";
 const source = "apps/console/page/main.tsx";
 
 /** Returns the names of the files. Does nothing in a package, which has the built page and not its source. */
-export async function buildConsole(root) {
+export async function buildConsole(root, folder = join(root, "dist", "console")) {
   if (!existsSync(join(root, source))) return [];
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
@@ -30,7 +30,6 @@ export async function buildConsole(root) {
     write: false,
     logLevel: "warning",
   });
-  const folder = join(root, "dist", "console");
   mkdirSync(folder, { recursive: true });
   const names = ["manifest.json"];
   for (const { contents, path } of outputFiles) {

@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } 
 import { basename, join } from "node:path";
 import { build } from "esbuild";
 import { threadEntries, threadOptions } from "../build/bundle-options.mjs";
+import { buildConsole } from "../build/console.mjs";
 import { clientHalf } from "./client-half.ts";
 import { declarationsOf, type Emission, textOf, workspaces, writeFiles } from "./declarations.ts";
 import type { PublishedPackage } from "./packages.ts";
@@ -36,6 +37,7 @@ export async function bundle(root: string, wanted: PublishedPackage, directory: 
     const entryPoints = Object.fromEntries(wanted.threads.map((name) => [name, threadEntries[name]!]));
     await build({ ...threadOptions, absWorkingDir: root, entryPoints, outdir: join(directory, "lib") });
   }
+  if (wanted.hasConsolePage === true) await buildConsole(root, join(directory, "lib", "console"));
   return [...new Set(inputs.flat())];
 }
 

@@ -33,13 +33,17 @@ export const workspaces = [
 
 const specifierPattern = /(\bfrom\s*|\bimport\s*\(\s*|\bimport\s+)"([^"]+)"/g;
 
-/** The compiler's output for all published packages. It is created once, because type checking takes long. */
+/** The compiler for all published packages. It is created once, because reading the sources takes long. */
 export interface Emission {
-  readonly emitted: ReadonlyMap<string, string>;
+  /** Returns the declarations of a source file. Throws an error with the compiler's messages if it has none. */
+  readonly emit: (source: string) => string;
   readonly options: ts.CompilerOptions;
 }
 
-/** Compiles the type declarations of all entries. Throws an error with the compiler's messages if one does not compile. */
+/**
+ * Prepares the type declarations of all entries. Only the files that the public types reach are compiled, and function
+ * bodies are not checked: `npm run typecheck` does that, and takes several times as long.
+ */
 export function emitDeclarations(root: string, entries: readonly string[]): Emission {
   const { config } = ts.readConfigFile(join(root, "tsconfig.json"), ts.sys.readFile);
   const { options: own } = ts.convertCompilerOptionsFromJson(config.compilerOptions, root);
@@ -47,6 +51,7 @@ export function emitDeclarations(root: string, entries: readonly string[]): Emis
   const options: ts.CompilerOptions = {
     ...own,
     noEmit: false,
+    noCheck: true,
     declaration: true,
     emitDeclarationOnly: true,
     incremental: false,
@@ -62,10 +67,17 @@ export function emitDeclarations(root: string, entries: readonly string[]): Emis
     options,
   );
   const emitted = new Map<string, string>();
-  const { diagnostics } = program.emit(undefined, (path, text) => emitted.set(relative(outDir, path), text));
-  const errors = [...ts.getPreEmitDiagnostics(program), ...diagnostics];
-  if (errors.length > 0) throw new Error(messagesOf(errors));
-  return { emitted, options };
+  const emit = (source: string): string => {
+    if (!emitted.has(source)) {
+      const file = program.getSourceFile(source);
+      const { diagnostics = [] } = file === undefined ? {} : program.emit(file, (_, text) => emitted.set(source, text));
+      if (diagnostics.length > 0) throw new Error(messagesOf(diagnostics));
+    }
+    const text = emitted.get(source);
+    if (text === undefined) throw new Error(`no declarations were made for ${source}`);
+    return text;
+  };
+  return { emit, options };
 }
 
 function workspacePaths(root: string): Record<string, string[]> {
@@ -96,7 +108,7 @@ function messagesOf(errors: readonly ts.Diagnostic[]): string {
  */
 export function declarationsOf(
   root: string,
-  { emitted, options }: Emission,
+  { emit, options }: Emission,
   { entries, uses }: { readonly entries: readonly string[]; readonly uses: readonly string[] },
 ): Declarations {
   const files = new Map<string, string>();
@@ -104,10 +116,8 @@ export function declarationsOf(
   const left = entries.map(declarationOf);
   for (let path = left.pop(); path !== undefined; path = left.pop()) {
     if (files.has(target(path))) continue;
-    const text = emitted.get(path);
-    if (text === undefined) throw new Error(`no declarations were made for ${path}`);
     const source = join(root, path.replace(/\.d\.ts$/, ".ts"));
-    const rewritten = text.replace(specifierPattern, (_whole, before: string, specifier: string) => {
+    const rewritten = emit(source).replace(specifierPattern, (_whole, before: string, specifier: string) => {
       if (uses.includes(specifier)) {
         dependencies.add(specifier);
         return `${before}"${specifier}"`;

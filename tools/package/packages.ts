@@ -22,6 +22,8 @@ export interface PublishedPackage {
   readonly importedOnly?: readonly string[];
   /** The programs that the package runs in threads, by their names in tools/build/bundle-options.mjs. They must be in the package too. */
   readonly threads?: readonly string[];
+  /** Whether the package serves the console, which reads its page from the folder `console` beside the bundle. */
+  readonly hasConsolePage?: boolean;
   /**
    * Whether the package needs no other packages, because it does not talk to brokers. All other packages need codecs for compression, which are loaded at run
    * time.
@@ -54,6 +56,7 @@ export const publishedPackages: readonly PublishedPackage[] = [
     commands: { blum: "apps/cli/main.ts" },
     isClient: false,
     threads: ["schema-validation", "sql-subtask"],
+    hasConsolePage: true,
     optional: koffi,
   },
   {
