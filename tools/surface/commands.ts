@@ -41,6 +41,10 @@ function linesOf(command: Command, path: string): string[] {
       const names = [short, long].filter((name) => name !== undefined && name !== null);
       return names.map((name) => `${path} ${name}${value === undefined ? "" : ` ${value}`}`);
     }),
+    // The help of an option names its environment variable, as in "a bearer token ($BLUM_REGISTRY_TOKEN)".
+    ...command.options.flatMap(({ description }) =>
+      Array.from(description.matchAll(/\$([A-Z][A-Z_]+)/g), ([, name]) => `environment ${name}`),
+    ),
     ...command.commands.flatMap((child) => linesOf(child, `${path} ${child.name()}`)),
   ];
 }

@@ -22,14 +22,21 @@ export function exportedTypes(root: string): string[] {
   return entries.flatMap(({ file, module }) => {
     const symbol = checker.getSymbolAtLocation(program.getSourceFile(file)!);
     if (symbol === undefined) return [];
-    return checker.getExportsOfModule(symbol).flatMap((exported) => {
-      const target = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
-      return membersOf(checker, target).map((member) => `export ${module} ${exported.name}${member}`);
-    });
+    return exportsOf(checker, symbol).map((line) => `export ${module} ${line}`);
+  });
+}
+
+function exportsOf(checker: ts.TypeChecker, module: ts.Symbol): string[] {
+  return checker.getExportsOfModule(module).flatMap((exported) => {
+    const target = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+    return membersOf(checker, target).map((member) => `${exported.name}${member}`);
   });
 }
 
 function membersOf(checker: ts.TypeChecker, symbol: ts.Symbol): string[] {
+  // `export * as name`: the type of a module would be printed as the path of its file.
+  if (symbol.flags & ts.SymbolFlags.ValueModule && symbol.declarations?.every(ts.isSourceFile))
+    return exportsOf(checker, symbol).map((line) => `.${line}`);
   const lines: string[] = [];
   if (symbol.flags & ts.SymbolFlags.TypeAlias)
     lines.push(

@@ -1,0 +1,23 @@
+// Compares what is offered now with the lists of the releases in `released/`. `wider.txt` lists the changes that are allowed:
+// an option or function may change if everything that users could write before still works.
+import { readdirSync, readFileSync } from "node:fs";
+
+const linesOf = (path: string): string[] =>
+  readFileSync(new URL(path, import.meta.url), "utf8")
+    .split(/\r?\n/)
+    .filter((line) => line !== "" && !line.startsWith("#"));
+
+/** The lines that each release still promises, by the name of its list. */
+export function promisedLines(): Map<string, string[]> {
+  const wider = new Set(linesOf("wider.txt"));
+  const files = readdirSync(new URL("released", import.meta.url));
+  return new Map(files.map((file) => [file, linesOf(`released/${file}`).filter((line) => !wider.has(line))]));
+}
+
+/** The promised lines that are not offered, each after the name of its list. */
+export function brokenPromises(offered: readonly string[], promised = promisedLines()): string[] {
+  const now = new Set(offered);
+  return [...promised].flatMap(([file, lines]) =>
+    lines.filter((line) => !now.has(line)).map((line) => `${file}: ${line}`),
+  );
+}
