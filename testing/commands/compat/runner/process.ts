@@ -2,7 +2,7 @@
 // everything that it started. Never ends a process that it did not start.
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { createServer } from "node:net";
+import { createServer, type Server } from "node:net";
 
 const running = new Set<ChildProcess>();
 
@@ -204,35 +204,52 @@ export function startProgram(
   };
 }
 
-// The ports to choose from. All are below the range that Linux uses for outgoing connections, so that a free port stays free until the server binds it.
-const [portMin = 20_000, portMax = 29_999] = process.env.BLUMFELD_COMPAT_PORTS?.split("-").map(Number) ?? [];
-let portNext = portMin + ((process.pid * 37) % (portMax - portMin));
-/** The range from which `portRange` takes its ports. By default, `freePort` returns none of them. */
+// The ports to choose from. All are below the range that Linux uses for outgoing connections, so that a free port stays
+// free until the server binds it.
+const portMin = 20_000;
+const blockCount = 500;
+const blockSize = 20;
+/** The ports of this process's newest block that it has not returned yet. */
+const unused: number[] = [];
+/** The range from which `portRange` takes its ports. `freePort` returns none of them. */
 const rangePortMin = 10_000;
 const rangePortMax = 19_999;
 let rangePortNext = rangePortMin;
 
-function isFree(port: number): Promise<boolean> {
+/** Returns a server that listens on the port, or null if the port is taken. */
+function listenOn(port: number): Promise<Server | null> {
   return new Promise((resolve) => {
-    const server = createServer();
-    server.once("error", () => resolve(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
+    const server = createServer((socket) => socket.destroy());
+    server.once("error", () => resolve(null));
+    server.listen(port, "127.0.0.1", () => resolve(server));
   });
 }
 
-/** A TCP port on 127.0.0.1 that nothing listens on and that this process has not returned before. */
-export async function freePort(): Promise<number> {
-  for (let tries = 0; tries < 2000; tries++) {
-    const port = portNext;
-    portNext = portNext >= portMax ? portMin : portNext + 1;
-    if (await isFree(port)) return port;
+/** Reserves a block of ports by listening on its first port until this process ends. Returns the other ports. */
+async function reserveBlock(): Promise<number[]> {
+  for (let tries = 0; tries < blockCount; tries++) {
+    const first = portMin + ((process.pid + tries) % blockCount) * blockSize;
+    const lock = await listenOn(first);
+    if (lock === null) continue;
+    lock.unref();
+    return Array.from({ length: blockSize - 1 }, (_, at) => first + 1 + at);
   }
-  throw new Error(`no free port on 127.0.0.1 between ${portMin} and ${portMax}`);
+  throw new Error(`no free port on 127.0.0.1 between ${portMin} and ${portMin + blockCount * blockSize}`);
+}
+
+/** A free TCP port on 127.0.0.1. No other call returns it while this process lives, in any process. */
+export async function freePort(): Promise<number> {
+  for (;;) {
+    if (unused.length === 0) unused.push(...(await reserveBlock()));
+    const port = unused.shift()!;
+    const server = await listenOn(port);
+    if (server !== null) return new Promise((resolve) => server.close(() => resolve(port)));
+  }
 }
 
 /**
  * Returns a range of ports, as `first-last`, for a program that itself looks for free ports. Each program gets a range of its own, because two programs that
- * look at the same time would find the same port. A program that uses `freePort` gets its range in BLUMFELD_COMPAT_PORTS.
+ * look at the same time would find the same port.
  */
 export function portRange(count = 400): string {
   if (rangePortNext + count - 1 > rangePortMax) rangePortNext = rangePortMin;
