@@ -63,11 +63,20 @@ const onOwnBrokers =
     return target.kind === "bootstrap" ? [] : run({ ...options, target }, names);
   };
 
+/** Kafka's own tests belong to the default runs only where their adapter is. */
+const withoutAdapter = process.env.KAFKA_TESTS_ADAPTER === undefined;
+
 /** The runs of `npm run compat`, without those of the clients and of group members, which are in `clients` and `memberRuns`. */
 const runs: readonly Run[] = [
-  { names: [kafkaTests.name], places: 2, run: ({ say, target }) => runKafkaTests(target, say) },
+  {
+    names: [kafkaTests.name],
+    isOnlyByName: withoutAdapter,
+    places: 2,
+    run: ({ say, target }) => runKafkaTests(target, say),
+  },
   {
     names: [kafkaRequestTests.name],
+    isOnlyByName: withoutAdapter,
     places: 2,
     run: ({ say, target }) => runKafkaTests(target, say, kafkaRequestTests),
   },

@@ -1,9 +1,8 @@
-// Runs Apache Kafka's own test classes against Blumfeld nodes, through an adapter that is not in this repository but in `../shared` beside it. Tests that pass
-// with Kafka must also pass with Blumfeld.
+// Runs Apache Kafka's own test classes against Blumfeld nodes, through an adapter whose folder the environment variable
+// KAFKA_TESTS_ADAPTER names. Tests that pass with Kafka must also pass with Blumfeld.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { sharedPath } from "../../../support/shared.ts";
+import { join, resolve } from "node:path";
 import { cacheDir, inTurn, projectDir } from "./cache.ts";
 import { type Check, judge, type KnownDifference, knownDifferences } from "./checks.ts";
 import { type CommandOptions, portRange, run } from "./process.ts";
@@ -109,11 +108,9 @@ export async function runKafkaTests(
   say: (line: string) => void,
   { isFolded, lists, name }: TestSet = kafkaTests,
 ): Promise<ClientReport> {
-  const folder = sharedPath("tools/kafka-own-tests");
-  if (!existsSync(join(folder, "run.py"))) {
-    say(`${name}: skipped: the adapter for Kafka's own tests is not at ../shared/tools/kafka-own-tests`);
-    return report(name, [], [], 0);
-  }
+  const folder = resolve(process.env.KAFKA_TESTS_ADAPTER ?? "");
+  if (!existsSync(join(folder, "run.py")))
+    throw new Error("set KAFKA_TESTS_ADAPTER to the folder of the adapter for Kafka's own tests, which has run.py");
   if (target.kind === "bootstrap") {
     say(`${name}: skipped: these tests start their own nodes, so they need --broker rather than --bootstrap`);
     return report(name, [], [], 0);
