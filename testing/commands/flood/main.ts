@@ -17,6 +17,7 @@ import { freePort } from "../compat/runner/process.ts";
 const usage = `npm run flood -- [KIND…]
   --seconds N      of each flood (default 5)
   --same-priority  let the hostile peers compete with the broker and the measuring client for the processors
+  --untimed        judge only what no machine's speed changes: the client is answered and memory stays bounded
   --json           rows for a program
 `;
 
@@ -86,7 +87,11 @@ async function startPeers(prefix: readonly string[], args: readonly string[]): P
 async function run(
   flood: (typeof floods)[number],
   { pid, plain, tlsPort }: { readonly pid: number; readonly plain: Target; readonly tlsPort: number },
-  { prefix, seconds }: { readonly prefix: readonly string[]; readonly seconds: number },
+  {
+    isTimed,
+    prefix,
+    seconds,
+  }: { readonly isTimed: boolean; readonly prefix: readonly string[]; readonly seconds: number },
 ): Promise<Outcome> {
   const beforeMs = await latency(plain, seconds);
   const before = residentMegabytes(pid);
@@ -112,6 +117,7 @@ async function run(
     if ((await latency(plain, 1)) <= allowedMs) recoveredSeconds = (performance.now() - endedMs) / 1000;
   }
   const addedMegabytes = Math.max(0, most - before);
+  const isQuick = open >= openedShareMin * flood.count && duringMs <= allowedMs && recoveredSeconds !== null;
   return {
     flood: `${flood.count.toLocaleString("en-US")} ${flood.says}`,
     beforeMs,
@@ -119,11 +125,7 @@ async function run(
     recoveredSeconds,
     addedMegabytes,
     open,
-    isGood:
-      open >= openedShareMin * flood.count &&
-      addedMegabytes <= addedMegabytesMax &&
-      duringMs <= allowedMs &&
-      recoveredSeconds !== null,
+    isGood: open > 0 && addedMegabytes <= addedMegabytesMax && (isQuick || !isTimed),
   };
 }
 
@@ -138,6 +140,7 @@ async function main(): Promise<void> {
     options: {
       seconds: { type: "string", default: "5" },
       "same-priority": { type: "boolean", default: false },
+      untimed: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
     },
   });
@@ -164,7 +167,7 @@ async function main(): Promise<void> {
   });
   const plain = { host: "127.0.0.1", port };
   const outcomes: Outcome[] = [];
-  const prefix = values["same-priority"] ? [] : idlePriority();
+  const prefix = values["same-priority"] || values.untimed ? [] : idlePriority();
   try {
     await createTopic(plain, topic, 1);
     await createTopic(plain, "flood", 1);
@@ -176,7 +179,7 @@ async function main(): Promise<void> {
       const outcome = await run(
         flood,
         { pid: broker.pid, plain, tlsPort },
-        { prefix, seconds: Number(values.seconds) },
+        { isTimed: !values.untimed, prefix, seconds: Number(values.seconds) },
       );
       outcomes.push(outcome);
       if (!values.json) process.stdout.write(line(outcome));
