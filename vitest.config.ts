@@ -1,11 +1,17 @@
+// The tiers of tests: "quick" is `npm test`, "system" is `npm run test:system`, and "long" is started by `npm run compat`.
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { TestReporter } from "./testing/support/test-reporter.ts";
 
 const suffixes = "**/*.{test,golden,sim}.ts";
 const excluded = ["**/node_modules/**", "**/dist/**", "**/.work/**"];
-/** Loading the modules of a test file takes as long as its tests. So the test files of these folders share processes, in which modules stay loaded. */
+const long = ["**/*.long.test.ts"];
+const system = ["**/*.system.test.ts", `testing/suites/!(whole)/${suffixes}`];
+const notQuick = [...excluded, ...long, ...system];
+
+/** Loading a test file's modules takes as long as its tests. So the files of these folders share processes. */
 const together = [`{core,broker,client,platform,apps/cli}/${suffixes}`];
-/** These test files are in the folders above, but each needs a process of its own, because it measures the memory of its process or replaces a module. */
+/** These files of the folders above need a process of their own: they measure its memory or replace a module. */
 const apart = [
   "client/share/acquired-records.test.ts",
   "platform/connectors/jdbc/dialect/postgresql.test.ts",
@@ -13,31 +19,38 @@ const apart = [
   "platform/connectors/mirror/maker/failed-start.test.ts",
 ];
 
+/** Many tests wait for timers and sockets, so there are more workers than cores. */
+const workers = (more: number): number => Math.min(availableParallelism() + more, 12);
+const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
+
+// Each project has its own `groupOrder`. If the files of two projects took turns, each would end the other's workers.
+const projects = [
+  {
+    name: "quick-together",
+    include: together,
+    exclude: [...notQuick, ...apart],
+    isolate: false,
+    maxWorkers: workers(1),
+  },
+  {
+    name: "quick-apart",
+    include: [`{host,apps,testing,tools}/${suffixes}`, ...apart],
+    exclude: [...notQuick, `apps/cli/${suffixes}`],
+    maxWorkers: workers(1),
+  },
+  { name: "system", include: system, exclude: excluded, maxWorkers: workers(2) },
+  ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [{ name: "long", include: long, exclude: excluded }] : []),
+];
+
 export default defineConfig({
   test: {
-    // These deadlines only end tests that hang. They are long, because no test may fail for a busy machine.
+    // These timeouts only end tests that hang. They are long, because no test may fail on a busy machine.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 20_000 } },
     pool: "forks",
-    // Run at least two workers. On two cores the default would be one, but many tests only wait for time to pass.
-    maxWorkers: Math.max(2, availableParallelism() - 1),
-    projects: [
-      {
-        extends: true,
-        test: { name: "together", include: together, exclude: [...excluded, ...apart], isolate: false },
-      },
-      {
-        extends: true,
-        test: {
-          name: "apart",
-          include: [`{host,apps,testing,tools}/${suffixes}`, ...apart],
-          exclude: [...excluded, `apps/cli/${suffixes}`],
-          // Vitest runs the project "apart" after the project "together". If test files of the two projects took turns, each project would end the other's
-          // workers.
-          sequence: { groupOrder: 1 },
-        },
-      },
-    ],
+    reporters: [new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
+    outputFile: resultsFile,
+    projects: projects.map((test, groupOrder) => ({ extends: true, test: { ...test, sequence: { groupOrder } } })),
   },
 });

@@ -1,13 +1,12 @@
 // Tests the page on a cluster with logins: what somebody is writing when the session ends is still there after the next login.
 import { Admin } from "@blumfeld/client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findBrowser } from "../../support/console/browser.ts";
 import { ConsoleLab } from "../../support/console/lab.ts";
 
 const own = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="console" password="own-secret"';
 const msMax = 60_000;
 
-describe.skipIf(findBrowser() === null)("the console's page with a login", () => {
+describe("the console's page with a login", () => {
   let lab: ConsoleLab;
   beforeAll(async () => {
     lab = await ConsoleLab.start({

@@ -1,15 +1,13 @@
 // Tests the console's page in a browser, with a real broker and the real service. `npm run compat -- console` tests the rest of the page.
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { accessibilityFindings, findBrowser, noBrowser, type OpenedPage } from "../../support/console/browser.ts";
+import { accessibilityFindings, type OpenedPage } from "../../support/console/browser.ts";
 import { ConsoleLab } from "../../support/console/lab.ts";
 import { exactNumber, fillShop, markup } from "../../support/console/shop.ts";
 
-const hasBrowser = findBrowser() !== null;
-if (!hasBrowser) console.warn(`The console's page is not tested: ${noBrowser}`);
 const msMax = 60_000;
 
-describe.skipIf(!hasBrowser)("the console's page", () => {
+describe("the console's page", () => {
   let lab: ConsoleLab;
   let opened: OpenedPage;
   let page: Page;
@@ -35,7 +33,7 @@ describe.skipIf(!hasBrowser)("the console's page", () => {
     async () => {
       await page.getByRole("heading", { name: /need you|needs you/ }).waitFor();
       await visit("#/group?id=billing");
-      await page.getByText(/behind: nobody has been in the group/).waitFor();
+      await page.getByText(/behind: nobody is in the group/).waitFor();
       expect(await accessibilityFindings(page)).toEqual([]);
     },
     msMax,

@@ -4,13 +4,14 @@ import { accessSync, constants, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { installFromDebian } from "../../commands/compat/runner/debian.ts";
 
 /** How long a test waits for one thing on a page. It is long, so that a busy machine fails no test. */
 export const stepMsMax = 60_000;
 const names = ["chromium", "chromium-browser", "google-chrome"];
 
-/** The path of a browser, or null where there is none: tests are then skipped. */
-export function findBrowser(): string | null {
+/** The path of a browser, or null where there is none. */
+function findBrowser(): string | null {
   for (const folder of (process.env.PATH ?? "").split(delimiter)) {
     for (const name of names) {
       const path = join(folder, name);
@@ -25,11 +26,16 @@ export function findBrowser(): string | null {
   return null;
 }
 
-export const noBrowser = `no browser on the PATH (${names.join(", ")}); on Debian: apt install chromium`;
+/** Returns the path of a browser. Installs Debian's Chromium if the PATH has none. */
+export async function requireBrowser(): Promise<string> {
+  if (findBrowser() === null) await installFromDebian(["chromium"]);
+  const path = findBrowser();
+  if (path === null) throw new Error(`no browser on the PATH (${names.join(", ")})`);
+  return path;
+}
 
 export async function startBrowser(): Promise<Browser> {
-  const executablePath = findBrowser();
-  if (executablePath === null) throw new Error(noBrowser);
+  const executablePath = await requireBrowser();
   const quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"];
   return chromium.launch({ executablePath, args: ["--headless", "--disable-gpu", "--disable-quic", ...quiet] });
 }

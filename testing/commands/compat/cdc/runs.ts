@@ -1,9 +1,8 @@
-// The runs of `npm run compat -- cdc`: change data capture from real databases. Each run is a file of tests, which `npm test` leaves out.
+// The runs of `npm run compat -- cdc`: change data capture from real databases. Each run is a file of tests.
 
-import { fetchMysql, fetchPostgresql, mariadbProgram, postgresqlProgram } from "../connect/databases.ts";
+import { fetchMysql, fetchPostgresql, requireMariadb, requirePostgresql } from "../connect/databases.ts";
 import { fetchJavaWorker } from "../connect/workers.ts";
 import { judge } from "../runner/checks.ts";
-import { requireProgram } from "../runner/debian.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";
 import { fetchDebezium } from "./debezium.ts";
@@ -12,33 +11,33 @@ interface CdcRun {
   readonly name: string;
   /** The names of the files with the run's tests. They are in this folder, and the names lack `.test.ts`. */
   readonly files: readonly string[];
-  /** Fetches what the tests need. Returns the environment variables that switch the tests on: without them, the tests are skipped. */
+  /** Fetches what the tests need. Returns their environment variables. */
   prepare(): Promise<Readonly<Record<string, string>>>;
 }
 
 const runs: readonly CdcRun[] = [
   {
     name: "cdc-postgres",
-    files: ["postgres", "postgres-cases", "postgres-outages", "kills"],
+    files: ["postgres.system", "postgres-cases.system", "postgres-outages.system", "kills.long"],
     async prepare() {
-      await requireProgram(postgresqlProgram("postgres"), ["--version"], "postgresql");
-      return { BLUMFELD_CDC_POSTGRES: "1" };
+      await requirePostgresql();
+      return {};
     },
   },
   {
     name: "cdc-mysql",
-    files: ["mariadb", "mysql-cases", "mysql-kills", "mysql-servers", "debezium-turns"],
+    files: ["mariadb.system", "mysql-cases.system", "mysql-kills.long", "mysql-servers.long", "debezium-turns.long"],
     async prepare() {
-      await requireProgram(mariadbProgram, ["--version"], "mariadb-server");
+      await requireMariadb();
       await Promise.all([fetchMysql(), fetchJavaWorker(), fetchDebezium("mariadb")]);
-      return { BLUMFELD_CDC_MYSQL: "1" };
+      return {};
     },
   },
   {
     name: "cdc-postgres-newest",
-    files: ["postgres-cases", "postgres-outages"],
+    files: ["postgres-cases.system", "postgres-outages.system"],
     async prepare() {
-      return { BLUMFELD_CDC_POSTGRES: "1", BLUMFELD_POSTGRESQL_BIN: await fetchPostgresql() };
+      return { BLUMFELD_POSTGRESQL_BIN: await fetchPostgresql() };
     },
   },
 ];

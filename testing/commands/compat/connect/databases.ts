@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import mysql from "mysql2/promise";
-import { cached, requireTool } from "../runner/cache.ts";
+import { fetchFromConda } from "../runner/conda.ts";
+import { requireProgram } from "../runner/debian.ts";
 import { freePort, mustRun, type Service, startService } from "../runner/process.ts";
 
 /** All database servers require a password, so that tests can also try a wrong one. It has characters with a meaning in URLs. */
@@ -23,14 +24,7 @@ export interface DatabaseServer extends AsyncDisposable {
 const debianFolder = "/usr/lib/postgresql";
 
 /** The newest PostgreSQL, from conda-forge, because Debian has an older one. Returns the folder of its programs, for BLUMFELD_POSTGRESQL_BIN. */
-export async function fetchPostgresql(): Promise<string> {
-  const folder = await cached("postgresql", postgresqlPackage, async (target) => {
-    await requireTool("micromamba", ["--version"], "it fetches PostgreSQL from conda-forge");
-    await mustRun("micromamba", ["create", "-y", "-p", join(target, "env"), "-c", "conda-forge", postgresqlPackage]);
-  });
-  return join(folder, "env", "bin");
-}
-const postgresqlPackage = "postgresql=18";
+export const fetchPostgresql = (): Promise<string> => fetchFromConda("postgresql", "postgresql=18");
 
 /** Debian keeps PostgreSQL's programs in a folder for each version. The environment variable BLUMFELD_POSTGRESQL_BIN names another folder. */
 export function postgresqlProgram(name: string): string {
@@ -45,6 +39,10 @@ export function postgresqlProgram(name: string): string {
   }
 }
 export const mariadbProgram = "/usr/sbin/mariadbd";
+
+export const requirePostgresql = (): Promise<void> =>
+  requireProgram(postgresqlProgram("postgres"), ["--version"], "postgresql");
+export const requireMariadb = (): Promise<void> => requireProgram(mariadbProgram, ["--version"], "mariadb-server");
 
 /**
  * PostgreSQL and MariaDB refuse to run as root. So if this process is root, it gives the server's folder to `user`, and returns the beginning of a command line
@@ -111,6 +109,7 @@ function isOpen(place: number | string): Promise<boolean> {
  * TCP need the password, those over the socket in the server's folder do not.
  */
 export async function startPostgresql(settings: readonly string[] = []): Promise<DatabaseServer> {
+  await requirePostgresql();
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-postgresql-"));
   const passwordFile = join(folder, "password");
   writeFileSync(passwordFile, `${databasePassword}\n`);
@@ -128,6 +127,7 @@ export async function startPostgresql(settings: readonly string[] = []): Promise
 
 /** Starts a MariaDB server with the user `blumfeld` and the database `test`. `options`: further options of the server. */
 export async function startMariadb(options: readonly string[] = []): Promise<DatabaseServer> {
+  await requireMariadb();
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-mariadb-"));
   const user = await asUser("mysql", folder);
   const data = `--datadir=${join(folder, "data")}`;
@@ -138,14 +138,8 @@ export async function startMariadb(options: readonly string[] = []): Promise<Dat
 }
 
 /** MySQL's server from conda-forge, because Debian has only MariaDB's. */
-export async function fetchMysql(): Promise<string> {
-  const folder = await cached("mysql", mysqlPackage, async (target) => {
-    await requireTool("micromamba", ["--version"], "it fetches MySQL from conda-forge");
-    await mustRun("micromamba", ["create", "-y", "-p", join(target, "env"), "-c", "conda-forge", mysqlPackage]);
-  });
-  return join(folder, "env", "bin", "mysqld");
-}
-const mysqlPackage = "mysql-server=9.6";
+export const fetchMysql = async (): Promise<string> =>
+  join(await fetchFromConda("mysql", "mysql-server=9.6"), "mysqld");
 
 /** Starts a MySQL server with the user `blumfeld` and the database `test`. `options`: further options of the server. */
 export async function startMysql(options: readonly string[] = []): Promise<DatabaseServer> {

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { S3Objects } from "@blumfeld/host/remote";
-import { cached, requireTool } from "../runner/cache.ts";
+import { cached, compatDir, requireTool } from "../runner/cache.ts";
+import { fetchFromConda } from "../runner/conda.ts";
 import { freePort, mustRun, type Service, startService } from "../runner/process.ts";
 
 const keys = { accessKeyId: "key", secretAccessKey: "secret" };
@@ -21,12 +22,17 @@ export interface LakeServer extends AsyncDisposable {
   start(): Promise<void>;
 }
 
-export async function fetchSeaweed(): Promise<string> {
-  const folder = await cached("seaweedfs", "seaweedfs", async (target) => {
-    await requireTool("micromamba", ["--version"], "it fetches SeaweedFS from conda-forge");
-    await mustRun("micromamba", ["create", "-y", "-p", join(target, "env"), "-c", "conda-forge", "seaweedfs"]);
+export const fetchSeaweed = async (): Promise<string> => join(await fetchFromConda("seaweedfs", "seaweedfs"), "weed");
+
+/** Returns the path of a Python that has readers of Avro and Parquet. */
+export async function fetchLakeReaders(): Promise<string> {
+  const requirements = join(compatDir, "connect", "lake-requirements.txt");
+  const folder = await cached("lake-venv", readFileSync(requirements, "utf8"), async (target) => {
+    await requireTool("python3", ["--version"], "its libraries read the Avro and Parquet files");
+    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
+    await mustRun(join(target, "venv", "bin", "pip"), ["install", "-q", "--only-binary", ":all:", "-r", requirements]);
   });
-  return join(folder, "env", "bin", "weed");
+  return join(folder, "venv", "bin", "python");
 }
 
 export async function startLake(): Promise<LakeServer> {

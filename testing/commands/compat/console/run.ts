@@ -1,18 +1,16 @@
-// npm run compat -- console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own; `npm test` leaves
-// them out because they take minutes. With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written anew. With BLUMFELD_SCREENSHOTS=1, the
+// npm run compat -- console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own.
+// With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written anew. With BLUMFELD_SCREENSHOTS=1, the
 // screenshots that the pages are compared with are written anew.
-import { findBrowser } from "../../../support/console/browser.ts";
+import { requireBrowser } from "../../../support/console/browser.ts";
 import { judge } from "../runner/checks.ts";
-import { installFromDebian } from "../runner/debian.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";
 
 export const consoleRun = "console";
-/** The part of the run that CI does for every change: each page at both widths, with its screenshot and axe-core. */
+/** The part of the run that is a system test too: each page at both widths, with its screenshot and axe-core. */
 export const consolePagesRun = "console-pages";
-const files = [
+const longFiles = [
   "starting",
-  "pages",
   "records",
   "searching",
   "values",
@@ -26,7 +24,6 @@ const files = [
   "living",
   "many",
   "half-cluster",
-  "pictures",
 ];
 const deadlineMs = 3_600_000;
 
@@ -35,11 +32,12 @@ export async function runConsole(
   names: ReadonlySet<string>,
 ): Promise<ClientReport> {
   const startedMs = performance.now();
-  if (findBrowser() === null) await installFromDebian(["chromium"]);
+  await requireBrowser();
   const isWhole = names.has(consoleRun);
+  const pictures = process.env.BLUMFELD_PICTURES === "1" ? ["pictures"] : [];
+  const files = ["pages.system", ...(isWhole ? [...longFiles, ...pictures] : []).map((file) => `${file}.long`)];
   const checks = await runTests({
-    files: (isWhole ? files : ["pages"]).map((file) => `testing/commands/compat/console/${file}.test.ts`),
-    env: { BLUMFELD_CONSOLE: "1", BLUMFELD_PICTURES: process.env.BLUMFELD_PICTURES ?? "" },
+    files: files.map((file) => `testing/commands/compat/console/${file}.test.ts`),
     deadlineMs,
     print: (text) => verbose && say(text),
   });

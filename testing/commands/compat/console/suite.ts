@@ -5,8 +5,6 @@ import { stepMsMax } from "../../../support/console/browser.ts";
 import { ConsoleLab } from "../../../support/console/lab.ts";
 import type { LabOptions } from "../../../support/console/lab-cluster.ts";
 
-/** Whether `npm run compat -- console` has started these tests. `npm test` skips them. */
-export const isAsked = process.env.BLUMFELD_CONSOLE === "1";
 export const testMsMax = 600_000;
 /** The options of `expect.poll` for something that a page shows sooner or later. */
 export const patiently = { timeout: stepMsMax, interval: 250 };

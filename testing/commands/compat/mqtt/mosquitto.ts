@@ -1,8 +1,7 @@
 // Fetches Eclipse Mosquitto from conda-forge: the command-line clients for tests, and the server, with which `npm run bench -- mqtt` compares Blumfeld's MQTT
 // gateway.
 import { join } from "node:path";
-import { cached, requireTool } from "../runner/cache.ts";
-import { mustRun } from "../runner/process.ts";
+import { fetchFromConda } from "../runner/conda.ts";
 
 export interface Mosquitto {
   readonly publish: string;
@@ -11,14 +10,10 @@ export interface Mosquitto {
 }
 
 export async function fetchMosquitto(): Promise<Mosquitto> {
-  const folder = await cached("mosquitto", "mosquitto=2.0.20", async (target) => {
-    await requireTool("micromamba", ["--version"], "it fetches Mosquitto from conda-forge");
-    await mustRun("micromamba", ["create", "-y", "-p", join(target, "env"), "-c", "conda-forge", "mosquitto=2.0.20"]);
-  });
-  const inFolder = (...path: string[]): string => join(folder, "env", ...path);
+  const programs = await fetchFromConda("mosquitto", "mosquitto=2.0.20");
   return {
-    publish: inFolder("bin", "mosquitto_pub"),
-    subscribe: inFolder("bin", "mosquitto_sub"),
-    server: inFolder("sbin", "mosquitto"),
+    publish: join(programs, "mosquitto_pub"),
+    subscribe: join(programs, "mosquitto_sub"),
+    server: join(programs, "..", "sbin", "mosquitto"),
   };
 }

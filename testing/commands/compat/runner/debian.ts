@@ -11,7 +11,9 @@ export function installFromDebian(names: readonly string[]): Promise<void> {
 async function install(names: readonly string[]): Promise<void> {
   const known = await run("dpkg", ["-s", ...names], { deadlineMs: 10_000 });
   if (known.output.match(/^Status: install ok installed$/gm)?.length === names.length) return;
-  await requireTool("apt-get", ["--version"], `the run needs Debian's packages ${names.join(", ")}`);
+  await requireTool("apt-get", ["--version"], `the run needs what Debian has in ${names.join(", ")}`);
+  if (process.getuid?.() !== 0)
+    throw new Error(`install these packages first: sudo apt-get install ${names.join(" ")}`);
   const options = { env: { DEBIAN_FRONTEND: "noninteractive" } };
   const command = ["install", "-y", "-q", "--no-install-recommends", ...names];
   if ((await run("apt-get", command, options)).code === 0) return;

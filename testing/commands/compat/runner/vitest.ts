@@ -1,11 +1,10 @@
-// Runs test files of this project against servers that `npm test` does not use, and reports each test as a check. The environment variables in `env` select the
-// servers.
+// Runs test files of any tier, and reports each test as a check.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { cacheDir, projectDir } from "./cache.ts";
 import type { Check } from "./checks.ts";
-import { portRange, run } from "./process.ts";
+import { run } from "./process.ts";
 
 interface Answer {
   readonly testResults: readonly {
@@ -21,7 +20,7 @@ interface Answer {
 
 export interface TestRun {
   readonly files: readonly string[];
-  readonly env: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
   readonly deadlineMs: number;
   readonly print: (text: string) => void;
 }
@@ -31,11 +30,10 @@ export async function runTests({ deadlineMs, env, files, print }: TestRun): Prom
   const output = join(work, "results.json");
   try {
     const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--maxWorkers=1"];
-    const reporter = ["--reporter=json", `--outputFile=${output}`];
-    const result = await run(process.execPath, [...vitest, ...reporter, ...files], {
+    const result = await run(process.execPath, [...vitest, ...files], {
       cwd: projectDir,
       deadlineMs,
-      env: { ...env, BLUMFELD_COMPAT_CACHE: cacheDir, BLUMFELD_COMPAT_PORTS: portRange() },
+      env: { ...env, BLUMFELD_COMPAT_CACHE: cacheDir, BLUMFELD_LONG_TESTS: "1", BLUMFELD_TEST_RESULTS: output },
     });
     print(result.output);
     const { testResults } = JSON.parse(readFileSync(output, "utf8")) as Answer;

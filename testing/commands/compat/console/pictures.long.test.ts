@@ -1,0 +1,45 @@
+// Writes the pictures of docs/console.md anew. `BLUMFELD_PICTURES=1 npm run compat -- console` runs this.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { Consumer, Producer } from "@blumfeld/client";
+import { describe, test } from "vitest";
+import { pictureOf } from "../../../support/console/browser.ts";
+import { fillShop } from "../../../support/console/shop.ts";
+import { labFor } from "./suite.ts";
+
+const pictures = fileURLToPath(new URL("../../../../docs/console", import.meta.url));
+
+describe("the documentation", () => {
+  const names = { "blumfeld.cluster.label": "shop", "blumfeld.cluster.environment": "test" };
+  const lab = labFor({ console: names }, ({ bootstrapServers }) => fillShop(bootstrapServers));
+
+  test("the pictures of docs/console.md", async () => {
+    const { page } = await lab().open("#/", { viewport: { width: 1200, height: 700 } });
+    // Write records for some minutes, so that the charts have something to show.
+    const { bootstrapServers } = lab();
+    await using producer = new Producer({ bootstrapServers });
+    // The group `shipping` never gets past the first record of one partition.
+    const group = { groupId: "shipping", clientId: "shipping-1", autoCommit: false } as const;
+    await using consumer = new Consumer({ bootstrapServers, ...group, autoOffsetReset: "earliest" });
+    consumer.subscribe(["payments"]);
+    for (let second = 0; second < 150; second++) {
+      const count = 40 + Math.round(25 * Math.sin(second / 12));
+      await producer.send(Array.from({ length: count }, () => ({ topic: "payments", value: '{"amount":33.5}' })));
+      const read = new Map((await consumer.poll(500)).map(({ offset, partition }) => [partition, offset + 1]));
+      const offsets = [...read].map(([partition, offset]) => ({ partition, offset: partition === 0 ? 0 : offset }));
+      await consumer.commit(offsets.map((place) => ({ topic: "payments", ...place })));
+      await page.waitForTimeout(500);
+    }
+    const shots = [
+      ["overview", "#/", ".needs a[href='#/checks']"],
+      ["records", "#/topics/orders?open=11@99", ".panel .headers"],
+      ["group", "#/group?id=shipping", "td .opener"],
+    ] as const;
+    for (const [name, hash, ready] of shots) {
+      await page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
+      await page.locator(ready).first().waitFor();
+      writeFileSync(join(pictures, `${name}.webp`), await pictureOf(page));
+    }
+  }, 400_000);
+});

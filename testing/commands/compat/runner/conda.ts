@@ -1,0 +1,13 @@
+// Installs programs from conda-forge into the cache.
+import { join } from "node:path";
+import { cached, requireTool } from "./cache.ts";
+import { mustRun } from "./process.ts";
+
+/** Returns the folder of the package's programs. `name`: of the cache's entry. `spec`: such as `postgresql=18`. */
+export async function fetchFromConda(name: string, spec: string): Promise<string> {
+  const folder = await cached(name, spec, async (target) => {
+    await requireTool("micromamba", ["--version"], `it fetches ${spec} from conda-forge`);
+    await mustRun("micromamba", ["create", "-y", "-p", join(target, "env"), "-c", "conda-forge", spec]);
+  });
+  return join(folder, "env", "bin");
+}

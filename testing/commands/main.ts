@@ -1,0 +1,33 @@
+// npm run check -- NAME [OPTIONS]: starts the program in a folder of testing/commands. Without a name it lists them.
+import { fileURLToPath } from "node:url";
+
+const commands: Readonly<Record<string, string>> = {
+  bench: "throughput, latency, CPU time and memory, beside other programs",
+  chaos: "three nodes under load are killed, paused and cut off",
+  compat: "clients, tools and servers of other projects against ours",
+  crash: "kill -9 and power losses lose no acknowledged record",
+  "exactly-once": "transactions copy every record once while processes are killed",
+  examples: "the programs of examples/",
+  flood: "thousands of hostile connections",
+  fuzz: "invalid frames and damaged log files",
+  released: "the current build opens what the releases stored",
+  schedules: "random schedules of groups, share groups and transactions",
+  sim: "simulated quorums, clusters and Connect workers",
+  soak: "the client's heap stays flat under a steady load",
+  "streams-kills": "a Streams application counts exactly once while it is killed",
+};
+
+const [name = "--help"] = process.argv.splice(2, 1);
+if (Object.hasOwn(commands, name)) {
+  const program = new URL(`${name}/main.ts`, import.meta.url);
+  process.argv[1] = fileURLToPath(program);
+  await import(program.href);
+} else {
+  const rows = Object.entries(commands).map(([command, summary]) => `  ${command.padEnd(15)}${summary}\n`);
+  const usage = `npm run check -- NAME [OPTIONS], or npm run NAME -- [OPTIONS]\n${rows.join("")}`;
+  if (name === "--help") process.stdout.write(usage);
+  else {
+    process.stderr.write(`There is no check named ${name}.\n\n${usage}`);
+    process.exitCode = 2;
+  }
+}

@@ -1,0 +1,33 @@
+// npm run test:system [-- FILE…]: installs the servers that the system tests need, or names what is missing, and runs
+// the tests. With arguments it only passes them to Vitest; those tests then install what they need themselves.
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { requireBrowser } from "../../support/console/browser.ts";
+import { fetchMysql, requireMariadb, requirePostgresql } from "../compat/connect/databases.ts";
+import { fetchLakeReaders, fetchSeaweed } from "../compat/connect/lake.ts";
+import { projectDir } from "../compat/runner/cache.ts";
+
+const needs: Readonly<Record<string, () => Promise<unknown>>> = {
+  PostgreSQL: requirePostgresql,
+  MariaDB: requireMariadb,
+  MySQL: fetchMysql,
+  Chromium: requireBrowser,
+  "SeaweedFS, an S3 server": fetchSeaweed,
+  "Python's readers of Avro and Parquet": fetchLakeReaders,
+};
+
+async function provideAll(): Promise<boolean> {
+  const missing: string[] = [];
+  for (const [name, provide] of Object.entries(needs)) {
+    const notice = setTimeout(() => process.stdout.write(`installing ${name}\n`), 2000);
+    await provide().catch((error: Error) => missing.push(`  ${name}: ${error.message}\n`));
+    clearTimeout(notice);
+  }
+  if (missing.length > 0) process.stderr.write(`The system tests need these programs:\n${missing.join("")}`);
+  return missing.length === 0;
+}
+
+const args = process.argv.slice(2);
+if (args.length === 0 && !(await provideAll())) process.exit(1);
+const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--project", "system", ...args];
+process.exit(spawnSync(process.execPath, vitest, { cwd: projectDir, stdio: "inherit" }).status ?? 1);

@@ -1,0 +1,39 @@
+// The reporter of every Vitest run. It prints failures and the totals, and progress on a terminal. With
+// BLUMFELD_CHECK_SKIPS=1, as in CI, a skipped test that `skips.txt` does not list fails the run.
+import { readFileSync } from "node:fs";
+import { DefaultReporter, type TestModule } from "vitest/node";
+
+/** Returns those of the skipped tests, each as `FILE > SUITE > TEST`, that no line of the list is the beginning of. */
+export function unlistedSkips(skipped: readonly string[], list: string): string[] {
+  const allowed = list.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("#"));
+  return skipped.filter((name) => !allowed.some((line) => name === line || name.startsWith(`${line} > `)));
+}
+
+export class TestReporter extends DefaultReporter {
+  constructor() {
+    super({ silent: "passed-only" } as ConstructorParameters<typeof DefaultReporter>[0]);
+  }
+
+  protected override printTestModule(module: TestModule): void {
+    if (module.state() === "failed") super.printTestModule(module);
+  }
+
+  protected override printTestCase(...[state, test]: Parameters<DefaultReporter["printTestCase"]>): void {
+    if (test.result().state === "failed") super.printTestCase(state, test);
+  }
+
+  override onTestRunEnd(...args: Parameters<DefaultReporter["onTestRunEnd"]>): void {
+    super.onTestRunEnd(...args);
+    if (process.env.BLUMFELD_CHECK_SKIPS !== "1") return;
+    // Vitest also marks the tests of a file as skipped if its set-up has failed. That file fails the run by itself.
+    const skipped = args[0]
+      .filter((module) => module.state() !== "failed")
+      .flatMap((module) =>
+        [...module.children.allTests("skipped")].map((test) => `${module.relativeModuleId} > ${test.fullName}`),
+      );
+    for (const name of unlistedSkips(skipped, readFileSync(new URL("../skips.txt", import.meta.url), "utf8"))) {
+      this.error(` FAIL  ${name}\nThe test was skipped, and testing/skips.txt does not list it.`);
+      process.exitCode = 1;
+    }
+  }
+}
