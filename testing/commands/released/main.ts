@@ -1,127 +1,97 @@
-// Fills directories with the build of a release, and opens them with the current one: everything that users stored must read the same. Then damages a
-// directory, which the comparison must notice.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+// npm run released: each release stores data, and the current build must open all of it and continue from there.
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { pathToFileURL } from "node:url";
-import * as current from "@blumfeld/client";
 import { readCommandLine } from "../../support/command-line.ts";
-import { projectDir } from "../compat/runner/cache.ts";
 import { mustRun } from "../compat/runner/process.ts";
-import { differencesOf } from "./differences.ts";
-import { fillGroups, fillSettings } from "./fill-groups.ts";
-import { fillRecords } from "./fill-records.ts";
-import { ReleasedNodes } from "./nodes.ts";
-import { readBack } from "./read-back.ts";
-import { releasedBuild } from "./release.ts";
-import { sampleLines } from "./sample.ts";
-import { finishTransactions, leaveTransactions, openName, preparedName } from "./transactions.ts";
+import { fillBrokerSample, type Outcome, upgradeBroker } from "./broker.ts";
+import type { Ending } from "./nodes.ts";
+import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platform.ts";
+import { Site } from "./platform/site.ts";
+import { releasedBuild, releasedCommits } from "./release.ts";
 
-const usage = `npm run released            fills directories with the last release, opens them with the current build and compares what is read
+const usage = `npm run released            fills directories with each release, opens them with the current build and compares what is read
+  --format 1|2                only the broker's files (1), or only what the platform stores (2)
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end
-  --sample FILE               instead writes the archive that \`npm test\` opens
+  --sample FILE               instead writes the archive of one format (default: 1) that \`npm test\` opens
 `;
 
+type Format = keyof typeof releasedCommits;
+
 interface Case {
+  readonly format: Format;
   readonly count: 1 | 3;
-  readonly how: "cleanly" | "by kill -9";
+  readonly how: Ending;
 }
 
-const ignored = new Set([openName, preparedName]);
-const deliveryMs = 5000;
+/** How many cases run side by side. They wait for about half of their time. */
+const laneCount = 3;
+const allCases = (["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
+  { format: 2, count: 1, how },
+  { format: 1, count: 3, how },
+  { format: 1, count: 1, how },
+]);
 
-/** Starts nodes with this build, fills them, and returns what the same build reads back. */
-async function fill(nodes: ReleasedNodes, build: string, isLasting: boolean): Promise<string[]> {
-  const client = (await import(pathToFileURL(join(build, "client", "index.ts")).href)) as typeof current;
-  const { bootstrapServers, loginServers } = nodes;
-  await nodes.format(build);
-  await nodes.start(build);
-  const filling = { client, bootstrapServers, admin: new client.Admin({ bootstrapServers }), isLasting };
-  await fillRecords(filling);
-  await fillGroups(filling);
-  await fillSettings(filling, build, loginServers);
-  await filling.admin.close();
-  await new Promise((wake) => setTimeout(wake, deliveryMs));
-  return readBack({ client, bootstrapServers, loginServers: isLasting ? null : loginServers, ignored });
+const newRoot = (): string => mkdtempSync(join(tmpdir(), "blumfeld-released-"));
+
+async function upgradePlatform(how: Ending, build: string, root: string): Promise<Outcome> {
+  const site = await Site.prepare(root);
+  const lineCount = await fillPlatform(site, build, how);
+  return { lineCount, wrong: await (how === "cleanly" ? resumeAndDamage(site) : resumePlatform(site)) };
 }
 
-async function runCase({ count, how }: Case, build: string, root: string): Promise<string[]> {
-  const nodes = await ReleasedNodes.prepare(root, count);
-  const { bootstrapServers, loginServers } = nodes;
-  try {
-    const before = await fill(nodes, build, false);
-    const left = await leaveTransactions(nodes);
-    await nodes.stop(how);
-    nodes.beginLogs();
-    await nodes.start(projectDir);
-    const now = await readBack({ client: current, bootstrapServers, loginServers, ignored });
-    const wrong = [...differencesOf(before, now), ...(await finishTransactions(current, nodes, left))];
-    await nodes.stop("cleanly");
-    wrong.push(...nodes.errors());
-    const what = `${count} node${count === 1 ? "" : "s"}, stopped ${how}`;
-    process.stdout.write(`${what}: ${before.length} lines, ${wrong.length} differences\n`);
-    for (const text of wrong) process.stdout.write(`  ${text}\n`);
-    if (count === 1 && wrong.length === 0) wrong.push(...(await noticesDamage(nodes, before)));
-    return wrong;
-  } finally {
-    await nodes.stop("by kill -9");
-  }
+async function passes({ count, format, how }: Case, build: string): Promise<boolean> {
+  const root = newRoot();
+  const upgrade = format === 1 ? upgradeBroker(count, how, build, root) : upgradePlatform(how, build, root);
+  const { lineCount, wrong } = await upgrade.catch((error: Error) => ({ lineCount: 0, wrong: [`${error.stack}`] }));
+  const what = `format ${format}, ${count} node${count === 1 ? "" : "s"}, stopped ${how}`;
+  const details = wrong.length === 0 ? [] : [...wrong, `the data and the logs are in ${root}`];
+  process.stdout.write(`${[`${what}: ${lineCount} lines, ${wrong.length} differences`, ...details].join("\n  ")}\n`);
+  if (wrong.length === 0) rmSync(root, { recursive: true, force: true });
+  return wrong.length === 0;
 }
 
-/** Fills a directory with the build of a release, and packs it into the archive that sample.test.ts opens. */
-async function writeSample(file: string, build: string, root: string): Promise<void> {
-  const nodes = await ReleasedNodes.prepare(root, 1);
-  try {
-    const lines = await fill(nodes, build, true);
-    await nodes.stop("cleanly");
-    writeFileSync(join(root, sampleLines), `${lines.join("\n")}\n`);
-    const content = [sampleLines, "remote", join("node-1", "data")];
-    await mustRun("tar", ["--format=ustar", "-czf", resolve(file), "-C", root, ...content]);
-  } finally {
-    await nodes.stop("by kill -9");
-  }
-}
-
-/** Tests the comparison itself: deletes the records of a partition, which the comparison must notice. If it did not, its other results would mean nothing. */
-async function noticesDamage(nodes: ReleasedNodes, before: readonly string[]): Promise<string[]> {
-  const { bootstrapServers, loginServers } = nodes;
-  rmSync(join(nodes.nodes[0]!.dataDirectory, "codec-zstd-1"), { recursive: true });
-  await nodes.start(projectDir);
-  const found = differencesOf(before, await readBack({ client: current, bootstrapServers, loginServers, ignored }));
-  const isNoticed = found.some((text) => text.includes("records"));
-  process.stdout.write(`  a lost partition is ${isNoticed ? "" : "not "}noticed\n`);
-  return isNoticed ? [] : ["the comparison does not notice a lost partition"];
+async function writeSample(file: string, format: Format): Promise<void> {
+  const [build, root] = [await releasedBuild(releasedCommits[format]), newRoot()];
+  // Logs and settings have paths and ports of the machine that wrote the sample.
+  const content =
+    format === 1
+      ? await fillBrokerSample(build, root)
+      : await fillPlatform(await Site.prepare(root), build, "cleanly").then(() => [
+          ...[
+            "node.log*",
+            "registry.log",
+            "connect.log",
+            "mqtt.log",
+            "sql.log",
+            "streams.log",
+            "server.properties",
+          ].map((name) => `--exclude=${name}`),
+          ".",
+        ]);
+  await mustRun("tar", ["--format=ustar", "-czf", resolve(file), "-C", root, ...content]);
+  rmSync(root, { recursive: true });
 }
 
 async function main(): Promise<boolean> {
-  const { values } = readCommandLine(usage, {
-    options: { nodes: { type: "string" }, stop: { type: "string" }, sample: { type: "string" } },
-  });
-  const cases = ([1, 3] as const)
-    .flatMap((count): Case[] => [
-      { count, how: "cleanly" },
-      { count, how: "by kill -9" },
-    ])
+  const text = { type: "string" } as const;
+  const { values } = readCommandLine(usage, { options: { format: text, nodes: text, stop: text, sample: text } });
+  if (values.sample !== undefined) return writeSample(values.sample, values.format === "2" ? 2 : 1).then(() => true);
+  const cases = allCases
+    .filter(({ format }) => values.format === undefined || values.format === `${format}`)
     .filter(({ count }) => values.nodes === undefined || values.nodes === `${count}`)
     .filter(({ how }) => values.stop === undefined || (values.stop === "cleanly") === (how === "cleanly"));
-  const build = await releasedBuild();
-  if (values.sample !== undefined) {
-    const root = mkdtempSync(join(tmpdir(), "blumfeld-released-"));
-    await writeSample(values.sample, build, root);
-    rmSync(root, { recursive: true });
-    return true;
-  }
+  const formats = [...new Set(cases.map(({ format }) => format))];
+  const builds = new Map(
+    await Promise.all(formats.map(async (each) => [each, await releasedBuild(releasedCommits[each])] as const)),
+  );
+  const waiting = cases.values();
   let failed = 0;
-  for (const one of cases) {
-    const root = mkdtempSync(join(tmpdir(), "blumfeld-released-"));
-    const wrong = await runCase(one, build, root);
-    if (wrong.length === 0) rmSync(root, { recursive: true, force: true });
-    else {
-      failed++;
-      process.stdout.write(`  the data and the logs are in ${root}\n`);
-    }
-  }
+  const lane = async (): Promise<void> => {
+    for (const one of waiting) if (!(await passes(one, builds.get(one.format)!))) failed++;
+  };
+  await Promise.all(Array.from({ length: laneCount }, lane));
   process.stdout.write(`released: ${cases.length - failed} passed, ${failed} failed\n`);
   return failed === 0 && cases.length > 0;
 }

@@ -9,6 +9,9 @@ import { waitForBroker } from "../compat/runner/properties.ts";
 const clusterId = "cmVsZWFzZWQtYnktdXMtMQ";
 const readyMsMax = 120_000;
 
+export type Ending = "cleanly" | "by kill -9";
+type Properties = Readonly<Record<string, string | number | boolean>>;
+
 interface Ports {
   readonly plain: number;
   /** The port of the listener that requires a login. */
@@ -33,7 +36,7 @@ export class ReleasedNodes {
     this.nodes = nodes;
   }
 
-  static async prepare(root: string, count: number): Promise<ReleasedNodes> {
+  static async prepare(root: string, count: number, more: Properties = {}): Promise<ReleasedNodes> {
     const nodes: Node[] = [];
     for (let id = 1; id <= count; id++) {
       const home = join(root, `node-${id}`);
@@ -49,7 +52,7 @@ export class ReleasedNodes {
     }
     const voters = nodes.map(({ id, ports }) => `${id}@127.0.0.1:${ports.controller}`).join(",");
     for (const node of nodes)
-      writeFileSync(node.propertiesFile, propertiesOf(node, voters, count, join(root, "remote")));
+      writeFileSync(node.propertiesFile, propertiesOf(node, voters, count, join(root, "remote"), more));
     return new ReleasedNodes(root, nodes);
   }
 
@@ -98,15 +101,13 @@ export class ReleasedNodes {
   }
 
   /** Stops these nodes, by SIGTERM or by SIGKILL. Default: all nodes. */
-  async stop(how: "cleanly" | "by kill -9", ids: readonly number[] = this.nodes.map(({ id }) => id)): Promise<void> {
+  async stop(how: Ending, ids: readonly number[] = this.nodes.map(({ id }) => id)): Promise<void> {
     const stopped = this.nodes.filter(({ id, service }) => ids.includes(id) && service !== null);
     const outcomes = await Promise.all(
       stopped.map(async (node) => {
         const service = node.service!;
         node.service = null;
-        if (how === "by kill -9") return service.kill().then(() => null);
-        const { code, killed } = await service.stop();
-        return code === 0 && !killed ? null : `node ${node.id} did not stop cleanly (exit code ${code})`;
+        return stopProcess(service, how, `node ${node.id}`);
       }),
     );
     const wrong = outcomes.filter((text) => text !== null);
@@ -115,14 +116,7 @@ export class ReleasedNodes {
 
   /** What the nodes logged at level error. */
   errors(): string[] {
-    return this.nodes.flatMap(({ id, logFile }) =>
-      !existsSync(logFile)
-        ? []
-        : readFileSync(logFile, "utf8")
-            .split("\n")
-            .filter((line) => line.startsWith('{"level":50'))
-            .map((line) => `node ${id}: ${line.slice(0, 1000)}`),
-    );
+    return this.nodes.flatMap(({ id, logFile }) => errorsIn(logFile, `node ${id}`));
   }
 
   /** Moves what was logged so far to other files, so that `errors` returns only what is logged from now on. */
@@ -134,19 +128,38 @@ export class ReleasedNodes {
   }
 }
 
+/** Stops a process, by SIGTERM or by SIGKILL. Returns a complaint if it did not stop cleanly after SIGTERM, else null. */
+export async function stopProcess(service: Service, how: Ending, name: string): Promise<string | null> {
+  if (how === "by kill -9") return service.kill().then(() => null);
+  const { code, killed } = await service.stop();
+  return code === 0 && !killed ? null : `${name} did not stop cleanly (exit code ${code})`;
+}
+
+/** The lines of a log at level error. */
+export function errorsIn(logFile: string, name: string): string[] {
+  const lines = existsSync(logFile) ? readFileSync(logFile, "utf8").split("\n") : [];
+  return lines.filter((line) => line.startsWith('{"level":50')).map((line) => `${name}: ${line.slice(0, 1000)}`);
+}
+
 /** Runs a `blum` command of the given build. */
 export async function blum(build: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
   return mustRun(process.execPath, [join(build, "bin", "blum"), ...args], { env });
 }
 
-function propertiesOf({ dataDirectory, id, ports }: Node, voters: string, count: number, remote: string): string {
+function propertiesOf(
+  { dataDirectory, id, ports }: Node,
+  voters: string,
+  count: number,
+  remote: string,
+  more: Properties,
+): string {
   const replicas = { "replication.factor": count, "min.isr": count === 1 ? 1 : 2, "num.partitions": 4 };
   const internal = Object.entries(replicas).flatMap(([name, value]) => [
     ...(name === "min.isr" ? [] : [[`offsets.topic.${name}`, value]]),
     [`transaction.state.log.${name}`, value],
     [`share.coordinator.state.topic.${name}`, value],
   ]);
-  const entries: Readonly<Record<string, string | number | boolean>> = {
+  const entries: Properties = {
     "process.roles": "broker,controller",
     "node.id": id,
     "controller.quorum.voters": voters,
@@ -175,6 +188,7 @@ function propertiesOf({ dataDirectory, id, ports }: Node, voters: string, count:
     "rsm.config.dir": remote,
     "rlmm.config.remote.log.metadata.topic.num.partitions": 2,
     "rlmm.config.remote.log.metadata.topic.replication.factor": count,
+    ...more,
   };
   return Object.entries(entries)
     .map(([name, value]) => `${name}=${value}\n`)

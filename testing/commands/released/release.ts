@@ -3,13 +3,16 @@ import { join } from "node:path";
 import { cached, projectDir } from "../compat/runner/cache.ts";
 import { mustRun, run } from "../compat/runner/process.ts";
 
-/** The commit that `npm run released` takes as the release. A current build must be able to read everything that this commit stored. */
-export const releasedCommit = "dd7bdae6be93b41b52979f1691ca5e186815ae90";
+/** The commits of the releases, by the format that they store. A current build must be able to read everything that they stored. */
+export const releasedCommits = {
+  1: "dd7bdae6be93b41b52979f1691ca5e186815ae90",
+  2: "90a4e0ac2e75162e8140ce636b176918076f4261",
+} as const;
 
 const installMsMax = 15 * 60_000;
 
 /** Builds the release if it is not in the cache yet, and returns its folder. */
-export async function releasedBuild(commit = releasedCommit): Promise<string> {
+export async function releasedBuild(commit: string): Promise<string> {
   const isKnown = await run("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: projectDir });
   if (isKnown.code !== 0)
     throw new Error(

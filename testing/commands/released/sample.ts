@@ -10,13 +10,15 @@ export const sampleLines = "lines.txt";
 const blockBytes = 512;
 const sizeAt = 124;
 const typeAt = 156;
+/** Where the beginning of a path is, if it has more than 100 characters. */
+const prefixAt = 345;
 const folderType = "5";
 
 export function unpackSample(archive: Buffer, directory: string): void {
   const bytes = gunzipSync(archive);
   const text = (at: number, length: number): string => bytes.toString("latin1", at, at + length).split("\0")[0]!;
   for (let at = 0; text(at, 100) !== ""; ) {
-    const file = join(directory, text(at, 100));
+    const file = join(directory, text(at + prefixAt, 155), text(at, 100));
     const size = Number.parseInt(text(at + sizeAt, 12), 8);
     if (text(at + typeAt, 1) === folderType) mkdirSync(file, { recursive: true });
     else {
