@@ -357,7 +357,11 @@ export class Admin implements AsyncDisposable {
   removeMembers(
     groupId: string,
     instanceIds: readonly string[] | null,
-    options: CallOptions & { readonly reason?: string } = {},
+    options: CallOptions & {
+      readonly reason?: string;
+      /** Members without an instance id to remove too, by their member ids. */
+      readonly memberIds?: readonly string[];
+    } = {},
   ): Promise<RemovedMember[]> {
     return removeMembers(this.#calls, groupId, instanceIds, options);
   }

@@ -10,15 +10,19 @@ export interface RemovedMember extends ItemResult {
   readonly instanceId: string | null;
 }
 
-/** Removes the static members with these instance ids; null: all current members. */
+/**
+ * Removes the static members with these instance ids, and the members with `options.memberIds`; null: all current
+ * members.
+ */
 export async function removeMembers(
   calls: AdminCalls,
   groupId: string,
   instanceIds: readonly string[] | null,
-  options: CallOptions & { readonly reason?: string },
+  options: CallOptions & { readonly reason?: string; readonly memberIds?: readonly string[] },
 ): Promise<RemovedMember[]> {
   const named = instanceIds?.map((groupInstanceId) => ({ memberId: "", groupInstanceId }));
-  const members = named ?? (await allMembers(calls, groupId, options));
+  const dynamic = (options.memberIds ?? []).map((memberId) => ({ memberId, groupInstanceId: null }));
+  const members = named === undefined ? await allMembers(calls, groupId, options) : [...named, ...dynamic];
   if (members.length === 0) return [];
   const reason = options.reason ?? "removed by an operator";
   const remove = async (leaving: typeof members): Promise<RemovedMember[]> => {

@@ -74,6 +74,8 @@ export interface Disk {
   status(path: string): FileStatus | null;
   /** Creates the directory and its missing parents. Has no effect if the directory exists. */
   makeDirectory(path: string): void;
+  /** Lets only its owner enter the directory. A disk without permissions does not have this method. */
+  makePrivate?(path: string): void;
   removeFile(path: string): void;
   /** Removes a file, or a directory with its content, on the thread pool. Has no effect if nothing exists at the path. */
   removeLater(path: string): Promise<void>;

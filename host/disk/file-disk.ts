@@ -1,5 +1,6 @@
 // Implements the Disk interface (core/base/ports.ts) with node:fs. Keeps a limited number of descriptors open, and no file contents in memory.
 import {
+  chmodSync,
   close,
   closeSync,
   type Dirent,
@@ -97,6 +98,10 @@ export class FileDisk implements Disk {
       if (code !== "ENOENT" && code !== "EEXIST") throw diskFailure(error, path, "make directory");
     }
     attempt(path, "make directory", () => mkdirSync(path, { recursive: true }));
+  }
+
+  makePrivate(path: string): void {
+    attempt(path, "change the permissions of", () => chmodSync(path, 0o700));
   }
 
   removeFile(path: string): void {

@@ -9,6 +9,8 @@ import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TlsSource } from "@blumfeld/host/security";
 import { TcpNetwork } from "@blumfeld/host/transport";
+import { type BesideBroker, clientIdPrefixOf, removePredecessors } from "./beside-broker.ts";
+import { holdLock } from "./hold-lock.ts";
 import { errorBody, HttpError } from "./http/http-error.ts";
 import { HttpService } from "./http/http-service.ts";
 import { bind, certificateNames, listenersFrom, tlsTextOf } from "./http/listeners.ts";
@@ -31,6 +33,8 @@ export interface ServiceOptions extends SettingsSources {
   readonly host?: string | undefined;
   /** The port to listen on; 0 for any free port. Default: the service's usual port, such as 8081 for the Schema Registry. */
   readonly port?: number | undefined;
+  /** Set by `blum start --with`, in place of `host` and `port`. */
+  readonly beside?: BesideBroker | undefined;
   /** Where the service writes its log. Default: nothing is logged. */
   readonly logger?: Logger | undefined;
   /** The levels of the service's `logger`, if they can be changed. Default: they cannot. */
@@ -48,6 +52,19 @@ export interface RunningService extends AsyncDisposable {
   /** The service's first address, such as `http://127.0.0.1:8081`. */
   readonly url: string;
   readonly urls: readonly string[];
+  /**
+   * The addresses for clients on other machines, in the same order as `urls`. A listener on loopback has the same
+   * address in both.
+   */
+  readonly remoteUrls: readonly string[];
+  /** The port on which the service listens unless it is told otherwise. */
+  readonly usualPort: number;
+  /** The port that the service would have had beside a broker if no other program had taken it. */
+  readonly takenPort: number | undefined;
+  /** Whether requests need a login or a client certificate. */
+  readonly hasLogin: boolean;
+  /** The setting `shutdown.graceful.ms`. */
+  readonly gracefulMs: number;
   readonly metrics: MetricRegistry;
   /** Ends idle connections, waits for running requests (`shutdown.graceful.ms`), and stops the service. */
   close(): Promise<void>;
@@ -67,6 +84,7 @@ export async function startService<D extends ServiceDefinitions>(
   options: ServiceOptions,
 ): Promise<RunningService> {
   const logger = (options.logger ?? silentLogger).child({ logger: service.name });
+  const { beside } = options;
   const read = readSettings(
     { ...service, definitions: { ...httpSettings, ...service.settings } },
     sourcesOf(service.clusterPrefix, options),
@@ -76,10 +94,14 @@ export async function startService<D extends ServiceDefinitions>(
   const http = settings as unknown as Settings<HttpSettings>;
   // A service may have many Kafka clients, such as those of Connect's tasks. They all use this network, and so share its memory for the data that they receive.
   const network = new TcpNetwork({ receiveBytesMax: answerBytesMax });
-  const own = { clientId: service.name, logger, ports: { network } };
+  const prefix = beside === undefined ? null : clientIdPrefixOf(service.name, beside);
+  const clientId = prefix === null ? service.name : prefix + systemRandom.bytes(4).toString("hex");
+  const own = { clientId, logger, ports: { network } };
   const cluster: ClientOptions = { ...own, ...read.cluster, ...options.client };
   const ports = { clock: systemClock, timers: systemTimers, random: systemRandom, logger };
-  const listeners = listenersFrom(http, placeOf(usualPortOf(service, http), options), ports, service.protocol);
+  const usualPort = usualPortOf(service, http);
+  const place = placeOf(usualPort, options);
+  const listeners = listenersFrom(http, place, ports, service.protocol);
   const metrics = options.metrics ?? new MetricRegistry();
   const closers: (() => Promise<unknown> | unknown)[] = [];
   const close = closeOnce(closers, logger);
@@ -94,6 +116,10 @@ export async function startService<D extends ServiceDefinitions>(
     void close();
   };
   try {
+    if (beside?.lockFile != null) {
+      const lock = await holdLock(beside.lockFile, "end that process, which an earlier `blum start` has left behind");
+      closers.push(() => lock.release());
+    }
     const logins = new Logins({ ...ports, ...loginFrom(http, cluster) });
     closers.push(() => logins.close());
     const admin = new Admin(cluster);
@@ -129,7 +155,15 @@ export async function startService<D extends ServiceDefinitions>(
       () => state.started?.stopping?.(),
     );
     metrics.gauge("blumfeld_http_connections", "Open connections of the service.", () => server.connectionCount);
-    const { remoteUrls, urls } = await bind(server, listeners);
+    const otherPorts = http.get("listeners").length === 0 ? place.otherPorts : [];
+    const { remoteUrls, urls } = await bind(server, listeners, {
+      otherPorts,
+      setting: beside === undefined ? "listeners" : `${service.name}.listeners`,
+    });
+    if (prefix !== null && service.groupSetting !== undefined)
+      removePredecessors(admin, settings.textOf(service.groupSetting) ?? "", prefix, clientId).catch((err: unknown) =>
+        logger.info({ err }, "members that an earlier process has left in the group stay until their sessions end"),
+      );
     state.started = await service.start({
       ...ports,
       settings,
@@ -151,12 +185,20 @@ export async function startService<D extends ServiceDefinitions>(
     declareOwnRoutes(routes, metrics, () => state.started?.trouble?.() ?? null);
     await routes.open();
     logger.info({ urls }, `${service.title} is ready`);
-    return { name: service.name, url: urls[0]!, urls, metrics, close, [Symbol.asyncDispose]: close };
+    const takenPort = otherPorts.length > 0 && !urls[0]!.endsWith(`:${place.port}`) ? place.port : undefined;
+    const facts = { name: service.name, url: urls[0]!, urls, remoteUrls, usualPort, takenPort, ...factsFrom(http) };
+    return { ...facts, metrics, close, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
   }
 }
+
+const factsFrom = (settings: Settings<HttpSettings>): Pick<RunningService, "gracefulMs" | "hasLogin"> => ({
+  gracefulMs: settings.get("shutdown.graceful.ms"),
+  hasLogin:
+    settings.get("authentication.method") !== "NONE" || tlsTextOf(settings, "")("ssl.client.auth") === "required",
+});
 
 /** Returns a function that calls the closers in reverse order, each only once. If one fails, the others still run. */
 function closeOnce(closers: (() => Promise<unknown> | unknown)[], logger: Logger): () => Promise<void> {
@@ -177,17 +219,23 @@ function closeOnce(closers: (() => Promise<unknown> | unknown)[], logger: Logger
 }
 
 function sourcesOf(prefix: string, options: ServiceOptions): SettingsSources {
-  const { bootstrapServers, properties } = options;
-  if (bootstrapServers === undefined) return options;
-  return { ...options, properties: { [`${prefix}bootstrap.servers`]: bootstrapServers, ...properties } };
+  const { beside, bootstrapServers, properties } = options;
+  const sources = { ...options, defaults: { ...beside?.defaults, ...options.defaults } };
+  if (bootstrapServers === undefined) return sources;
+  return { ...sources, properties: { [`${prefix}bootstrap.servers`]: bootstrapServers, ...properties } };
 }
 
 /**
  * The host and port to listen on. `isGiven`: whether they override the setting `listeners` from the file `propertiesFile`. They do if the caller has given
  * `host` or `port`, unless the option `properties` has `listeners` too.
  */
-function placeOf(usualPort: number, { host, port, properties, propertiesFile }: ServiceOptions) {
+function placeOf(usualPort: number, { beside, host, port, properties, propertiesFile }: ServiceOptions) {
+  if (beside !== undefined) {
+    const [first = usualPort, ...otherPorts] = beside.ports.map((one) => (one === "usual" ? usualPort : one));
+    return { host: beside.host, port: first, otherPorts, isGiven: false };
+  }
   return {
+    otherPorts: [],
     host: host ?? (propertiesFile === undefined ? "127.0.0.1" : "0.0.0.0"),
     port: port ?? usualPort,
     isGiven: (host !== undefined || port !== undefined) && properties?.listeners === undefined,

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@blumfeld/core/base";
 import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
-import { FileDisk } from "@blumfeld/host/disk";
+import { awaitLock, FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import {
@@ -21,6 +21,7 @@ import {
 } from "blumfeld";
 import { CliFailure } from "../base/failure.ts";
 import { exitCode } from "../base/io.ts";
+import { orphanMsMax } from "./stop-request.ts";
 
 export interface LocalNode {
   readonly nodeId: number;
@@ -100,6 +101,29 @@ async function create(options: LocalClusterOptions, root: string, fileOf: (nodeI
     formatStorage(settings, { clusterId, ignoreFormatted: false });
     // Write server.properties last, because a node counts as created once this file exists.
     writeFileSync(fileOf(node.nodeId), formatProperties(Object.entries(node.properties)));
+  }
+}
+
+/**
+ * Waits for the nodes of a supervisor that was killed, which are still stopping. `say` tells the user about the wait.
+ * Throws CliFailure if their supervisor is alive. The lock that shows this is held until the process ends.
+ */
+export async function awaitOrphans(nodes: readonly LocalNode[], say: (line: string) => void): Promise<void> {
+  const disk = new FileDisk();
+  const first = dirname(nodes[0]!.propertiesFile);
+  const own = join(first, "supervisor.lock");
+  if (disk.lock(own) === null)
+    throw new CliFailure(
+      `${dirname(first)} is in use by another \`blum start --brokers\` (${disk.lockHolder(own) ?? "its process is unknown"})`,
+      "stop that command, or choose another directory with --data",
+    );
+  for (const { nodeId, propertiesFile } of nodes) {
+    const file = join(dirname(propertiesFile), "data", ".lock");
+    if (!existsSync(file)) continue;
+    const free = disk.lock(file);
+    if (free === null) say(`waiting for node ${nodeId} of the previous start to stop`);
+    // If the node stays longer, the new one fails with an error that names the holder of the lock.
+    (free ?? (await awaitLock(file, 2 * orphanMsMax)))?.release();
   }
 }
 

@@ -15,9 +15,20 @@ export function onStopRequest(io: CliIo, callback: (count: number) => void): voi
     callback(count);
   };
   io.onStopSignal(onStop);
+  onParentGone(io, () => onStop("SIGTERM"));
+}
+
+/**
+ * Calls `callback` when the `blum start` that has started this process is gone. Never calls it in a process that
+ * anything else has started.
+ */
+export function onParentGone(io: CliIo, callback: () => void): void {
   if (io.environment[supervisedVariable] !== "1") return;
-  process.stdin.on("end", () => onStop("SIGTERM")).resume();
+  process.stdin.on("end", callback).resume();
   // Standard input is a pipe from the process that started this one. When it ends, that process is gone. `unref` makes sure that the open pipe does not keep
   // this process running after everything else has stopped.
   (process.stdin as { unref?: () => void }).unref?.();
 }
+
+/** How long a node may take to stop once its supervisor is gone. */
+export const orphanMsMax = 8_000;

@@ -38,6 +38,11 @@ export class Supervisor {
     }
   }
 
+  /** The cluster's id, once the nodes are ready. */
+  get clusterId(): string {
+    return this.children[0]!.clusterId;
+  }
+
   killAll(): void {
     for (const child of this.children) child.kill();
   }
@@ -50,6 +55,7 @@ export class Supervisor {
 
 class Node {
   readonly nodeId: number;
+  clusterId = "";
   private readonly node: LocalNode;
   private readonly options: SupervisorOptions;
   private readonly restarter: Restarter;
@@ -100,8 +106,9 @@ class Node {
       args: [...args, "start", "--config", this.node.propertiesFile, "--json", "--log-level", this.options.logLevel],
       environment: { [supervisedVariable]: "1" },
       onOutput: (line) => {
-        if (line.includes('"ready":true')) events.ready();
-        else this.say(line);
+        if (!line.includes('"ready":true')) return this.say(line);
+        this.clusterId = (JSON.parse(line) as { clusterId: string }).clusterId;
+        events.ready();
       },
       onError: (line) => {
         this.lastWords = line;

@@ -7,6 +7,8 @@ import { textTable } from "../base/text-table.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
+import { commandConfigVariable } from "../connection/connection.ts";
+import { serviceFetch } from "../connection/service-login.ts";
 
 const examples = `
 Examples:
@@ -27,6 +29,7 @@ interface ConnectorFlags {
   readonly worker?: string;
   readonly workerUser?: string;
   readonly workerToken?: string;
+  readonly commandConfig?: string;
   readonly json?: boolean;
   readonly failed?: boolean;
   readonly all?: boolean;
@@ -45,6 +48,10 @@ export function createConnectorCommand(io: CliIo): Command {
       .option("--worker <url>", `a Connect worker ($${workerVariable}; default ${workerDefault})`)
       .option("--worker-user <user:password>", `the login ($${workerVariable}_USER)`)
       .option("--worker-token <token>", `a bearer token ($${workerVariable}_TOKEN)`)
+      .option(
+        "--command-config <file>",
+        `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
+      )
       .option("--json", "the answer as JSON, for programs");
   add("list", "all connectors with their states").action((flags: ConnectorFlags) => list(io, flags));
   add("create <files...>", "create connectors, or change those that exist")
@@ -107,6 +114,7 @@ function clientOf(io: CliIo, flags: ConnectorFlags, url = workerUrl(io, flags)):
   const { environment } = io;
   return new ConnectClient({
     url,
+    fetch: serviceFetch(io, flags, url),
     login: flags.workerUser ?? environment[`${workerVariable}_USER`],
     token: flags.workerToken ?? environment[`${workerVariable}_TOKEN`],
   });

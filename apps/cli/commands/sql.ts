@@ -6,9 +6,11 @@ import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
 import { bootstrapOf, type ConnectionFlags, securityPropertiesOf, withConnection } from "../connection/connection.ts";
 import { collect, parsePairs } from "../connection/flags.ts";
+import { serviceFetch } from "../connection/service-login.ts";
 import { namedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";
+import { gatewayDefault, gatewayOf, gatewayVariable } from "../sql/gateway-address.ts";
 import { openGatewaySession } from "../sql/gateway-session.ts";
 import { createJobsCommand } from "../sql/jobs-command.ts";
 import { counted } from "../sql/result-text.ts";
@@ -25,6 +27,7 @@ Examples:
   blum sql "SELECT * FROM orders" -s execution.runtime-mode=streaming
                                                goes on with new rows
   blum sql --file job.sql                      all statements of a script, up to the first that fails
+  blum sql --file job.sql --detach             the same in the gateway of blum start, where its jobs keep running
   blum sql --file job.sql --gateway http://localhost:8083
                                                the same on a Flink cluster
   blum sql start                               the SQL gateway, for Flink's clients
@@ -33,6 +36,7 @@ Examples:
 interface SqlFlags extends ConnectionFlags {
   readonly file?: string;
   readonly gateway?: string;
+  readonly detach?: boolean;
   readonly registry?: string;
   readonly set: readonly string[];
 }
@@ -44,6 +48,10 @@ export function createSqlCommand(io: CliIo): Command {
     .argument("[statements]", "statements to run, separated by semicolons; without any, a prompt")
     .option("-f, --file <path>", "run a script; - stands for standard input")
     .option("--gateway <url>", "run on a Flink cluster, through its SQL gateway")
+    .option(
+      "-d, --detach",
+      `run in the SQL gateway, where jobs outlive this command ($${gatewayVariable}; default ${gatewayDefault})`,
+    )
     .option("--registry <url>", "the Schema Registry of tables and topics ($BLUM_REGISTRY)")
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect, [])
     .addCommand(start!)
@@ -56,11 +64,12 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
   if (statements !== undefined && flags.file !== undefined)
     throw new CliFailure("statements and --file exclude each other", null, exitCode.usage);
   const script = flags.file === undefined ? statements : await readScript(io, flags.file);
+  const gateway = flags.detach === true ? gatewayOf(io, flags) : flags.gateway;
   if (flags.gateway === undefined && script !== undefined) checkScript(script);
   const session =
-    flags.gateway === undefined
+    gateway === undefined
       ? await openHere(io, flags, statements)
-      : await openGatewaySession(flags.gateway, parsePairs("--set", flags.set));
+      : await openGatewaySession(gateway, parsePairs("--set", flags.set), serviceFetch(io, flags, gateway));
   const options = { json: flags.json === true, now: Date.now, screenSize };
   try {
     if (script !== undefined) await runScript(io, session, script, options);

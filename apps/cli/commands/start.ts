@@ -9,13 +9,14 @@ import { type CliIo, exitCode } from "../base/io.ts";
 import { loadServer, type Server } from "../base/load-server.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
 import { version } from "../base/version.ts";
-import { onStopRequest } from "../cluster/stop-request.ts";
+import { onParentGone, onStopRequest, orphanMsMax } from "../cluster/stop-request.ts";
 import { collect, parsePairs } from "../connection/flags.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
 import { howToConnect } from "../secure/how-to-connect.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
-import type { ServiceProcesses, Surroundings } from "../services/service-processes.ts";
+import type { ServiceProcesses } from "../services/service-processes.ts";
 import { type ServiceRow, serviceTable } from "../services/service-table.ts";
+import { isLoopback, type Surroundings } from "../services/surroundings.ts";
 
 interface StartFlags {
   readonly config?: string;
@@ -27,6 +28,7 @@ interface StartFlags {
   readonly secure?: boolean;
   readonly brokers?: string;
   readonly with?: string;
+  readonly servicesHost?: string;
   readonly console?: boolean;
   /** The settings from `--set` that are for the web console, which starts later than the broker. */
   readonly forConsole?: readonly string[];
@@ -42,6 +44,7 @@ Examples:
   blum start --memory --listen 0               nothing is kept; a free port
   blum start --secure                          encrypted, with logins: certificates and users are made here
   blum start --brokers 3                       three brokers, each a process: ports 9092, 9093, 9094
+  blum start --with all                        with Schema Registry, Connect, REST proxy, MQTT, SQL and console
   blum start --set log.retention.hours=24 --metrics :9400
 
 SIGTERM and the first Ctrl+C stop cleanly; the second Ctrl+C stops at once.
@@ -71,6 +74,10 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("--secure", "for development: SASL_SSL with certificates, users and ACLs that the first start creates")
     .option("--brokers <count>", "start a cluster of this many processes on this machine, in one data directory")
     .option("--with <services>", "start these services too, each in its own process: names separated by commas, or all")
+    .option(
+      "--services-host <host>",
+      "where the services of --with listen; 0.0.0.0 opens them to other hosts (default 127.0.0.1, or the one address of --listen)",
+    )
     .option("--no-console", "no address for the web console, which starts when a browser first asks for it")
     .option("--log-level <level>", "debug, info, warn, error or silent", "warn")
     .option("--json", "print the ready line as JSON")
@@ -90,9 +97,15 @@ async function servicesOf(
   flags: StartFlags,
   services: readonly ServiceRow[],
 ): Promise<ServiceProcesses | null> {
+  if (flags.with === undefined && flags.servicesHost !== undefined)
+    throw new CliFailure(
+      "--services-host has no effect without --with",
+      "name the services, as in --with all",
+      exitCode.usage,
+    );
   if (flags.with === undefined) return null;
   const { ServiceProcesses } = await import("../services/service-processes.ts");
-  return ServiceProcesses.from(io, { ...flags, with: flags.with }, services);
+  return new ServiceProcesses(io, { ...flags, with: flags.with }, services);
 }
 
 /** Runs a process for each broker. When a signal arrives, stops the brokers one after the other. */
@@ -103,7 +116,7 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
       "leave out --config, --memory, --metrics and --secure; the nodes' files are in --data",
       exitCode.usage,
     );
-  const [server, { brokersDirectory, clientAddressOf, localNodes }, { Supervisor }] = await Promise.all([
+  const [server, { awaitOrphans, brokersDirectory, clientAddressOf, localNodes }, { Supervisor }] = await Promise.all([
     import("blumfeld"),
     import("../cluster/local-nodes.ts"),
     import("../cluster/supervisor.ts"),
@@ -114,6 +127,7 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
   const brokerCount = Number(flags.brokers);
   const onMoved = (line: string): void => io.error(`${line}\n`);
   const nodes = await localNodes({ brokerCount, dataDirectory, host, port, properties, onMoved });
+  await awaitOrphans(nodes, onMoved);
   const supervisor = new Supervisor(nodes, { io, logLevel: flags.logLevel });
   let door: ConsoleDoor | null = null;
   const stop = async (): Promise<void> => {
@@ -139,7 +153,16 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
   }
   const bootstrap = nodes.map(({ propertiesFile }) => clientAddressOf(propertiesFile)).join(",");
   const readyMs = Math.round(performance.now());
-  const surroundings: Surroundings = { bootstrap, host, isAnyPort: port === 0, secureDirectory: null };
+  const surroundings: Surroundings = {
+    bootstrap,
+    clusterId: supervisor.clusterId,
+    nodeId: nodes[0]!.nodeId,
+    host,
+    isBrokerOpen: !isLoopback(host),
+    isAnyPort: port === 0,
+    dataDirectory,
+    secureDirectory: null,
+  };
   door = await consoleBeside(io, flags, surroundings, services);
   const consoleUrl = door?.url;
   if (flags.json === true)
@@ -174,6 +197,9 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
     loggers: logger.loggers,
     schemaRegistryUrl: services?.addressOf("registry"),
   };
+  // The nodes of `--brokers` all notice at the same time that their supervisor is gone, so none of them can hand its
+  // partitions over to another.
+  onParentGone(io, () => setTimeout(() => io.exit(exitCode.failed), orphanMsMax).unref());
   let isStopping = false;
   let door: ConsoleDoor | null = null;
   const stopped = new Promise<void>((resolve, reject) => {
@@ -220,9 +246,7 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
       bar.end();
       broker = started;
       secure?.nameBootstrap(started.bootstrap);
-      const { bootstrap, host } = started;
-      const isAnyPort = options.port === 0;
-      const surroundings: Surroundings = { bootstrap, host, isAnyPort, secureDirectory: secure?.path ?? null };
+      const surroundings = surroundingsOf(started, options, secure);
       door = await consoleBeside(io, flags, surroundings, services);
       announce(io, flags, started, secure, door);
       if (isStopWanted) return stop();
@@ -230,6 +254,16 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
     }, reject);
   });
   await stopped;
+}
+
+function surroundingsOf(broker: RunningBroker, { port }: StartOptions, secure: SecureFolder | null): Surroundings {
+  const { bootstrap, clusterId, dataDirectory, host, nodeId } = broker;
+  const { controllerListenerNames, listeners } = broker.settings.shape;
+  const forClients = listeners.filter(({ listenerName }) => !controllerListenerNames.includes(listenerName));
+  const isBrokerOpen = forClients.some((listener) => !isLoopback(listener.host));
+  const isAnyPort = port === 0 || forClients[0]?.port === 0;
+  const secureDirectory = secure?.path ?? null;
+  return { bootstrap, clusterId, nodeId, host, isBrokerOpen, isAnyPort, dataDirectory, secureDirectory };
 }
 
 interface SecurePlace {
@@ -267,7 +301,11 @@ async function secureFolderOf(
     );
   const { openSecureFolder } = await import("../secure/secure-folder.ts");
   const hasData = flags.memory !== true && existsSync(join(data, "meta.properties"));
-  return openSecureFolder(folder, { host: host ?? defaultHost, port: port ?? defaultPort, hasData }, Date.now());
+  return openSecureFolder(
+    folder,
+    { host: host ?? defaultHost, port: port ?? defaultPort, hasData, servicesHost: flags.servicesHost },
+    Date.now(),
+  );
 }
 
 /** Adds the users and settings that --secure creates. Settings that the user has set override them. */

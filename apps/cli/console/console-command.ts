@@ -14,14 +14,15 @@ Examples:
 It listens on this machine only. docs/console.md tells how to give it to others.`;
 
 /**
- * Creates the command `blum console`, in which the word `start` may be left out. The environment variables BLUM_REGISTRY and BLUM_CONNECT, which `blum schema`
- * and `blum connector` use too, say which services the console shows.
+ * Creates the command `blum console`, in which the word `start` may be left out. The environment variables
+ * BLUM_REGISTRY, BLUM_CONNECT and BLUM_GATEWAY, which other commands use too, say which services the console shows.
  */
 export function createConsoleCommand(io: CliIo, row: ServiceRow): Command {
-  const { BLUM_CONNECT: connect, BLUM_REGISTRY: registry } = io.environment;
+  const { BLUM_CONNECT: connect, BLUM_GATEWAY: sql, BLUM_REGISTRY: registry } = io.environment;
   const known = {
     ...(registry === undefined ? {} : { "schema.registry.url": registry }),
     ...(connect === undefined ? {} : { "blumfeld.connect.url": connect }),
+    ...(sql === undefined ? {} : { "blumfeld.sql.url": sql }),
   };
   return createServiceCommand(io, row, { isStartDefault: true, properties: known, examples });
 }

@@ -2,8 +2,10 @@
 // while. So a console that nobody uses costs nothing.
 import { Doorbell } from "@blumfeld/host/process";
 import type { CliIo } from "../base/io.ts";
-import type { ServiceFlags, ServiceProcesses, Surroundings } from "../services/service-processes.ts";
+import type { ServiceFlags, ServiceProcess } from "../services/service-process.ts";
+import type { ServiceProcesses } from "../services/service-processes.ts";
 import { serviceTable } from "../services/service-table.ts";
+import type { Surroundings } from "../services/surroundings.ts";
 
 const host = "127.0.0.1";
 const portDefault = 8080;
@@ -35,24 +37,23 @@ export async function openConsoleDoor(
   surroundings: Surroundings,
   beside: ServiceProcesses | null,
 ): Promise<ConsoleDoor | null> {
-  let started: ServiceProcesses | null = null;
+  let started: ServiceProcess | null = null;
   const answer = async (port: number): Promise<void> => {
-    const { ServiceProcesses } = await import("../services/service-processes.ts");
+    const [{ ServiceProcess }] = await Promise.all([import("../services/service-process.ts"), beside?.whenStarted()]);
     const row = serviceTable.find(({ name }) => name === "console")!;
-    const own = [
-      `listeners=${schemeOf(surroundings)}://${host}:${port}`,
-      `blumfeld.idle.end.ms=${idleEndMs}`,
-      ...(beside?.neighboursOf(row) ?? []),
-    ];
-    const set = [...own.map((one) => consolePrefix + one), ...settings];
-    // The console's address was already printed when the broker was ready, so print nothing more when the console's process starts.
-    const quiet: CliIo = Object.create(io, { out: { value: () => {} } });
-    const processes = ServiceProcesses.from(quiet, { ...flags, with: "console", set }, serviceTable, () => {
-      started = null;
-      void door?.hangAgain();
+    const own = [`listeners=${schemeOf(surroundings)}://${host}:${port}`, `blumfeld.idle.end.ms=${idleEndMs}`];
+    started = new ServiceProcess(row, {
+      // The console's address was already printed when the broker was ready, so print nothing more when the console's
+      // process starts.
+      io: Object.create(io, { out: { value: () => {} } }),
+      flags: { logLevel: flags.logLevel, set: [...own.map((one) => consolePrefix + one), ...settings] },
+      neighbours: () => beside?.neighboursOf(row) ?? {},
+      onFinished() {
+        started = null;
+        void door?.hangAgain();
+      },
     });
-    started = processes;
-    await processes.start(surroundings);
+    await started.start(surroundings, null);
   };
   let door: Doorbell | null = null;
   const hung = await hang(surroundings.isAnyPort ? [0] : [portDefault, 0], answer);
@@ -66,7 +67,7 @@ export async function openConsoleDoor(
     },
     kill() {
       hung.close();
-      started?.killAll();
+      started?.kill();
     },
   };
 }

@@ -13,6 +13,7 @@ import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
 import { commandConfig, commandConfigVariable } from "../connection/connection.ts";
+import { sameAsCluster } from "../connection/service-login.ts";
 
 const variable = "BLUM_REGISTRY";
 const urlDefault = "http://127.0.0.1:8081";
@@ -64,7 +65,7 @@ function connectionOf(
   const named = registryFromProperties(properties);
   const givenUrl = flags.registry ?? environment[variable] ?? named.url;
   const url = givenUrl ?? urlDefault;
-  const file = isEmpty(named) ? registryFromProperties(sameAsCluster(properties, url)) : named;
+  const file = isEmpty(named) ? registryFromProperties(sameAsCluster(properties, String(url))) : named;
   // The login in a properties file is meant for the registry that the file names. Another registry gets it only if the user has named both the file and this
   // registry in the options of one command.
   const isChosen = flags.commandConfig !== undefined && flags.registry !== undefined;
@@ -78,22 +79,6 @@ function connectionOf(
 }
 
 const isEmpty = (connection: Partial<RegistryConnection>): boolean => Object.keys(connection).length === 0;
-
-/**
- * If the Java client's properties file has no settings for the Schema Registry, makes them from the settings for the cluster. This assumes that the registry
- * and the cluster have the same certificate authority and the same users, as with `blum start --secure --with registry`. The user's password may be sent only
- * to a server whose certificate is checked. So the result is empty if the file names no certificate authority, or if the registry's address is not https.
- */
-function sameAsCluster(properties: ReadonlyMap<string, string>, url: RegistryConnection["url"]): Map<string, string> {
-  const isTrusted = ["ssl.truststore.location", "ssl.truststore.certificates"].some((name) => properties.has(name));
-  if (!isTrusted || !String(url).startsWith("https:")) return new Map();
-  const ssl = [...properties].filter(([name]) => name.startsWith("ssl."));
-  return new Map([
-    ...[...properties].filter(([name]) => name.startsWith("sasl.") || name.startsWith("config.providers")),
-    ...ssl.map(([name, value]): [string, string] => [`schema.registry.${name}`, value]),
-    ...(properties.has("sasl.jaas.config") ? [["basic.auth.credentials.source", "SASL_INHERIT"] as const] : []),
-  ]);
-}
 
 /** The login that the options or the environment name; null if they name none. */
 function loginFrom(

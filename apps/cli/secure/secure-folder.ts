@@ -26,7 +26,12 @@ export interface SecureFolder {
 /** Creates the folder or reads the existing one. Passwords and the certificate authority stay; the broker's certificate is renewed. */
 export async function openSecureFolder(
   path: string,
-  node: { readonly host: string; readonly port: number; readonly hasData: boolean },
+  node: {
+    readonly host: string;
+    readonly port: number;
+    readonly hasData: boolean;
+    readonly servicesHost?: string | undefined;
+  },
   nowMs: number,
 ): Promise<SecureFolder> {
   const isNew = !existsSync(join(path, "ca.pem"));
@@ -39,7 +44,7 @@ export async function openSecureFolder(
   // The folder is often inside a program's repository. `git add .` must not add keys and passwords.
   writeFileSync(join(path, ".gitignore"), "*\n");
   const authority = isNew ? await createAuthority(nowMs) : readAuthority(path);
-  const broker = await createBrokerCertificate(authority, hostsOf(node.host), nowMs);
+  const broker = await createBrokerCertificate(authority, hostsOf(node.host, node.servicesHost ?? ""), nowMs);
   writeSecret(path, "broker.pem", broker.privateKey + broker.certificate);
   const passwords = new Map(users.map((name) => [name, isNew ? newPassword() : readPassword(path, name)]));
   const nameBootstrap = (bootstrap: string): void => {
@@ -90,10 +95,12 @@ const registryPropertiesOf = (path: string, password: string) => ({
   "confluent.schema.registry.ssl.truststore.location": join(path, "ca.pem"),
 });
 
-/** All names and addresses under which clients may reach the broker from this machine or its network. */
-function hostsOf(host: string): string[] {
-  const isEverywhere = ["", "0.0.0.0", "::"].includes(host);
-  return [...new Set(["localhost", "127.0.0.1", "::1", hostname(), ...(isEverywhere ? [] : [host])])];
+/**
+ * All names and addresses under which clients may reach the broker and its services from this machine or its network.
+ */
+function hostsOf(...hosts: readonly string[]): string[] {
+  const named = hosts.filter((host) => !["", "0.0.0.0", "::"].includes(host));
+  return [...new Set(["localhost", "127.0.0.1", "::1", hostname(), ...named])];
 }
 
 function readAuthority(path: string): PemPair {

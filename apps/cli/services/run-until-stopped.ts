@@ -5,13 +5,15 @@ import { onStopRequest } from "../cluster/stop-request.ts";
 export interface UntilStopped<Running> {
   /** Starts the service or mirror. `fail` ends the command with the given error, `end` without one. */
   start(fail: (error: unknown) => void, end: () => void): Promise<Running>;
+  /** How long closing may take until the command ends without it. Default: no limit. */
+  closeMsMax?(running: Running): number;
   /** Called when the service or mirror has started. `readyMs`: the milliseconds since this process started. */
   ready(running: Running, readyMs: number): void;
 }
 
 export async function runUntilStopped<Running extends { close(): Promise<void> }>(
   io: CliIo,
-  { ready, start }: UntilStopped<Running>,
+  { closeMsMax, ready, start }: UntilStopped<Running>,
 ): Promise<void> {
   let fail: ((error: unknown) => void) | null = null;
   let end: (() => void) | null = null;
@@ -33,6 +35,11 @@ export async function runUntilStopped<Running extends { close(): Promise<void> }
   try {
     await ended;
   } finally {
-    await running.close();
+    const waitMs = Math.min(closeMsMax?.(running) ?? Number.POSITIVE_INFINITY, 0x7fff_ffff);
+    const deadline = setTimeout(() => {
+      io.error(`blum: the stop is not complete after ${waitMs} ms, so the process ends as after a crash\n`);
+      io.exit(exitCode.failed);
+    }, waitMs).unref();
+    await running.close().finally(() => clearTimeout(deadline));
   }
 }

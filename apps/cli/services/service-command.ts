@@ -1,14 +1,17 @@
 // `blum SERVICE start`: runs one service until a signal stops it.
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { collectGarbageEarly, giveBackIdleMemory, keepHeapSmall, optimizeLate } from "@blumfeld/host/process";
+import type { BesideBroker } from "@blumfeld/service";
 import { Command, Option } from "commander";
 import { colors } from "../base/colors.ts";
-import type { CliIo } from "../base/io.ts";
+import { type CliIo, exitCode } from "../base/io.ts";
 import { version } from "../base/version.ts";
+import { onParentGone } from "../cluster/stop-request.ts";
 import { bootstrapOf, type ConnectionFlags, profileVariable, securityPropertiesOf } from "../connection/connection.ts";
 import { collect, parsePairs } from "../connection/flags.ts";
 import { runUntilStopped } from "./run-until-stopped.ts";
 import type { ServiceRow } from "./service-table.ts";
+import { besideVariable } from "./surroundings.ts";
 
 interface ServiceFlags extends ConnectionFlags {
   readonly config?: string;
@@ -25,6 +28,12 @@ export interface ServiceCommandOptions {
   readonly properties?: Readonly<Record<string, string>>;
   readonly examples?: string;
 }
+
+/**
+ * How long a service's parts may take to close after its last request, for example to commit offsets. A cluster that is
+ * gone would hold them up forever.
+ */
+const partsMsMax = 30_000;
 
 export function createServiceCommand(io: CliIo, row: ServiceRow, options: ServiceCommandOptions = {}): Command {
   const command = new Command(row.name).description(`${row.title}: a service beside a Kafka cluster.`);
@@ -63,6 +72,10 @@ async function run(
   flags: ServiceFlags,
   known: Readonly<Record<string, string>>,
 ): Promise<void> {
+  // If `blum start` was killed, its broker is gone too, so a clean stop could store nothing. And the next `blum start`
+  // may come at once: it must not find this process still working beside its own.
+  onParentGone(io, () => io.exit(exitCode.ok));
+  const beside = io.environment[besideVariable];
   if (row.heap === "small") keepHeapSmall();
   else if (row.heap !== undefined) collectGarbageEarly(row.heap.growthPercent);
   const stopWatching = row.isOftenIdle === true ? optimizeLate() : () => {};
@@ -88,6 +101,7 @@ async function run(
           environment: io.environment,
           host: flags.host,
           port: flags.port === undefined ? undefined : Number(flags.port),
+          beside: beside === undefined ? undefined : (JSON.parse(beside) as BesideBroker),
           logger,
           loggers: logger.loggers,
           metrics,
@@ -99,9 +113,11 @@ async function run(
             onEnd();
           },
         }),
-      ready({ url }, readyMs) {
+      closeMsMax: ({ gracefulMs }) => gracefulMs + partsMsMax,
+      ready({ gracefulMs, hasLogin, remoteUrls, takenPort, url, usualPort }, readyMs) {
+        const more = beside === undefined ? {} : { remoteUrls, usualPort, takenPort, hasLogin, gracefulMs };
         if (flags.json === true)
-          io.out(`${JSON.stringify({ ready: true, service: row.name, url, readyMs, version })}\n`);
+          io.out(`${JSON.stringify({ ready: true, service: row.name, url, readyMs, version, ...more })}\n`);
         else io.out(`${colors.bold(row.title)} ${version} ready on ${colors.green(url)} in ${readyMs} ms\n`);
       },
     });

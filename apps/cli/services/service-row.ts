@@ -10,16 +10,27 @@ export interface ServiceRow {
    * `ssl.…` settings. In a service with one, the plain settings are for its Kafka clients.
    */
   readonly listenerPrefix?: string;
+  /** The environment variable by which `blum` commands find the service, if any use it. */
+  readonly variable?: string;
   /**
-   * Returns further settings that the service gets with `blum start --secure`, as `NAME=VALUE`. `folder` is the directory that contains the certificate
+   * Returns the service's defaults with `blum start --secure`. `folder` is the directory that contains the certificate
    * authority's certificate.
    */
-  secured?(folder: string): readonly string[];
+  secured?(folder: string): Readonly<Record<string, string>>;
   /**
-   * Returns the settings, as `NAME=VALUE`, by which this service finds the other services that run beside it. The other services are started first. `addressOf`
-   * returns a service's address, or null if it does not run.
+   * Returns the service's defaults if the broker's data is on disk. `folder` is the directory for the services' files.
    */
-  neighbours?(addressOf: (name: string) => string | null): readonly string[];
+  stored?(folder: string): Readonly<Record<string, string>>;
+  /**
+   * The settings without which the service refuses to be open to other hosts unless it has logins. `--services-host`
+   * makes them its defaults. Otherwise it stays on loopback until the user sets one of them.
+   */
+  readonly opened?: Readonly<Record<string, string>>;
+  /**
+   * The services that this one uses if they run beside it, each with the setting for its address. They are started
+   * first.
+   */
+  readonly neighbours?: Readonly<Record<string, string>>;
   /**
    * How the service's process treats its heap. `small`: it mostly waits, so it keeps its heap as small as possible. `growthPercent`: it processes many
    * records, and collects garbage whenever its heap has grown by this much.
@@ -29,3 +40,9 @@ export interface ServiceRow {
   readonly isOftenIdle?: boolean;
   load(): Promise<Service>;
 }
+
+/** The defaults with which a service logs in to the Schema Registry of `blum start --secure`. */
+export const registryLoginIn = (folder: string): Record<string, string> => ({
+  "schema.registry.basic.auth.credentials.source": "SASL_INHERIT",
+  "schema.registry.ssl.truststore.location": `${folder}/ca.pem`,
+});

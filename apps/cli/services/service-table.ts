@@ -1,28 +1,24 @@
 // The services that `blum NAME start` and `blum start --with NAME` run. A service's module is loaded only in the process that runs it.
 import type { Service } from "@blumfeld/service";
-import type { ServiceRow } from "./service-row.ts";
+import { registryLoginIn, type ServiceRow } from "./service-row.ts";
 import { sqlRow } from "./sql-row.ts";
 
 export type { ServiceRow };
 
-/** The services that the web console shows. For each: the console's setting that contains the service's address. */
-const consoleNeighbours: Readonly<Record<string, string>> = {
-  registry: "schema.registry.url",
-  connect: "blumfeld.connect.url",
-  sql: "blumfeld.sql.url",
-  rest: "blumfeld.rest.url",
-  mqtt: "blumfeld.mqtt.url",
-};
-
+/** Each service stands after its neighbours. */
 export const serviceTable: readonly ServiceRow[] = [
   {
     name: "registry",
     title: "Schema Registry",
+    variable: "BLUM_REGISTRY",
     load: async () => (await import("@blumfeld/registry")).registryService,
   },
   {
     name: "connect",
     title: "Kafka Connect",
+    variable: "BLUM_CONNECT",
+    secured: registryLoginIn,
+    neighbours: { registry: "schema.registry.url" },
     heap: { growthPercent: 100 },
     isOftenIdle: true,
     listenerPrefix: "listeners.https.",
@@ -39,11 +35,8 @@ export const serviceTable: readonly ServiceRow[] = [
     title: "REST Proxy",
     // Without a fixed growth, V8 collects the whole heap so often while the proxy fetches that reading takes up to twice the processor time.
     heap: { growthPercent: 300 },
-    secured: (folder) => [
-      "schema.registry.url=https://localhost:8081",
-      "schema.registry.basic.auth.credentials.source=SASL_INHERIT",
-      `schema.registry.ssl.truststore.location=${folder}/ca.pem`,
-    ],
+    secured: (folder) => ({ "schema.registry.url": "https://localhost:8081", ...registryLoginIn(folder) }),
+    neighbours: { registry: "schema.registry.url" },
     load: async () => (await import("@blumfeld/rest-proxy")).restProxyService as unknown as Service,
   },
   {
@@ -59,17 +52,20 @@ export const serviceTable: readonly ServiceRow[] = [
     title: "Web console",
     heap: "small",
     listenerPrefix: "listeners.https.",
-    secured: (folder) => [
-      "schema.registry.basic.auth.credentials.source=SASL_INHERIT",
-      `schema.registry.ssl.truststore.location=${folder}/ca.pem`,
-      "blumfeld.connect.login=SASL_INHERIT",
-      "blumfeld.sql.login=SASL_INHERIT",
-    ],
-    neighbours: (addressOf) =>
-      Object.entries(consoleNeighbours).flatMap(([name, setting]) => {
-        const url = addressOf(name);
-        return url === null ? [] : [`${setting}=${url}`];
-      }),
+    secured: (folder) => ({
+      ...registryLoginIn(folder),
+      ...Object.fromEntries(
+        ["connect", "sql", "rest", "mqtt"].map((name) => [`blumfeld.${name}.login`, "SASL_INHERIT"]),
+      ),
+    }),
+    opened: { "blumfeld.hosts": "localhost" },
+    neighbours: {
+      registry: "schema.registry.url",
+      connect: "blumfeld.connect.url",
+      sql: "blumfeld.sql.url",
+      rest: "blumfeld.rest.url",
+      mqtt: "blumfeld.mqtt.url",
+    },
     // Imported by a relative path. The console imports parts of this package in the same way. If they used package names, the two packages would depend on each
     // other.
     load: async () => (await import("../../console/index.ts")).consoleService as unknown as Service,

@@ -1,6 +1,6 @@
 // The SQL gateway's row of the service table. It has a file of its own, so that the bundle of `blum sql` holds no other service.
 import type { Service } from "@blumfeld/service";
-import type { ServiceRow } from "./service-row.ts";
+import { registryLoginIn, type ServiceRow } from "./service-row.ts";
 
 /** The state of a job is in the heap. With V8's default, garbage could take three times as much memory again. */
 export const sqlHeapGrowthPercent = 60;
@@ -9,14 +9,10 @@ export const sqlRow: ServiceRow = {
   name: "sql",
   title: "SQL gateway",
   heap: { growthPercent: sqlHeapGrowthPercent },
-  secured: (folder) => [
-    "schema.registry.basic.auth.credentials.source=SASL_INHERIT",
-    `schema.registry.ssl.truststore.location=${folder}/ca.pem`,
-  ],
-  neighbours: (addressOf) => {
-    const url = addressOf("registry");
-    return url === null ? [] : [`schema.registry.url=${url}`];
-  },
+  variable: "BLUM_GATEWAY",
+  secured: registryLoginIn,
+  stored: (folder) => ({ "state.dir": `${folder}/sql` }),
+  neighbours: { registry: "schema.registry.url" },
   load: async () => {
     const [{ sqlServiceOf }, { connectors }] = await Promise.all([
       import("@blumfeld/sql/gateway"),

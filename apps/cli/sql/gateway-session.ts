@@ -1,4 +1,5 @@
 // A session of the SQL shell whose statements run on a Flink cluster, through Flink's SQL gateway.
+import type { HttpFetch } from "@blumfeld/host/http";
 import { GatewayClient, type GatewayPage } from "@blumfeld/sql/client";
 import { type ShellSession, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
 
@@ -25,6 +26,7 @@ const shown = ({ columns, hasContent, isQueryResult, jobId, rows }: GatewayPage)
 export async function openGatewaySession(
   url: string,
   settings: Readonly<Record<string, string>> = {},
+  fetch: HttpFetch = globalThis.fetch,
 ): Promise<ShellSession> {
   const sleep = (ms: number) => new Promise<void>((resolve) => void setTimeout(resolve, ms));
   const client = await GatewayClient.open({ url, fetch, sleep }, settings);

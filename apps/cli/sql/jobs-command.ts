@@ -4,13 +4,12 @@ import { Command } from "commander";
 import { bytesText } from "../base/bytes-text.ts";
 import { type CliIo, report } from "../base/io.ts";
 import { type Column, textTable } from "../base/text-table.ts";
+import type { ConnectionFlags } from "../connection/connection.ts";
+import { serviceFetch } from "../connection/service-login.ts";
+import { gatewayDefault, gatewayOf, gatewayVariable } from "./gateway-address.ts";
 
-/** Where `blum sql start` listens. */
-const gatewayDefault = "http://127.0.0.1:8084";
-
-interface JobsFlags {
+interface JobsFlags extends ConnectionFlags {
   readonly gateway?: string;
-  readonly json?: boolean;
 }
 
 const rowOf = (job: ListedJob) => ({
@@ -46,14 +45,15 @@ export function createJobsCommand(io: CliIo): Command {
   return (
     new Command("jobs")
       .description("List the jobs of a SQL gateway, with their rates, lag, watermarks and state sizes.")
-      .option("--gateway <url>", `the SQL gateway (default ${gatewayDefault})`)
+      .option("--gateway <url>", `the SQL gateway ($${gatewayVariable}; default ${gatewayDefault})`)
       .option("--json", "print the result as JSON")
       // `sql` has these options too, and commander gives their values to it. So read the options of both commands.
       .action((_flags: JobsFlags, command: Command) => run(io, command.optsWithGlobals<JobsFlags>()))
   );
 }
 
-async function run(io: CliIo, { gateway = gatewayDefault, json }: JobsFlags): Promise<void> {
-  const rows = (await listJobs({ url: gateway, fetch })).map(rowOf);
-  report(io, { json }, rows, () => (rows.length === 0 ? `${gateway} has no jobs.\n` : textTable(columns, rows)));
+async function run(io: CliIo, flags: JobsFlags): Promise<void> {
+  const gateway = gatewayOf(io, flags);
+  const rows = (await listJobs({ url: gateway, fetch: serviceFetch(io, flags, gateway) })).map(rowOf);
+  report(io, flags, rows, () => (rows.length === 0 ? `${gateway} has no jobs.\n` : textTable(columns, rows)));
 }

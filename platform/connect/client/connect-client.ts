@@ -1,4 +1,5 @@
 // Calls the REST API of a Connect worker: this project's, or one written in Java.
+import type { HttpFetch } from "@blumfeld/host/http";
 
 export interface ConnectConnection {
   /** The address of any worker of the Connect cluster, such as `http://127.0.0.1:8083`. */
@@ -7,6 +8,8 @@ export interface ConnectConnection {
   readonly login?: string | undefined;
   /** A bearer token. If it is set, `login` is not used. */
   readonly token?: string | undefined;
+  /** A replacement for the `fetch` of Node.js, such as one that trusts a private certificate authority. */
+  readonly fetch?: HttpFetch | undefined;
 }
 
 interface PartStatus {
@@ -49,8 +52,10 @@ const callMsMax = 120_000;
 export class ConnectClient {
   readonly #url: string;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #fetch: HttpFetch | undefined;
 
-  constructor({ login, token, url }: ConnectConnection) {
+  constructor({ fetch, login, token, url }: ConnectConnection) {
+    this.#fetch = fetch;
     this.#url = url.replace(/\/+$/, "");
     const basic = login === undefined ? null : `Basic ${Buffer.from(login).toString("base64")}`;
     const authorization = token === undefined ? basic : `Bearer ${token}`;
@@ -81,7 +86,7 @@ export class ConnectClient {
     const headers = { ...this.#headers, ...(body === undefined ? {} : { "content-type": "application/json" }) };
     const signal = AbortSignal.timeout(callMsMax);
     try {
-      return await fetch(this.#url + path, {
+      return await (this.#fetch ?? fetch)(this.#url + path, {
         method,
         headers,
         signal,

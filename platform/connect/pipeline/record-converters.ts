@@ -4,6 +4,7 @@ import type { Config } from "../api/connector.ts";
 import type { RecordPart, RunningConverter } from "../api/conversion.ts";
 import { createPlugin, readConverterSettings, refused, withoutPrefix } from "../plugins/plugin-settings.ts";
 import { classNameOf, type PluginTable } from "../plugins/plugin-table.ts";
+import { withWorkerRegistry } from "../registry/worker-registry.ts";
 import type { Stage } from "./pipeline.ts";
 
 export interface PipelineOptions {
@@ -42,8 +43,9 @@ function stepOf(part: RecordPart, { config, plugins, worker }: PipelineOptions):
     throw refused(setting, null, "is set neither for the connector nor for the worker", "name a converter");
   const plugin = plugins.get(part === "header" ? "header_converter" : "converter", name);
   const prefix = `${setting}.`;
-  const settings = readConverterSettings(plugin, source, prefix, part);
-  const use = { part, config: withoutPrefix(source, prefix) };
+  const given = withWorkerRegistry(plugin, source, prefix, worker);
+  const settings = readConverterSettings(plugin, given, prefix, part);
+  const use = { part, config: withoutPrefix(given, prefix) };
   const converter = createPlugin(prefix, () => plugin.create(settings, use));
   return { stage: stages[part], className: classNameOf(plugin), converter };
 }

@@ -1,6 +1,6 @@
 // The settings that all converters with a Schema Registry have, under Confluent's names, and the registry client that is made from them.
 import { atLeast, bool, high, int, list, low, medium, password, required, string } from "@blumfeld/core/model/settings";
-import { RegistryClient } from "@blumfeld/registry/client";
+import { RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
 import type { RecordPart } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting, type SettingsOf } from "../api/settings.ts";
 
@@ -9,7 +9,7 @@ const topicStrategy = "io.confluent.kafka.serializers.subject.TopicNameStrategy"
 export const registrySettings = definePluginSettings({
   "schema.registry.url": pluginSetting(
     list(required, high),
-    "The address of the Schema Registry, or several of one registry.",
+    "The address of the Schema Registry, or several of one registry. Default: the worker's `schema.registry.url`.",
   ),
   "auto.register.schemas": pluginSetting(
     bool(true, medium),
@@ -42,7 +42,11 @@ export function registryClient(settings: RegistryConverterSettings): RegistryCli
   const colon = info.indexOf(":");
   const login = info === "" ? undefined : { user: info.slice(0, colon), password: info.slice(colon + 1) };
   const token = settings.get("bearer.auth.token");
+  const { tls } = registryFromProperties(
+    new Map([...settings.unknown].filter(([name]) => name.startsWith("schema.registry.ssl."))),
+  );
   return new RegistryClient({
+    tls,
     url: settings.get("schema.registry.url"),
     ...(login === undefined ? {} : { login }),
     ...(token === "" ? {} : { token }),

@@ -40,10 +40,12 @@ export function connectServiceWith(
     // that it creates.
     partPrefixes: [
       ...["key.converter.", "value.converter.", "header.converter."],
+      "schema.registry.",
       ...["producer.", "consumer.", "admin."],
       ...["config.storage.", "offset.storage.", "status.storage."],
     ],
     listenerPrefix: "listeners.https.",
+    groupSetting: "group.id",
     environmentPrefix: "CONNECT_",
     start: async (context) => start(context, typeof parts === "function" ? await parts(context) : parts),
   });

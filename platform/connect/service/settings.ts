@@ -55,6 +55,10 @@ export const connectSettings = defineServiceSettings({
     className("org.apache.kafka.connect.storage.SimpleHeaderConverter", low),
     "How headers become bytes, for connectors that say nothing else.",
   ),
+  "schema.registry.url": setting(
+    string("", medium),
+    "The Schema Registry of converters that name none. Its login is in `schema.registry.basic.auth.…`, its certificates in `schema.registry.ssl.…`. Empty: none.",
+  ),
   "plugin.path": setting(list(null, low), "npm packages, folders or files with further plug-ins."),
   "config.providers": setting(
     list([], low),

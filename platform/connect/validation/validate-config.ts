@@ -7,6 +7,7 @@ import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { javaRegExp } from "../java/regular-expression.ts";
 import { createPlugin, readConverterSettings, readPluginSettings } from "../plugins/plugin-settings.ts";
 import type { Connector, PluginRole, PluginTable } from "../plugins/plugin-table.ts";
+import { withWorkerRegistry } from "../registry/worker-registry.ts";
 import type { ConfigValidation } from "../service/parts.ts";
 import { AllowedPlaces } from "../settings/allowed-places.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../settings/connector-settings.ts";
@@ -45,7 +46,7 @@ export async function validateConfig(table: PluginTable, worker: Config, written
     check.complain(name, message);
   checkSteps(check, table, "predicates");
   checkSteps(check, table, "transforms");
-  for (const part of parts) checkConverter(check, table, part);
+  for (const part of parts) checkConverter(check, table, worker, part);
   await checkByConnector(check, connector);
   return placeholders.restoredIn(check.result(wanted));
 }
@@ -141,7 +142,7 @@ function checkPredicateOf(check: ConfigCheck, prefix: string): void {
   );
 }
 
-function checkConverter(check: ConfigCheck, table: PluginTable, part: RecordPart): void {
+function checkConverter(check: ConfigCheck, table: PluginTable, worker: Config, part: RecordPart): void {
   const setting = `${part}.converter`;
   const name = check.config[setting]?.trim() ?? "";
   if (name === "") return;
@@ -151,10 +152,16 @@ function checkConverter(check: ConfigCheck, table: PluginTable, part: RecordPart
     return;
   }
   const prefix = `${setting}.`;
-  const isValid = check.add(plugin.settings, { prefix, given: { "converter.type": part } });
+  const defaults = { "schema.registry.url": worker["schema.registry.url"] || undefined };
+  const isValid = check.add(plugin.settings, { prefix, given: { "converter.type": part }, defaults });
   if (!isValid) return;
   tryToCreate(check, setting, () => {
-    const settings = readConverterSettings(plugin, check.config, prefix, part);
+    const settings = readConverterSettings(
+      plugin,
+      withWorkerRegistry(plugin, check.config, prefix, worker),
+      prefix,
+      part,
+    );
     createPlugin(prefix, () => plugin.create(settings, { part, config: {} })).close?.();
   });
 }

@@ -31,6 +31,7 @@ export const mqttService = defineService({
   olderNames,
   clusterPrefix: "",
   listenerPrefix: "listeners.mqtts.",
+  groupSetting: "blumfeld.group.id",
   environmentPrefix: "MQTT_",
   start,
 });

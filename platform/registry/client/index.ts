@@ -11,3 +11,4 @@ export {
   type StoredSchema,
 } from "./registry-client.ts";
 export type { RegistryConnection, RegistryLogin } from "./registry-http.ts";
+export { fetchWith } from "./registry-http.ts";

@@ -141,7 +141,7 @@ const isWorthRetry = ({ isFinal, status }: RegistryCallError): boolean =>
 /** Whether a request failed with one of the codes with which Node.js refuses a server's certificate. */
 const isAboutCertificate = (reason: string): boolean => /CERT|_ISSUER_|LEAF_SIGNATURE/.test(reason);
 
-function fetchWith(options: TlsOptions): HttpFetch {
+export function fetchWith(options: TlsOptions): HttpFetch {
   const tls = tlsForClient(options, { clock: systemClock, logger: silentLogger, what: "the registry's client" });
   if (typeof tls === "function") return securedFetch(tls);
   throw new RegistryCallError(`${tls.setting} ${tls.problem}`, { nextStep: tls.nextStep });

@@ -35,6 +35,7 @@ export const registryService = defineService({
   settings: registrySettings,
   olderNames,
   clusterPrefix: "kafkastore.",
+  groupSetting: "schema.registry.group.id",
   environmentPrefix: "SCHEMA_REGISTRY_",
   mediaTypes: [registryMediaType, "application/vnd.schemaregistry+json", "application/json"],
   start,

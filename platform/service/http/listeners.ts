@@ -131,14 +131,30 @@ export interface BoundUrls {
   readonly remoteUrls: readonly string[];
 }
 
+export interface BindOptions {
+  /** The ports to try in turn if a listener's own port is taken. */
+  readonly otherPorts: readonly number[];
+  /** The name under which the user writes the setting `listeners`. */
+  readonly setting: string;
+}
+
 /** Binds the listeners and returns their addresses. Rejects with ServiceRefused if an address is in use or cannot be used. */
-export async function bind(server: HttpServer, listeners: readonly Listener[]): Promise<BoundUrls> {
+export async function bind(
+  server: HttpServer,
+  listeners: readonly Listener[],
+  { otherPorts, setting }: BindOptions = { otherPorts: [], setting: "listeners" },
+): Promise<BoundUrls> {
+  const listen = (listener: Listener, [next, ...rest]: readonly number[]): ReturnType<HttpServer["listen"]> =>
+    server.listen(listener).catch((error: unknown) => {
+      // Windows reports a port that another program has reserved as EACCES.
+      const isTaken = ["EADDRINUSE", "EACCES"].includes((error as { code?: string }).code ?? "");
+      if (isTaken && next !== undefined) return listen({ ...listener, port: next }, rest);
+      throw addressRefused(error, `${listener.name}://${formatHostAndPort(listener.host, listener.port)}`, setting);
+    });
   const urls: string[] = [];
   const remoteUrls: string[] = [];
   for (const listener of listeners) {
-    const bound = await server.listen(listener).catch((error: unknown) => {
-      throw addressRefused(error, `${listener.name}://${formatHostAndPort(listener.host, listener.port)}`);
-    });
+    const bound = await listen(listener, otherPorts);
     const urlWith = (host: string): string => `${listener.name}://${formatHostAndPort(host, bound.port)}`;
     const host = reachable(bound.host);
     urls.push(urlWith(host));
@@ -160,10 +176,10 @@ const complaints: Readonly<Record<string, string>> = {
   ENOTFOUND: "is no address of this machine",
 };
 
-function addressRefused(error: unknown, address: string): unknown {
+function addressRefused(error: unknown, address: string, setting: string): unknown {
   const complaint = complaints[(error as { code?: string }).code ?? ""];
   if (complaint === undefined) return error;
-  return new ServiceRefused(`${address} ${complaint}`, "choose another address in the setting listeners", error);
+  return new ServiceRefused(`${address} ${complaint}`, `choose another address in the setting ${setting}`, error);
 }
 
 /**

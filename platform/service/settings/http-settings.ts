@@ -57,7 +57,7 @@ export const httpSettings = defineServiceSettings({
   ),
   "shutdown.graceful.ms": setting(
     long(10_000, medium, atLeast(0)),
-    "How long a stop waits for requests that are under way.",
+    "How long a stop waits for requests in flight. `blum start` kills a service that has not ended by then.",
   ),
   "ssl.keystore.location": setting(
     string(null, high),

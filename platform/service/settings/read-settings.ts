@@ -21,6 +21,8 @@ export interface SettingsSources {
   /** Settings by name. They override environment variables, and these override the file. */
   readonly properties?: Readonly<Record<string, string | number | boolean>> | undefined;
   readonly environment?: Readonly<Record<string, string | undefined>> | undefined;
+  /** Settings by name that all other sources override. */
+  readonly defaults?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface SettingsForm<D extends ServiceDefinitions> {
@@ -58,7 +60,7 @@ const propertiesBytesMax = 4 * 1024 * 1024;
  */
 export function readSettings<D extends ServiceDefinitions>(
   form: SettingsForm<D>,
-  { environment = {}, properties = {}, propertiesFile }: SettingsSources,
+  { defaults = {}, environment = {}, properties = {}, propertiesFile }: SettingsSources,
 ): ReadSettings<D> {
   const { clusterPrefix, definitions, environmentPrefix, listenerPrefix, partPrefixes = [], protocol } = form;
   const isSecret = (name: string): boolean =>
@@ -75,6 +77,7 @@ export function readSettings<D extends ServiceDefinitions>(
     given.delete(older);
     if (!given.has(name)) given.set(name, value);
   }
+  for (const [name, value] of Object.entries(defaults)) if (!given.has(name)) given.set(name, value);
   const encoding = source === null ? [] : encodingWarnings(propertiesFile!, source, isSecret);
   const resolved = resolvePlaceholders(given, { isSecret, environment });
   const own =

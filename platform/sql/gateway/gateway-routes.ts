@@ -162,7 +162,11 @@ export const gatewayRoutes: readonly GatewayRoute[] = [
     method: "POST",
     path: "/sessions",
     since: 1,
-    handle: (request, sessions) => ({ sessionHandle: sessions.open(propertiesOf(bodyOf(request).properties)) }),
+    handle: async (request, sessions) => {
+      const hasPassword = request.user.name !== null && /^basic /i.test(request.headers.authorization ?? "");
+      const client = hasPassword ? await request.user.clientOptions() : undefined;
+      return { sessionHandle: sessions.open(propertiesOf(bodyOf(request).properties), client) };
+    },
   },
   {
     method: "GET",

@@ -1,5 +1,7 @@
 // A service with the REST API of Flink's SQL gateway, for Flink's clients and for other programs.
+import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
+import type { DiskLock } from "@blumfeld/core/base";
 import { atLeast, bool, long, low, medium, string } from "@blumfeld/core/model/settings";
 import { FileDisk } from "@blumfeld/host/disk";
 import { registryConnectionFrom } from "@blumfeld/registry/client/from-settings";
@@ -9,17 +11,20 @@ import {
   defineServiceSettings,
   type HttpMethod,
   type HttpRequest,
+  holdLock,
   type Service,
   type ServiceContext,
   type StartedService,
   setting,
 } from "@blumfeld/service";
+import type { JobHome } from "../jobs/job-home.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { GatewayError } from "./gateway-error.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
 import { GatewaySessions } from "./gateway-sessions.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { savepointRoutes } from "./savepoint-routes.ts";
+import { topicAccessOf } from "./topic-access.ts";
 import { withoutModules } from "./without-modules.ts";
 
 const settings = defineServiceSettings({
@@ -37,12 +42,14 @@ const settings = defineServiceSettings({
   ),
   "state.dir": setting(
     string("", medium),
-    "The folder with the state of the jobs, which go on after a restart. Empty: it is only in memory, and they end with the service.",
+    "The folder with the state of the jobs, which continue after a restart. Empty: it is only in memory, and they end with the service. `blum start` sets a folder beside the broker's data.",
   ),
 });
 
 const jsonType = "application/json; charset=UTF-8";
 const idleCheckMs = 10_000;
+/** How long the start waits for the cluster to say its id. */
+const clusterMsMax = 5_000;
 
 const answered = (status: number, errors: readonly string[]) =>
   answer({ status, headers: { "content-type": jsonType }, body: Buffer.from(JSON.stringify({ errors })) });
@@ -70,24 +77,37 @@ async function start(
 ): Promise<StartedService> {
   const { clock, logger, random, timers } = context;
   const directory = context.settings.get("state.dir");
+  const disk = new FileDisk();
+  const registry =
+    context.settings.get("schema.registry.url") === "" ? {} : { registry: registryConnectionFrom(context.settings) };
+  const home =
+    directory === ""
+      ? {}
+      : await homeOf(context).then(
+          (found) => ({ home: found }),
+          (err: unknown) => {
+            // Jobs on files and databases need no cluster, and those on topics retry until it is there.
+            logger.warn({ err }, "the cluster does not answer, so stored jobs keep the addresses that they have");
+            return {};
+          },
+        );
+  const lock = directory === "" ? null : await lockJobs(disk, directory);
   const engine = new SqlEngine({
     ofConnect,
     directory: directory === "" ? null : directory,
-    disk: new FileDisk(),
+    disk,
     clock,
     timers,
     random,
     logger,
     print: (line) => logger.info({ line }, "print"),
-    ...clusterOf(context),
-    ...(context.settings.get("schema.registry.url") === ""
-      ? {}
-      : { registry: registryConnectionFrom(context.settings) }),
+    ...registry,
+    ...home,
   });
   await engine.continueJobs();
   const sessions = new GatewaySessions({
-    openRunner: (properties) => {
-      const runner = engine.openRunner(properties);
+    openRunner: (properties, client) => {
+      const runner = engine.openRunner(properties, topicAccessOf(context.cluster, context.settings.unknown, client));
       return context.settings.get("sql-gateway.functions.enable") ? runner : withoutModules(runner);
     },
     now: () => clock.wallMs(),
@@ -119,17 +139,24 @@ async function start(
       timer.cancel();
       await sessions.closeAll();
       await engine.close();
+      lock?.release();
     },
   };
 }
 
-/**
- * If the cluster needs neither a login nor TLS, everybody can read all its topics anyway, so the gateway offers them as tables. Otherwise clients write CREATE
- * TABLE with the login that reads the topic.
- */
-function clusterOf({ cluster: { bootstrapServers, sasl, tls } }: ServiceContext<typeof settings>) {
-  if (sasl !== undefined || tls !== undefined) return {};
-  return { cluster: { "bootstrap.servers": [bootstrapServers].flat().join(",") } };
+/** Creates the folder of the jobs, and keeps other gateways out of it. They would run the same jobs a second time. */
+async function lockJobs(disk: FileDisk, directory: string): Promise<DiskLock> {
+  if (disk.status(directory) === null) {
+    disk.makeDirectory(directory);
+    disk.syncDirectory(dirname(directory));
+  }
+  return holdLock(`${directory}/.lock`, "stop the gateway that uses this folder, or choose another one in state.dir");
+}
+
+async function homeOf(context: ServiceContext<typeof settings>): Promise<JobHome> {
+  const { clusterId } = await context.admin.describeCluster({ timeoutMs: clusterMsMax });
+  const bootstrap = [context.cluster.bootstrapServers].flat().join(",");
+  return { clusterId: clusterId ?? "", bootstrap, registry: context.settings.get("schema.registry.url") ?? "" };
 }
 
 const methods = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const satisfies readonly HttpMethod[];

@@ -1,6 +1,7 @@
 // The sessions of the SQL gateway with their operations. An operation is a statement that a client has submitted: it may still run, have failed, or have rows
 // to fetch.
 import { randomUUID } from "node:crypto";
+import type { ClientOptions } from "@blumfeld/client";
 import { SqlError } from "../errors.ts";
 import type { Execution, StatementRunner } from "../session/execution.ts";
 import { failed, refused } from "./gateway-error.ts";
@@ -26,8 +27,11 @@ export interface GatewaySession {
 }
 
 export interface GatewaySessionsOptions {
-  /** Creates the runner for the statements of a new session. The argument has the session's settings. */
-  readonly openRunner: (settings: ReadonlyMap<string, string>) => StatementRunner;
+  /**
+   * Creates the runner for the statements of a new session. It gets the session's settings, and the options of its
+   * user's Kafka clients.
+   */
+  readonly openRunner: (settings: ReadonlyMap<string, string>, client?: ClientOptions) => StatementRunner;
   readonly now: () => number;
   /** After how many ms without a request a session is closed. */
   readonly idleMsMax: number;
@@ -41,7 +45,7 @@ export class GatewaySessions {
     this.#options = options;
   }
 
-  open(properties: ReadonlyMap<string, string>): string {
+  open(properties: ReadonlyMap<string, string>, client?: ClientOptions): string {
     if (this.#sessions.size === sessionCountMax) {
       throw failed(
         "Failed to openSession.",
@@ -49,7 +53,7 @@ export class GatewaySessions {
       );
     }
     const handle = randomUUID();
-    const runner = this.#options.openRunner(properties);
+    const runner = this.#options.openRunner(properties, client);
     this.#sessions.set(handle, {
       runner,
       operations: new Map(),

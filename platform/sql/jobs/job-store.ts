@@ -41,6 +41,11 @@ export class JobStore {
     this.#state = this.#open();
   }
 
+  /** Lets only the owner read the job's folder, because the job's script has the passwords of its tables. */
+  makePrivate(): void {
+    if (this.#folder !== null) this.#options.disk.makePrivate?.(this.#folder);
+  }
+
   get isInMemory(): boolean {
     return this.#folder === null;
   }

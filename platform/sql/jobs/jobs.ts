@@ -3,6 +3,7 @@ import { BlockCache, MemtableRoom, openDiskStore } from "@blumfeld/state";
 import { SqlError } from "../errors.ts";
 import { beginState } from "./beginning.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import { movedHome, withHome } from "./job-home.ts";
 import { JobStore } from "./job-store.ts";
 import { type JobBeginning, type JobsOptions, type NewJob, RunningJob } from "./running-job.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
@@ -36,7 +37,9 @@ export class Jobs {
 
   /** Starts a job. Its id has 32 hexadecimal digits, as in Flink. `stored` is the id of the stored job that this one continues; null for a new job. */
   start(job: NewJob, stored: string | null = null): RunningJob {
-    return this.#start(job, stored ?? this.#options.random.bytes(16).toString("hex"), stored !== null, false);
+    const { home } = this.#options;
+    const placed = home === undefined || !job.script ? job : { ...job, script: withHome(job.script, home) };
+    return this.#start(placed, stored ?? this.#options.random.bytes(16).toString("hex"), stored !== null, false);
   }
 
   /**
@@ -61,8 +64,17 @@ export class Jobs {
         ? this.#temporaryFolders.create(temporaryDirectory)
         : null;
     const store = new JobStore({ id, directory, temporaryFolder, disk, timers, memory: this.#memory });
+    try {
+      store.makePrivate();
+    } catch (error) {
+      logger.warn(
+        { id, err: error },
+        "other users of this machine may be able to read the passwords in a job's folder",
+      );
+    }
     const checkpoints = new Checkpoints(store.state);
-    const isSame = checkpoints.script === (job.script ?? null);
+    // A program may have changed since it stored its job. Any other stored job was planned from its stored script.
+    const isSame = !outlivesFailure || checkpoints.script === (job.script ?? null);
     const isContinued = isStored && (isSame || checkpoints.hasAny);
     let copy: JobBeginning["copy"];
     try {
@@ -93,7 +105,7 @@ export class Jobs {
 
   /** The jobs that were running when an earlier process ended, and that this process has not started again. */
   async stored(): Promise<readonly StoredJob[]> {
-    const { directory, disk, logger } = this.#options;
+    const { directory, disk, home, logger } = this.#options;
     if (directory === null || disk.status(directory) === null) return [];
     const found: StoredJob[] = [];
     for (const { isDirectory, name: id } of disk.listDirectory(directory)) {
@@ -104,7 +116,7 @@ export class Jobs {
         const { script } = new Checkpoints(store);
         await store.close();
         if (script === null) await disk.removeLater(`${directory}/${id}`);
-        else found.push({ id, script });
+        else found.push({ id, script: home === undefined ? script : movedHome(script, home) });
       } catch (error) {
         logger.error({ id, err: error }, "the state of a stored job cannot be read: it stays where it is");
       }

@@ -6,6 +6,7 @@ import { StateWriteError } from "@blumfeld/state";
 import type { LookUp, Sink } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
+import type { JobHome } from "./job-home.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";
 import { JobRun } from "./job-run.ts";
 import type { JobSettings } from "./job-settings.ts";
@@ -27,6 +28,8 @@ export interface JobsOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  /** The cluster and the registry that this process belongs to. Stored jobs follow them to new addresses. */
+  readonly home?: JobHome;
   /** Starts the threads of jobs that have several subtasks. Only such jobs need it. */
   readonly threads?: SubtaskThreads;
   /** Outputs a line of the connector `print`. */

@@ -10,6 +10,7 @@ import type { Connector } from "../connectors/connector.ts";
 import { builtInConnectors, Connectors } from "../connectors/index.ts";
 import { formatFinder } from "../formats/index.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
+import type { JobHome } from "../jobs/job-home.ts";
 import { Jobs } from "../jobs/jobs.ts";
 import type { SubtaskThreads } from "../jobs/subtask-messages.ts";
 import { valueForms } from "../plan/build/object-forms.ts";
@@ -45,9 +46,11 @@ export interface SqlEngineOptions {
   readonly cluster?: Readonly<Record<string, string>>;
   /** The Schema Registry for tables that do not name one, and for topics that are read without CREATE TABLE. */
   readonly registry?: RegistryConnection;
+  /** The cluster and the registry that this process belongs to. Stored jobs follow them to new addresses. */
+  readonly home?: JobHome;
 }
 
-type OptionalParts = "cluster" | "onRestart" | "registry";
+type OptionalParts = "cluster" | "home" | "onRestart" | "registry";
 type AllOptions = Required<Omit<SqlEngineOptions, OptionalParts>> & Pick<SqlEngineOptions, OptionalParts>;
 
 const standardOptions = (): AllOptions => ({
@@ -78,9 +81,12 @@ export class SqlEngine {
     this.jobs = new Jobs({ ...this.#options, connectors: this.#connectors, forms: valueForms });
   }
 
-  /** Opens a session with these settings, and returns what runs its statements. */
-  openRunner(settings: ReadonlyMap<string, string> = new Map()): StatementRunner {
-    return this.openSession(settings);
+  /**
+   * Opens a session with these settings, and returns what runs its statements. `cluster`: in place of the engine's
+   * option, for this session.
+   */
+  openRunner(settings: ReadonlyMap<string, string> = new Map(), cluster = this.#options.cluster): StatementRunner {
+    return this.openSession(settings, {}, cluster);
   }
 
   /** Resumes the jobs that were writing into tables when the last process with the same `directory` ended. */
@@ -98,13 +104,17 @@ export class SqlEngine {
   }
 
   /** Like `openRunner`, but for the Table API and data streams, whose queries are not written as text. `more` changes how the session starts its jobs. */
-  openSession(settings: ReadonlyMap<string, string> = new Map(), more: SessionJobs = {}): LocalRunner {
+  openSession(
+    settings: ReadonlyMap<string, string> = new Map(),
+    more: SessionJobs = {},
+    cluster = this.#options.cluster,
+  ): LocalRunner {
     const { clock, random } = this.#options;
     const planner = plannerFor(this.#connectors, {
       now: () => clock.wallMs(),
       random: () => random.uint32() / 2 ** 32,
     });
-    const { cluster, registry } = this.#options;
+    const { registry } = this.#options;
     const topics = cluster === undefined ? null : new TopicTables(cluster, registry ?? null);
     const discover =
       topics === null

@@ -12,7 +12,7 @@ import type {
   TransactionRow,
   TransactionsPage,
 } from "../../contract/index.ts";
-import { failureOf } from "../base/console-error.ts";
+import { ConsoleError, failureOf } from "../base/console-error.ts";
 import { type KeptPorts, partOf } from "../base/kept.ts";
 import { permissionOf } from "../base/permissions.ts";
 import type { Neighbours, Target } from "../requests/neighbours.ts";
@@ -198,7 +198,10 @@ async function metricsOf({ headers, url }: Target): Promise<string> {
     headers,
     signal: AbortSignal.timeout(answerMsMax),
   });
-  return response.text();
+  const text = await response.text();
+  if (!response.ok)
+    throw new ConsoleError("SERVICE_AWAY", `${url} has refused its metrics with status ${response.status}`);
+  return text;
 }
 
 function figuresIn(text: string, names: Readonly<Record<string, string>>) {

@@ -56,7 +56,7 @@ export function neighboursFrom(
     }
   }
   const connectUrl = settings.get("blumfeld.connect.url") ?? "";
-  const loginIn = (setting: "blumfeld.connect.login" | "blumfeld.sql.login"): string | undefined => {
+  const loginIn = (setting: `blumfeld.${"connect" | "sql" | "rest" | "mqtt"}.login`): string | undefined => {
     const written = settings.get(setting) ?? undefined;
     return written !== inherited ? written : login === null ? undefined : `${login.user}:${login.password}`;
   };
@@ -73,14 +73,13 @@ export function neighboursFrom(
     connect: connectUrl === "" ? null : new ConnectClient({ url: connectUrl, login: connectLogin }),
     targets: {
       registry: target(registryUrl, registryHeaders),
-      connect: target(connectUrl, connectLogin === undefined ? {} : basic(connectLogin)),
-      sql: target(isSqlOpen ? settings.get("blumfeld.sql.url") : null, sqlLogin === undefined ? {} : basic(sqlLogin)),
-      rest: target(settings.get("blumfeld.rest.url")),
-      mqtt: target(settings.get("blumfeld.mqtt.url")),
+      connect: target(connectUrl, basic(connectLogin)),
+      sql: target(isSqlOpen ? settings.get("blumfeld.sql.url") : null, basic(sqlLogin)),
+      rest: target(settings.get("blumfeld.rest.url"), basic(loginIn("blumfeld.rest.login"))),
+      mqtt: target(settings.get("blumfeld.mqtt.url"), basic(loginIn("blumfeld.mqtt.login"))),
     },
   };
 }
 
-const basic = (login: string): Record<string, string> => ({
-  authorization: `Basic ${Buffer.from(login).toString("base64")}`,
-});
+const basic = (login: string | undefined): Record<string, string> =>
+  login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString("base64")}` };

@@ -42,6 +42,14 @@ export const consoleSettings = defineServiceSettings({
     "The login for that gateway, as `user:password`. SASL_INHERIT: that of the user who asks. If users log in to the console, it is needed.",
   ),
   "blumfeld.rest.url": setting(string("", low), "The REST proxy, whose figures the page shows. Empty: none."),
+  "blumfeld.rest.login": setting(
+    password(null, low),
+    "The login for that proxy, as `user:password`. SASL_INHERIT: that of the user who asks.",
+  ),
+  "blumfeld.mqtt.login": setting(
+    password(null, low),
+    "The login for the metrics of the MQTT gateway, as `user:password`. SASL_INHERIT: that of the user who asks.",
+  ),
   "blumfeld.mqtt.url": setting(
     string("", low),
     "The address at which the MQTT gateway serves its metrics, such as `http://127.0.0.1:1883`. Empty: none.",

@@ -1,0 +1,257 @@
+// One service of `blum start` in its process. A service that dies is restarted on the same port, with exponential
+// backoff. Its log lines go to the broker's log.
+import { join } from "node:path";
+import type { Logger } from "@blumfeld/core/base";
+import { createProcessLogger } from "@blumfeld/host/logging";
+import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
+import type { BesideBroker, RunningService } from "@blumfeld/service";
+import { colors } from "../base/colors.ts";
+import { CliFailure } from "../base/failure.ts";
+import type { CliIo } from "../base/io.ts";
+import { supervisedVariable } from "../cluster/supervised.ts";
+import type { ServiceRow } from "./service-row.ts";
+import { lastPortOf, notePort } from "./services-folder.ts";
+import { besideVariable, type Surroundings } from "./surroundings.ts";
+
+/**
+ * The most lines of a service's output that are kept during its start. If the service dies, the error contains them,
+ * because they say why.
+ */
+const lastWordsMax = 20;
+/** How long a service may take to stop if it has not been ready yet, and so has not told its `shutdown.graceful.ms`. */
+const gracefulMsDefault = 10_000;
+
+/** The line that a service prints before it ends because nobody needs it any more. */
+const notNeeded = '{"notNeeded":true}';
+
+export interface ServiceFlags {
+  /** All settings from `--set`. Those of a service begin with its name. */
+  readonly set: readonly string[];
+  readonly servicesHost?: string | undefined;
+  readonly logLevel: "debug" | "info" | "warn" | "error" | "silent";
+  readonly json?: boolean;
+}
+
+/** What a service's process says when it is ready. */
+export type ReadyService = Pick<RunningService, "url" | "remoteUrls" | "usualPort" | "hasLogin" | "gracefulMs">;
+
+export interface ProcessParts {
+  readonly io: CliIo;
+  readonly flags: ServiceFlags;
+  /** Returns the settings by which the service finds the other services now. */
+  neighbours(): Readonly<Record<string, string>>;
+  /** Called when the service has another address after a restart. */
+  onMoved?(): void;
+  /** Called when the service has ended by itself because nobody needs it any more. */
+  onFinished?(): void;
+}
+
+/** A line of a service's log, in the format that `@blumfeld/host/logging` writes. */
+interface LogLine {
+  readonly level: number;
+  readonly time: string;
+  readonly msg: string;
+  readonly logger: string;
+  /** An object if the service has logged an Error, and a text if it has logged a text instead. */
+  readonly err?: { readonly type: string; readonly message: string; readonly stack: string } | string;
+}
+
+export class ServiceProcess {
+  /** Null until the service is ready for the first time. */
+  ready: ReadyService | null = null;
+  readonly row: ServiceRow;
+  readonly #parts: ProcessParts;
+  readonly #logger: Logger;
+  /**
+   * Writes the service's log lines whatever their level. The service filters them itself, because users may change its
+   * loggers' levels while it runs.
+   */
+  readonly #relayed: Logger;
+  #restarter: Restarter | null = null;
+  #child: Child | null = null;
+  #isStopping = false;
+  /** What the service has printed during its start, apart from its log. Null once the service is ready. */
+  #lastWords: string[] | null = null;
+
+  constructor(row: ServiceRow, parts: ProcessParts) {
+    const { isTerminal } = parts.io;
+    this.row = row;
+    this.#parts = parts;
+    this.#logger = createProcessLogger({ level: parts.flags.logLevel, isTerminal }).child({ logger: row.name });
+    this.#relayed = createProcessLogger({ level: "debug", isTerminal });
+  }
+
+  /** Starts the service. `folder`: where services keep their files; null if they keep none. */
+  async start(surroundings: Surroundings, folder: string | null): Promise<void> {
+    if (this.#isStopping) return;
+    const { name, title } = this.row;
+    this.#restarter = new Restarter({
+      run: (events) => this.#run(surroundings, folder, events),
+      onRestart: (how, delayMs) => this.#logger.error({}, `${title} ended ${how} and starts again in ${delayMs} ms`),
+      onFinished: () => this.#parts.onFinished?.(),
+    });
+    try {
+      await this.#restarter.start();
+    } catch (error) {
+      throw new CliFailure(
+        `${title} could not start: ${this.#lastWords?.join("\n").replace(/^blum: /, "") || (error as Error).message}`,
+        `give its settings as --set ${name}.NAME=VALUE`,
+      );
+    }
+  }
+
+  /** Ends the process, so that it starts again with the present addresses of its neighbours. */
+  restart(): void {
+    this.#child?.terminate();
+  }
+
+  /**
+   * Stops the service once `after` has resolved. Kills it if it has not ended `shutdown.graceful.ms` after this call.
+   */
+  async stop(after: Promise<unknown> = Promise.resolve()): Promise<void> {
+    this.#isStopping = true;
+    const gracefulMs = this.ready?.gracefulMs ?? gracefulMsDefault;
+    const deadline = setTimeout(
+      () => {
+        const setting = `${this.row.name}.shutdown.graceful.ms=${gracefulMs}`;
+        this.#logger.warn({}, `${this.row.title} has not stopped within ${setting}, and is killed`);
+        this.kill();
+      },
+      Math.min(gracefulMs, 0x7fff_ffff),
+    );
+    await after;
+    await this.#restarter?.stop();
+    clearTimeout(deadline);
+  }
+
+  kill(): void {
+    this.#isStopping = true;
+    this.#restarter?.kill();
+  }
+
+  #run(surroundings: Surroundings, folder: string | null, events: RunEvents): Run {
+    const { args, command } = ownCommand();
+    const { secureDirectory } = surroundings;
+    const beside = this.#besideOf(surroundings, folder);
+    this.#lastWords = [];
+    let isNotNeeded = false;
+    this.#child = new Child({
+      command,
+      args: [...args, this.row.name, "start", ...this.#argumentsFor(surroundings)],
+      environment: {
+        [supervisedVariable]: "1",
+        [besideVariable]: JSON.stringify(beside),
+        // With this, the services trust each other's certificates.
+        ...(secureDirectory === null ? {} : { NODE_EXTRA_CA_CERTS: `${secureDirectory}/ca.pem` }),
+      },
+      onOutput: (line) => {
+        if (line === notNeeded) {
+          isNotNeeded = true;
+          return;
+        }
+        if (this.#lastWords === null || !line.includes('"ready":true')) return this.#logger.info({}, line);
+        this.#lastWords = null;
+        this.#announce(line, folder);
+        events.ready();
+      },
+      onError: (line) => this.#relay(line),
+      onExit: (code, signal) => (isNotNeeded ? events.finished() : events.ended(this.#endText(code, signal))),
+    });
+    return this.#child;
+  }
+
+  /** Says how the service ended. If it was not ready yet, adds what it printed. */
+  #endText(code: number, signal: string | null): string {
+    const how = endText(code, signal);
+    return this.#lastWords === null || this.#lastWords.length === 0 ? how : `${how} (${this.#lastWords.join("; ")})`;
+  }
+
+  #besideOf({ host, isAnyPort, nodeId, secureDirectory }: Surroundings, folder: string | null): BesideBroker {
+    const { row } = this;
+    const { servicesHost } = this.#parts.flags;
+    const last = folder === null ? null : lastPortOf(folder, row.name);
+    const first = [...(isAnyPort ? [] : ["usual" as const]), ...(last === null ? [] : [last])];
+    const isKeptLocal = row.opened !== undefined && secureDirectory === null && !this.#namesAny(row.opened);
+    return {
+      host: servicesHost ?? (isKeptLocal ? "127.0.0.1" : host),
+      ports: [...(this.ready === null ? first : [portOf(this.ready.url)]), 0],
+      nodeId,
+      lockFile: folder === null ? null : join(folder, `${row.name}.lock`),
+      defaults: {
+        ...(servicesHost === undefined ? {} : row.opened),
+        ...(folder === null ? {} : row.stored?.(folder)),
+        ...(secureDirectory === null ? {} : row.secured?.(secureDirectory)),
+        ...this.#parts.neighbours(),
+      },
+    };
+  }
+
+  /** Whether the user has set any of these settings for the service. */
+  #namesAny(settings: Readonly<Record<string, string>>): boolean {
+    return this.#ownSettings().some((text) => Object.hasOwn(settings, text.split("=")[0]!));
+  }
+
+  /** The service's settings from `--set`, as `NAME=VALUE` without the service's name in front. */
+  #ownSettings(): string[] {
+    const prefix = `${this.row.name}.`;
+    return this.#parts.flags.set.filter((text) => text.startsWith(prefix)).map((text) => text.slice(prefix.length));
+  }
+
+  #argumentsFor({ bootstrap, secureDirectory }: Surroundings): string[] {
+    const secure = [
+      `${this.row.listenerPrefix ?? ""}ssl.keystore.location=${secureDirectory}/broker.pem`,
+      "authentication.method=BASIC",
+    ];
+    return [
+      ...["--json", "--log-level", this.#parts.flags.logLevel, "--bootstrap", bootstrap],
+      ...(secureDirectory === null ? [] : ["--command-config", `${secureDirectory}/admin.properties`]),
+      ...[...(secureDirectory === null ? [] : secure), ...this.#ownSettings()].flatMap((text) => ["--set", text]),
+    ];
+  }
+
+  #announce(line: string, folder: string | null): void {
+    const { flags, io } = this.#parts;
+    const { name, title } = this.row;
+    const ready = JSON.parse(line) as ReadyService & { readonly takenPort?: number };
+    const { takenPort, url } = ready;
+    const hasMoved = this.ready !== null && this.ready.url !== url;
+    this.ready = ready;
+    const instead = takenPort === undefined ? "" : ` (port ${takenPort} is taken)`;
+    io.out(flags.json === true ? `${line}\n` : `${colors.bold(title)} ready on ${colors.green(url)}${instead}\n`);
+    if (hasMoved) this.#parts.onMoved?.();
+    try {
+      if (folder !== null) notePort(folder, name, portOf(url));
+    } catch (error) {
+      this.#logger.warn({ err: error }, `${title} may have another port after the next start`);
+    }
+  }
+
+  /** Writes a line of the service's log to the broker's log. */
+  #relay(line: string): void {
+    if (!line.startsWith('{"level":')) {
+      if (this.#lastWords === null) return this.#logger.error({}, line);
+      this.#lastWords.push(line);
+      if (this.#lastWords.length > lastWordsMax) this.#lastWords.shift();
+      return;
+    }
+    const { err, level, logger: name, msg, time: _time, ...fields } = JSON.parse(line) as LogLine;
+    const error = err === undefined ? {} : { err: typeof err === "string" ? err : errorOf(err) };
+    const method = level >= 50 ? "error" : level >= 40 ? "warn" : level >= 30 ? "info" : "debug";
+    this.#relayed.child({ logger: name })[method]({ ...fields, ...error }, msg);
+  }
+}
+
+/** The port in a service's address. `URL` would leave out 80 and 443. */
+const portOf = (url: string): number => Number(url.slice(url.lastIndexOf(":") + 1));
+
+function errorOf({
+  message,
+  stack,
+  type,
+}: {
+  readonly type: string;
+  readonly message: string;
+  readonly stack: string;
+}): Error {
+  return Object.assign(new Error(message), { name: type, stack });
+}

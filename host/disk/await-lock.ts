@@ -1,0 +1,16 @@
+// Takes a lock file whose holder may be about to end, such as a process whose parent was just killed.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { DiskLock } from "@blumfeld/core/base";
+import { takeLock } from "./file-lock.ts";
+
+const retryMs = 50;
+
+/** Takes the exclusive lock file at `path`. Resolves with null if another process still holds it after `waitMsMax`. */
+export async function awaitLock(path: string, waitMsMax: number): Promise<DiskLock | null> {
+  const endMs = performance.now() + waitMsMax;
+  for (;;) {
+    const lock = takeLock(path);
+    if (lock !== null || performance.now() >= endMs) return lock;
+    await sleep(retryMs);
+  }
+}
