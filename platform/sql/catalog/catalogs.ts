@@ -74,9 +74,11 @@ export class Catalogs implements TableLookup {
   readonly temporaryFunctions = new Map<string, CatalogFunction>();
   readonly systemFunctions = new Map<string, CatalogFunction>();
   /** Topics that are tables without CREATE TABLE. They belong to the default database. A table that was created there with the same name hides the topic. */
-  readonly topics: { names: readonly string[]; readonly tables: Map<string, CatalogTable> } = {
-    names: [],
-    tables: new Map(),
+  readonly topics = {
+    names: [] as readonly string[],
+    tables: new Map<string, CatalogTable>(),
+    /** The topics with changes of a table. For each statement, `tables` gets one of their two tables. */
+    ofChanges: new Map<string, { readonly rows: CatalogTable; readonly records: CatalogTable }>(),
   };
   currentCatalog = defaultCatalogName;
   currentDatabase = defaultDatabaseName;

@@ -1,12 +1,18 @@
 // Finds the columns of topics whose records have their schema in a Schema Registry.
+import { DataError, type Schema } from "@blumfeld/connect";
+import { registeredData } from "@blumfeld/connect/registered-data";
 import { RegistryCallError, RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
 import { readIndexes } from "@blumfeld/registry/framing";
 import { type AvroSchema, avroFormat, type ProtobufSchema, protobufFormat } from "@blumfeld/schemas";
 import { SqlError } from "../errors.ts";
 import { columnsOfAvro } from "../formats/avro/columns-of.ts";
+import { rowSchemaOf, schemaIdOf } from "../formats/debezium/debezium-confluent.ts";
+import { sqlTypeOf } from "../formats/debezium/meanings.ts";
 import { columnsOfJsonSchema } from "../formats/json/columns-of.ts";
 import { columnsOfMessage } from "../formats/protobuf/columns-of.ts";
-import type { TopicFormat } from "./topic-tables.ts";
+import { withNullable } from "../types/index.ts";
+import { columnsOfObjects } from "./columns-of-objects.ts";
+import type { RowsFormat, TopicFormat } from "./topic-tables.ts";
 
 /** The address of the registry if the user has named none: that of `blum start --with registry`. */
 const urlDefault = "http://127.0.0.1:8081";
@@ -18,6 +24,13 @@ interface FoundSchema {
   readonly type: "AVRO" | "JSON" | "PROTOBUF";
   readonly text: string;
   readonly references: Parameters<RegistryClient["resolve"]>[0];
+}
+
+/** The names of the fields in a key that JsonConverter has written, with or without its schema. */
+function jsonKeyNames(key: Buffer): readonly string[] {
+  const names = columnsOfObjects([key.toString()])?.map(({ name }) => name) ?? [];
+  if (names.join() !== "schema,payload") return names;
+  return Object.keys((JSON.parse(key.toString()) as { readonly payload: object | null }).payload ?? {});
 }
 
 export class RegisteredSchemas {
@@ -32,13 +45,65 @@ export class RegisteredSchemas {
   }
 
   /** `values`: the newest records' values, in which the schema's id is looked for. Null: the records have no registered schema. */
-  async formatOf(topic: string, values: readonly Buffer[]): Promise<TopicFormat | null> {
+  async formatOf(topic: string, values: readonly Buffer[], keys: readonly Buffer[] = []): Promise<TopicFormat | null> {
     const framed = values.filter((value) => value.length >= prefixBytes && value[0] === 0);
     if (framed.length < values.length || (values.length === 0 && !this.#isNamed)) return null;
     const schema = await this.#found(() => this.#newest(`${topic}-value`, framed));
     if (schema === null) return null;
     const sample = framed.find((value) => value.readInt32BE(1) === schema.id) ?? null;
-    return await this.#tableFormat(schema, sample);
+    const format = await this.#tableFormat(schema, sample);
+    const rows = format && (await this.#rowsFormat(topic, schema, sample, values.length === 0 ? null : keys));
+    return format && rows ? { ...format, rows } : format;
+  }
+
+  /**
+   * Describes the table whose changes a topic has. Null: its records are not Debezium's messages. `keys`: the newest
+   * records' keys; null if the topic is empty.
+   */
+  async #rowsFormat(
+    topic: string,
+    schema: FoundSchema,
+    sample: Buffer | null,
+    keys: readonly Buffer[] | null,
+  ): Promise<RowsFormat | null> {
+    const message = await this.#connectSchema(schema, sample);
+    const fields = message && rowSchemaOf(message)?.fields;
+    if (!fields) return null;
+    const keyNames = await this.#keyNames(topic, keys);
+    const key = keyNames.every((name) => fields.some((field) => field.name === name)) ? keyNames : [];
+    return {
+      columns: fields.map(({ name, schema: own }) => ({
+        name,
+        type: withNullable(sqlTypeOf(own), !key.includes(name)),
+      })),
+      key,
+      options: [
+        ["format", "debezium-confluent"],
+        ["debezium-confluent.schema-id", `${schema.id}`],
+        // A stored job then finds the session's registry even if that has moved to another address.
+        ...(this.#isNamed ? [] : [["debezium-confluent.url", this.#url] as const]),
+      ],
+    };
+  }
+
+  /** The names of the fields in a topic's keys, which have a registered schema or are JSON. */
+  async #keyNames(topic: string, keys: readonly Buffer[] | null): Promise<readonly string[]> {
+    const framed = keys?.filter((key) => schemaIdOf(key) !== null) ?? [];
+    if (keys !== null && framed.length === 0) return keys.length === 0 ? [] : jsonKeyNames(keys.at(-1)!);
+    const schema = await this.#found(() => this.#newest(`${topic}-key`, framed));
+    const sample = framed.find((key) => schemaIdOf(key) === schema?.id) ?? null;
+    return (schema && (await this.#connectSchema(schema, sample)))?.fields?.map(({ name }) => name) ?? [];
+  }
+
+  /** Null: the schema has a part that Connect has no type for, so no converter has written it. */
+  async #connectSchema({ references, text, type }: FoundSchema, sample: Buffer | null): Promise<Schema | null> {
+    const resolved = await this.#client.resolve(references);
+    try {
+      return registeredData(type, text, resolved).schemaOf(sample?.subarray(prefixBytes) ?? null);
+    } catch (error) {
+      if (error instanceof DataError) return null;
+      throw error;
+    }
   }
 
   /** Finds the newest schema in a topic's records, which is the one with the highest id. If the topic is empty, finds the newest schema of its subject. */

@@ -15,6 +15,20 @@ const sampleMsMax = 5_000;
 export interface TopicFormat {
   readonly columns: readonly Field[];
   readonly options: readonly (readonly [name: string, value: string])[];
+  /** Set if the records are changes of a database's table: how the rows of that table are read. */
+  readonly rows?: RowsFormat;
+}
+
+export interface RowsFormat extends TopicFormat {
+  /** The columns of the primary key. Empty if there is none. */
+  readonly key: readonly string[];
+}
+
+export interface TablesOfTopic {
+  /** The table with a row for each record. */
+  readonly records: CatalogTable;
+  /** The table whose changes the records are. Null if they are not changes. */
+  readonly rows: CatalogTable | null;
 }
 
 export class TopicTables {
@@ -36,13 +50,18 @@ export class TopicTables {
     return (await admin.listTopics()).map(({ name }) => name).filter((name) => !name.startsWith("__"));
   }
 
-  /** Makes the table for a topic. Null if there is no such topic. */
-  async table(topic: string): Promise<CatalogTable | null> {
+  /** Makes the tables for a topic. Null if there is no such topic. */
+  async tables(topic: string): Promise<TablesOfTopic | null> {
     if (!(await this.names()).includes(topic)) return null;
     const { options } = consumerOptionsFromProperties(this.#properties);
     await using consumer = new Consumer({ ...options, autoCommit: false });
-    const values = await sampled(consumer, topic);
-    const format = (await this.#schemas.formatOf(topic, values)) ?? plainFormat(values);
+    const { keys, values } = await sampled(consumer, topic);
+    const format = (await this.#schemas.formatOf(topic, values, keys)) ?? plainFormat(values);
+    const { rows } = format;
+    return { records: this.#table(topic, format, []), rows: rows ? this.#table(topic, rows, rows.key) : null };
+  }
+
+  #table(topic: string, format: TopicFormat, key: readonly string[]): CatalogTable {
     const properties = Object.entries(this.#properties).map(([name, value]): [string, string] => [
       `properties.${name}`,
       value,
@@ -51,7 +70,7 @@ export class TopicTables {
       kind: "table",
       columns: format.columns,
       watermark: null,
-      primaryKey: null,
+      primaryKey: key.length === 0 ? null : { name: `PK_${key.join("_")}`, columns: key },
       partitionKeys: [],
       distribution: null,
       options: new Map([
@@ -78,12 +97,14 @@ function plainFormat(values: readonly Buffer[]): TopicFormat {
   };
 }
 
-/** The values of a topic's newest records. */
-async function sampled(consumer: Consumer, topic: string): Promise<Buffer[]> {
+/** The values of a topic's newest records, and the keys of those that have both. */
+async function sampled(consumer: Consumer, topic: string): Promise<{ keys: Buffer[]; values: Buffer[] }> {
+  const keys: Buffer[] = [];
+  const values: Buffer[] = [];
   const partitions = (await consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition }));
   const [firsts, ends] = await Promise.all([consumer.beginningOffsets(partitions), consumer.endOffsets(partitions)]);
   const read = ends.filter(({ offset }, i) => offset > firsts[i]!.offset);
-  if (read.length === 0) return [];
+  if (read.length === 0) return { keys, values };
   const first = (partition: number) => firsts.find((each) => each.partition === partition)!.offset;
   consumer.assign(
     read.map(({ offset, partition }) => ({
@@ -92,13 +113,16 @@ async function sampled(consumer: Consumer, topic: string): Promise<Buffer[]> {
       startAt: { offset: Math.max(first(partition), offset - sampledRecordCount) },
     })),
   );
-  const values: Buffer[] = [];
   const signal = AbortSignal.timeout(sampleMsMax);
   for await (const batch of consumer.batches({
     signal,
     until: read.map(({ offset, partition }) => ({ topic, partition, offset })),
   })) {
-    for (const { value } of batch) if (value !== null) values.push(Buffer.from(value as Uint8Array));
+    for (const { key, value } of batch) {
+      if (value === null) continue;
+      values.push(Buffer.from(value as Uint8Array));
+      if (key !== null) keys.push(Buffer.from(key as Uint8Array));
+    }
   }
-  return values;
+  return { keys, values };
 }

@@ -12,6 +12,13 @@ export interface ConnectedTable {
   readonly columns: readonly ConnectedColumn[];
   /** The columns of the primary key, as indexes of `columns`. Empty if the table has none. */
   readonly primaryKey: readonly number[];
+  /**
+   * Set if the job keeps the table's rows by their primary key, and applies the source's changes to them. The source may
+   * then repeat changes, and leave out old rows. `ttlMs` is `table.exec.state.ttl`.
+   */
+  readonly applied?: { readonly readsFromBeginning: boolean; readonly ttlMs: number };
+  /** For a table that is written: whether the query also updates or deletes rows. */
+  readonly getsUpdates?: boolean;
 }
 
 export interface ConnectedColumn {
@@ -27,6 +34,11 @@ export interface Abilities {
   readonly sends: readonly RowKind[] | null;
   /** Whether a deleted row that is read has values only in the columns of the primary key. */
   readonly deletesByKey: boolean;
+  /**
+   * Set if the source is change data capture, which sends a stretch of changes again after a crash.
+   * `readsFromBeginning`: whether a new job gets all changes that the other system has.
+   */
+  readonly repeats?: { readonly readsFromBeginning: boolean };
   /** Whether reading the table comes to an end by itself. Otherwise it goes on until the job is stopped. */
   readonly isBounded: boolean;
   /** The kinds of changes that can be written into the table. Null: the table cannot be written. */
@@ -87,6 +99,11 @@ export interface SinkHost extends ConnectorHost {
   readonly jobId: string;
   /** The number of this sink among the sinks of the job. */
   readonly number: number;
+  /**
+   * Takes a checkpoint before its time. The promise does not reject: a failure ends the run. Null: no checkpoint can be
+   * taken now. Missing: the job takes no checkpoint before its end.
+   */
+  readonly checkpointEarly?: (() => Promise<void> | null) | undefined;
   /** Returns the object that the job's sinks share under this name, such as the writer of a Kafka transaction. The first call creates it. */
   shared<Shared>(name: string, create: () => Shared): Shared;
 }

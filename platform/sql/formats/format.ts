@@ -26,6 +26,8 @@ export interface FormatTable {
   dropped(reason: string, sample: string): void;
   /** Called for each value that does not fit its column and is read as another one, such as null. Missing if the table is only checked or written. */
   changed?(reason: string, sample: string): void;
+  /** The columns of the primary key, if the job applies the changes to the rows by it. An update then needs no old row. */
+  readonly appliedKey?: readonly string[] | undefined;
 }
 
 /** Receives each row that a reader finds. One record can give several rows. */
@@ -39,6 +41,8 @@ export interface RowReader {
   read(bytes: Buffer | null, take: RowTaker): void;
   /** Fetches what `read` will need for these bytes, such as a schema from the Schema Registry. Null: everything is there. */
   prepare?(bytes: Buffer): Promise<void> | null;
+  /** Reads the key of a record without a value as a delete. Used only if the table has `appliedKey`. */
+  readonly tombstones?: RowReader;
 }
 
 export interface RowWriter {
@@ -55,6 +59,8 @@ export interface Format {
    * The kinds of row changes that the format can read: only INSERT, or also UPDATE and DELETE for the formats of change data capture, such as `debezium-json`.
    */
   readonly kinds: readonly RowKind[];
+  /** Whether the writers of this format send a stretch of changes again after a crash, as Debezium does. Default: false. */
+  readonly mayRepeat?: boolean;
   /** The metadata columns that the format offers, by their keys. */
   readonly metadata: ReadonlyMap<string, SqlType>;
   /** Checks the options. Throws a `SqlError` that names every wrong one. */

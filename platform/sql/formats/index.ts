@@ -4,6 +4,7 @@ import { avroConfluent } from "./avro/avro-confluent.ts";
 import { avroFormat } from "./avro/avro-format.ts";
 import { debeziumAvroConfluent } from "./avro/debezium-avro-confluent.ts";
 import { csvFormat } from "./csv/csv-format.ts";
+import { debeziumConfluent } from "./debezium/debezium-confluent.ts";
 import type { Format } from "./format.ts";
 import { canalJson, debeziumJson, maxwellJson, oggJson } from "./json/change-formats.ts";
 import { jsonConfluent } from "./json/json-confluent.ts";
@@ -27,6 +28,7 @@ export const formatsWith = (registry: SessionRegistry): readonly Format[] => [
   avroFormat,
   avroConfluent(registry),
   debeziumAvroConfluent(registry),
+  debeziumConfluent(registry),
   protobufFormat,
   protobufConfluent(registry),
   jsonConfluent(registry),

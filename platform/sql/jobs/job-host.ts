@@ -36,7 +36,8 @@ export const plannedSubtask = (
 ): PlannedSubtask => ({
   index,
   count,
-  isReadByAll: (table) => connectors.readsInParallel(table),
+  // The rows to which changes are applied are kept in one place, because a key can move to another partition.
+  isReadByAll: (table) => table.applied === undefined && connectors.readsInParallel(table),
   isStateOnDisk: isStateOnDisk === true && isBatch !== true,
 });
 

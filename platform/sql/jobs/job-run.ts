@@ -10,7 +10,7 @@ import {
   takeStateChanges,
 } from "@blumfeld/flow/rows";
 import type { StateStore } from "@blumfeld/state";
-import type { Sink } from "../connectors/connector.ts";
+import type { Sink, SinkHost } from "../connectors/connector.ts";
 import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import { type Checkpoint, Checkpoints } from "./checkpoints.ts";
@@ -26,7 +26,7 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly name: string;
   readonly store: StateStore;
   readonly forms: ObjectForms;
-  readonly openSink: (sink: PlannedSink, number: number) => Sink;
+  readonly openSink: (sink: PlannedSink, number: number, host: Pick<SinkHost, "checkpointEarly">) => Sink;
   readonly logger: Logger;
   /** The setting `execution.checkpointing.interval`. 0: the only checkpoint is the one at the end of the job. */
   readonly checkpointIntervalMs: number;
@@ -107,6 +107,11 @@ export class JobRun {
     return this.#progress;
   }
 
+  /** Whether the job takes checkpoints before its end. */
+  get #hasCheckpoints(): boolean {
+    return this.#options.checkpointIntervalMs > 0 && this.#options.isBatch !== true;
+  }
+
   get #figures(): SubtaskFigures {
     return (this.#others?.figures ?? []).reduce(sumOfFigures, figuresOf(this.#options.plan, this.#own));
   }
@@ -154,13 +159,12 @@ export class JobRun {
   }
 
   async #run(): Promise<RunEnd> {
-    const { checkpointIntervalMs, isBatch, timers } = this.#options;
+    const { checkpointIntervalMs, timers } = this.#options;
     const { signal } = this.#abort;
     let timer: TimerHandle | null = null;
     try {
       const savedOf = await this.#open();
-      if (checkpointIntervalMs > 0 && isBatch !== true)
-        timer = repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn());
+      if (this.#hasCheckpoints) timer = repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn());
       await Promise.all([this.#own.run(savedOf), this.#others?.untilAllIsRead()]);
       this.#hasReadAll = true;
       await this.#inTurn(() => this.#checkpoint(null, true));
@@ -192,7 +196,12 @@ export class JobRun {
         fail: (error) => this.fail(error),
         receive: (from, message) => this.#own.receive(from, message),
       });
-    await unlessAborted(this.#sinks.open(openSink), signal);
+    const checkpointEarly = () => (this.#own.undividedTable === undefined ? this.#checkpointInTurn() : null);
+    const host = this.#hasCheckpoints ? { checkpointEarly } : {};
+    await unlessAborted(
+      this.#sinks.open((sink, number) => openSink(sink, number, host)),
+      signal,
+    );
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
     if (this.#own.memory.isOnDisk) keepStatesOnDisk(plan.operators, store, forms, this.#checkpoints.operatorNumber);
     this.#own.openSources(plan.sources.keys());

@@ -337,9 +337,10 @@ export class RunningJob {
       forms,
       openSource: (source) =>
         source.open?.(host) ?? connectors.of(source.table).source!(source.table, source.columns, host),
-      openSink: (sink, number) => {
-        if (sink.open !== undefined) return sink.open(ofSink(number));
-        return sink.table === null ? this.#results! : connectors.of(sink.table).sink!(sink.table, ofSink(number));
+      openSink: (sink, number, ofRun) => {
+        const sinkHost = { ...ofSink(number), ...ofRun };
+        if (sink.open !== undefined) return sink.open(sinkHost);
+        return sink.table === null ? this.#results! : connectors.of(sink.table).sink!(sink.table, sinkHost);
       },
       host,
       clock,

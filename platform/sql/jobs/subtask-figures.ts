@@ -1,4 +1,5 @@
 // What each subtask knows about the progress of its job, and how that adds up to the job's status.
+import { ApplyChanges } from "@blumfeld/flow/rows";
 import type { PlanStep, RunnablePlan } from "./runnable-plan.ts";
 import type { SourceProgress } from "./source-feed.ts";
 import type { SubtaskRun } from "./subtask-run.ts";
@@ -14,7 +15,7 @@ export interface SubtaskFigures {
 export const figuresOf = (plan: RunnablePlan, { sources }: SubtaskRun): SubtaskFigures => ({
   sources: new Map([...sources].map(([place, { feed }]) => [place, feed.progress])),
   steps: plan.steps?.() ?? [],
-  watermarks: plan.operators.map(({ watermark }) => watermark),
+  watermarks: plan.operators.filter((each) => !(each instanceof ApplyChanges)).map(({ watermark }) => watermark),
 });
 
 /** Adds the figures of another subtask to `sum`, which began with those of the first one. */

@@ -13,6 +13,8 @@ export function explainPlan(root: PhysicalNode, isStreaming: boolean, sendsBefor
   const visit = (node: PhysicalNode, isAsked: boolean, first: string, rest: string): void => {
     if (node.name === "") return visit(node.inputs[0]!, node.needsBefore(0, isAsked), first, rest);
     const details = node.details.map(([name, value]) => `${name}=[${value}]`);
+    const table = node.source?.kind === "table" ? node.source.table : null;
+    if (table?.applied) details.push(`appliedBy=[${table.primaryKey.map((at) => table.columns[at]!.name).join(", ")}]`);
     if (isStreaming) details.push(`changelogMode=[${modeOf(node, isAsked && !isInsertOnly(node.changes))}]`);
     lines.push(`${first}${node.name}(${details.join(", ")})`);
     for (const [at, input] of node.inputs.entries()) {

@@ -15,7 +15,9 @@ import { createJob, type Job, type JobHost, type PlannedOutput } from "./build/j
 import { explainPlan } from "./explain.ts";
 import { growingStateWarnings } from "./growing-state.ts";
 import type { LogicalNode } from "./logical/node.ts";
+import { isInsertOnly } from "./physical/node.ts";
 import { planSteps } from "./physical/plan-steps.ts";
+import { repeatWarnings } from "./repeated-changes.ts";
 import { resolveStatementQuery } from "./resolve/query.ts";
 import { findRanks } from "./rules/find-ranks.ts";
 import { mergeWindows } from "./rules/merge-windows.ts";
@@ -32,7 +34,7 @@ export type { Job, JobHost } from "./build/job.ts";
 export interface Plan {
   /** The text of EXPLAIN. */
   explain(): string;
-  /** What the user should know before the query starts, as sentences: which steps keep more and more state. */
+  /** What the user should know before the query starts, as sentences: for example, which steps keep more and more state. */
   readonly warnings: readonly string[];
   /**
    * Describes the state that the query's steps keep. A job can use stored state only if this description has not changed. `ofTable` returns the description for
@@ -59,11 +61,17 @@ const planOf = (
   sendsBefore: boolean,
 ): Plan => ({
   warnings: settings.isStreaming
-    ? growingStateWarnings(
-        outputs.map(({ step }) => step),
-        (table) => abilities(table).isBounded,
-        settings.stateTtlMs > 0,
-      )
+    ? [
+        ...repeatWarnings(
+          outputs.map(({ step }) => step),
+          (table) => settings.appliesChanges && abilities(table).repeats !== undefined,
+        ),
+        ...growingStateWarnings(
+          outputs.map(({ step }) => step),
+          (table) => abilities(table).isBounded,
+          settings.stateTtlMs > 0,
+        ),
+      ]
     : [],
   explain: () =>
     `== Optimized Physical Plan ==\n${outputs.map(({ step }) => explainPlan(step, settings.isStreaming, sendsBefore)).join("\n\n")}\n`,
@@ -98,7 +106,8 @@ export function planInserts(nodes: readonly InsertNode[], context: PlanContext):
     const insert = resolveInsert(node, context);
     checkWatermarks(insert);
     const step = planSink(insert, planSteps(optimize(insert.query, context), context), context);
-    return { step, table: connectedTable(insert.path, insert.table, "write") };
+    const getsUpdates = !isInsertOnly(step.inputs[0]!.changes);
+    return { step, table: { ...connectedTable(insert.path, insert.table, "write"), getsUpdates } };
   });
   return planOf(outputs, context, false);
 }

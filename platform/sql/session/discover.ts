@@ -1,24 +1,47 @@
 // Before a statement runs, looks for the tables that it names but nobody has created: if the session's cluster has a topic of this name, the topic becomes a
 // table.
+import type { CatalogTable } from "../catalog/table.ts";
 import type { TopicTables } from "../catalog/topic-tables.ts";
 import type { Statement } from "../syntax/statements.ts";
 import type { QueryNode } from "../syntax/tree.ts";
 import type { Session } from "./session.ts";
 
-export async function discoverTopics(topics: TopicTables, statement: Statement, { state }: Session): Promise<void> {
-  const { catalogs, settings } = state;
+/** After a topic's name, this asks for a row for each record, even if the records are changes of a table. */
+const recordsSuffix = "$records";
+
+export async function discoverTopics(topics: TopicTables, statement: Statement, session: Session): Promise<void> {
+  const { catalogs, settings } = session.state;
   if (statement.kind === "show" && statement.objects === "tables" && statement.from === null) {
     catalogs.topics.names = await topics.names();
     return;
   }
+  // In batch mode a query must end, so it reads only the records that are there when it starts.
+  const isBatch = settings.get("execution.runtime-mode")?.toLowerCase() === "batch";
+  const bounded = (table: CatalogTable): CatalogTable =>
+    isBatch ? { ...table, options: new Map([...table.options, ["scan.bounded.mode", "latest-offset"]]) } : table;
   for (const name of tableNames(statement)) {
     if (catalogs.find([name]) !== null && !catalogs.topics.tables.has(name)) continue;
-    const table = await topics.table(name);
-    if (table === null) continue;
-    // In batch mode a query must end, so it reads only the records that are there when it starts.
-    const isBatch = settings.get("execution.runtime-mode")?.toLowerCase() === "batch";
-    const options = new Map([...table.options, ...(isBatch ? [["scan.bounded.mode", "latest-offset"] as const] : [])]);
-    catalogs.topics.tables.set(name, { ...table, options });
+    const wantsRecords = name.endsWith(recordsSuffix);
+    const found = await topics.tables(wantsRecords ? name.slice(0, -recordsSuffix.length) : name);
+    if (found === null) continue;
+    const records = bounded(found.records);
+    catalogs.topics.tables.set(name, records);
+    if (found.rows === null || wantsRecords) catalogs.topics.ofChanges.delete(name);
+    else catalogs.topics.ofChanges.set(name, { records, rows: bounded(found.rows) });
+  }
+  chooseTables(statement, session);
+}
+
+/**
+ * A topic with changes stands for the rows of their table. It stands for its records in a statement that is valid only
+ * then, such as one that names `after` and `op`, or one that writes into the topic.
+ */
+function chooseTables(statement: Statement, session: Session): void {
+  const { ofChanges, tables } = session.state.catalogs.topics;
+  if (ofChanges.size === 0) return;
+  for (const choice of ["rows", "records", "rows"] as const) {
+    for (const [name, both] of ofChanges) tables.set(name, both[choice]);
+    if (session.canPlan(statement)) return;
   }
 }
 

@@ -184,6 +184,23 @@ export class Session {
     return this.#planner.columns(query, this.state);
   }
 
+  /** Whether the queries in a statement are valid with the present tables. Changes nothing. */
+  canPlan(statement: Statement): boolean {
+    const planner = this.#planner;
+    try {
+      if (statement.kind === "explain") return this.canPlan(statement.statement);
+      if (statement.kind === "insert") planner.inserts([statement], this.state);
+      else if (statement.kind === "statementSet") planner.inserts(statement.inserts, this.state);
+      else if (statement.kind === "endStatementSet") planner.inserts(this.state.statementSet ?? [], this.state);
+      else if (statement.kind === "query") planner.query(statement.query, this.state);
+      else if ("query" in statement && statement.query) planner.columns(statement.query, this.state);
+      return true;
+    } catch (error) {
+      if (error instanceof SqlError) return false;
+      throw error;
+    }
+  }
+
   #insert(statement: StatementOf<"insert">): StatementResult {
     const set = this.state.statementSet;
     const plan = this.#planner.inserts([statement], this.state);

@@ -1,7 +1,9 @@
 // Makes the job of a program with data streams. Queries in such a program are part of the same job: they read its streams as tables, and their results are
 // streams. So one checkpoint covers the whole program.
+
 import { AssignTimestamps, AwaitElements, type Element, ElementOperator } from "@blumfeld/flow/elements";
 import {
+  ApplyChanges,
   endOfInput,
   JoinedSplits,
   type Row,
@@ -190,7 +192,9 @@ class JobAssembly {
   }
 
   finish(sinks: readonly PlannedSink[]): RunnablePlan {
-    const operators = this.#stateful;
+    // State is stored under an operator's index. Checkpoints of earlier versions have no ApplyChanges, so these come last.
+    const rankOf = (operator: RowOperator): number => Number(operator instanceof ApplyChanges);
+    const operators = this.#stateful.toSorted((one, other) => rankOf(one) - rankOf(other));
     const clocked = this.#clocked;
     const queries = this.#queries;
     const awaiting = clocked.filter((each) => each instanceof AwaitElements);

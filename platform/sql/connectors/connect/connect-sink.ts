@@ -58,7 +58,7 @@ export class ConnectSink implements Sink {
   async #open(prepared: Uint8Array | null): Promise<void> {
     const { config, connector } = this.#options;
     const { logger, name } = { logger: this.#host.logger, name: this.#host.jobName };
-    this.#offset = prepared === null ? 0 : Number(Buffer.from(prepared).toString());
+    this.#offset = prepared === null ? 0 : Number(Buffer.from(prepared).toString()) || 0;
     this.#running = await startConnector(connector, config, logger, name);
     this.#task = await connector.startTask({
       connector: name,

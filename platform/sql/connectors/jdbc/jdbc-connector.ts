@@ -6,6 +6,7 @@ import { ConnectSink } from "../connect/connect-sink.ts";
 import type { Connector } from "../connector.ts";
 import { jdbcTable } from "./jdbc-options.ts";
 import { JdbcLookUp, jdbcSource } from "./jdbc-reader.ts";
+import { WriteAheadSink } from "./write-ahead-sink.ts";
 
 const changes: readonly RowKind[] = [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete];
 
@@ -34,10 +35,11 @@ export const jdbc: Connector = {
       ...(hasKey ? { "insert.mode": "upsert", "delete.enabled": "true", "pk.mode": "record_key" } : {}),
     };
     const connector = jdbcSink as unknown as SinkConnector;
-    return new ConnectSink(
+    const sink = new ConnectSink(
       table,
       { connector, config, topic: table.path[2], batchRows, retriesMax: sinkRetriesMax },
       host,
     );
+    return hasKey && table.getsUpdates === true ? new WriteAheadSink(sink, table, batchRows, host) : sink;
   },
 };

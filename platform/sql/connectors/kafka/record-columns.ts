@@ -108,7 +108,7 @@ export function columnPlaces(table: ConnectedTable, options: KafkaTableOptions, 
 export function formatTable(
   columns: readonly FormatColumn[],
   options: ReadonlyMap<string, string>,
-  rest: Pick<FormatTable, "changed" | "dropped" | "isKey" | "timeZone" | "topic">,
+  rest: Pick<FormatTable, "appliedKey" | "changed" | "dropped" | "isKey" | "timeZone" | "topic">,
 ): FormatTable {
   return { columns, options, ...rest };
 }

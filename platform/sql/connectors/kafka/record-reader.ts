@@ -1,7 +1,7 @@
 // Turns Kafka records into rows with the columns that a query reads.
 import type { MessageBatch } from "@blumfeld/client";
 import type { RecordCursor } from "@blumfeld/core/model";
-import { type RowInput, type RowKind, rowKinds } from "@blumfeld/flow/rows";
+import { asTombstone, type RowInput, type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import type { Format, RowReader } from "../../formats/format.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost } from "../connector.ts";
@@ -25,6 +25,8 @@ export class RecordReader implements BatchReader {
   readonly #parts: readonly Part[];
   readonly #key: RowReader | null;
   readonly #value: RowReader;
+  /** Reads the key of a record without a value. In a compacted topic, such a record may be all that is left of a delete. */
+  readonly #tombstones: RowReader | null;
   /** Whether the query reads only columns of the record's value. Then the rows of the value's reader are passed on as they are. */
   readonly #isPlain: boolean;
 
@@ -57,10 +59,13 @@ export class RecordReader implements BatchReader {
       fromKey.length === 0 || formats.key === null
         ? null
         : formats.key.reader(formatTable(places.keyColumns, options.key!.options, { ...rest, isKey: true }), fromKey);
+    const appliedKey = table.applied && table.primaryKey.map((column) => table.columns[column]!.name);
     this.#value = formats.value.reader(
-      formatTable(places.valueColumns, options.value.options, { ...rest, isKey: false }),
+      formatTable(places.valueColumns, options.value.options, { ...rest, appliedKey, isKey: false }),
       fromValue,
     );
+    const hasKeyInValue = table.primaryKey.every((column) => places.inValue[column]! >= 0);
+    this.#tombstones = (table.applied && hasKeyInValue && this.#value.tombstones) || null;
     this.#isPlain = !options.isUpsert && this.#parts.every(({ from }) => from === "value");
   }
 
@@ -72,7 +77,8 @@ export class RecordReader implements BatchReader {
     while (cursor.next() && cursor.offset < until) {
       const { key, value } = cursor;
       const forKey = key === null ? null : (this.#key?.prepare?.(key) ?? null);
-      const forValue = value === null ? null : (this.#value.prepare?.(value) ?? null);
+      const forValue =
+        (value === null ? key && this.#tombstones?.prepare?.(key) : this.#value.prepare?.(value)) ?? null;
       if (forKey !== null) waits.push(forKey);
       if (forValue !== null) waits.push(forValue);
     }
@@ -93,6 +99,7 @@ export class RecordReader implements BatchReader {
         if (this.#isPlain) {
           const { value } = cursor;
           if (value !== null) this.#value.read(value, take);
+          else this.#tombstones?.read(cursor.key, take);
         } else this.#readParts(cursor, place, take);
       } catch (error) {
         throw new Error(`${topic}-${partition}, offset ${offset}: ${(error as Error).message}`, { cause: error });
@@ -110,6 +117,7 @@ export class RecordReader implements BatchReader {
     const { value } = cursor;
     if (value === null) {
       if (this.#isUpsert) take(rowKinds.delete, this.#row(cursor, place, key, []));
+      this.#tombstones?.read(cursor.key, (kind, row) => take(kind, asTombstone(this.#row(cursor, place, key, row))));
       return;
     }
     this.#value.read(value, (kind, row) =>

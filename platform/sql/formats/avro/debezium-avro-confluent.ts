@@ -1,11 +1,15 @@
 // The format `debezium-avro-confluent`: Debezium's messages as Avro records. Each begins with the id of its schema, which is in a Schema Registry.
+import type { Schema } from "@blumfeld/connect";
+import { registeredData } from "@blumfeld/connect/registered-data";
 import { rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import { type Field, stringType } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
-import type { Format, FormatTable } from "../format.ts";
-import { debeziumChanges } from "../json/change-formats.ts";
-import type { SessionRegistry } from "../registry/registry-options.ts";
+import { changeCounter } from "../base/changed-values.ts";
+import { debeziumChanges } from "../debezium/changes.ts";
+import { MessageReader } from "../debezium/debezium-confluent.ts";
+import type { Format, FormatTable, RowReader } from "../format.ts";
+import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
 import { avroConfluent } from "./avro-confluent.ts";
 
 const name = "debezium-avro-confluent";
@@ -25,29 +29,50 @@ function messageTable(table: FormatTable, columns: readonly Field[]): FormatTabl
 
 const messageColumns = [0, 1, 2];
 
+/** Reads messages that no converter of Kafka Connect has written, such as those of Flink, by Avro's own rules. */
+function plainReader(messages: Format, table: FormatTable, wanted: readonly number[]): RowReader {
+  const columns = wanted.map((place) => table.columns[place]!);
+  const reader = messages.reader(messageTable(table, columns), messageColumns);
+  return {
+    ...reader,
+    read(bytes, take) {
+      reader.read(bytes, (_kind, [before, after, op]) => {
+        try {
+          debeziumChanges({ before, after, op }, take, table);
+        } catch (error) {
+          if (error instanceof SqlError) throw error;
+          throw new SqlError("run", `a record cannot be read as ${name}: ${(error as Error).message}`);
+        }
+      });
+    },
+  };
+}
+
+/** The schema of the rows in the option `schema`. */
+const declaredRows = (text: string): Schema | null =>
+  registeredData("AVRO", text, [])
+    .schemaOf(null)
+    .fields?.find((field) => field.name === "after")?.schema ?? null;
+
 export function debeziumAvroConfluent(session: SessionRegistry): Format {
   const messages = avroConfluent(session, name);
   return {
     name,
     kinds: [rowKinds.insert, rowKinds.updateBefore, rowKinds.updateAfter, rowKinds.delete],
+    mayRepeat: true,
     metadata: new Map(),
     check: (table) => messages.check(messageTable(table, table.columns)),
     reader(table, wanted) {
-      const columns = wanted.map((place) => table.columns[place]!);
-      const reader = messages.reader(messageTable(table, columns), messageColumns);
-      return {
-        ...reader,
-        read(bytes, take) {
-          reader.read(bytes, (_kind, [before, after, op]) => {
-            try {
-              debeziumChanges({ before, after, op }, take);
-            } catch (error) {
-              if (error instanceof SqlError) throw error;
-              throw new SqlError("run", `a record cannot be read as ${name}: ${(error as Error).message}`);
-            }
-          });
-        },
-      };
+      const { connection, schema } = registryOptions(name, table, session);
+      return new MessageReader(table, wanted, {
+        format: name,
+        connection,
+        schemaId: null,
+        declared: schema === null ? null : declaredRows(schema),
+        // As in Flink, a value that does not fit its declared column does not fail the job. It is counted.
+        onMisfit: (column, shown, substitute) => changeCounter(table, column.name, column.type, substitute)(shown),
+        other: { takes: (text) => !text.includes('"connect.name"'), reader: plainReader(messages, table, wanted) },
+      });
     },
     writer(table) {
       const writer = messages.writer!(messageTable(table, table.columns));

@@ -24,6 +24,7 @@ export interface MessageMetadata {
 
 export interface ChangeFormat {
   readonly name: string;
+  readonly mayRepeat?: boolean;
   readonly metadata: Readonly<Record<string, MessageMetadata>>;
   /**
    * Rows are made from some fields of a message. Returns a reader for each of these fields, by the name of the field. The readers are made from those in
@@ -42,7 +43,7 @@ export interface ChangeFormat {
   /** The name of the record's field that the message is in. Null: the whole record is the message. */
   inside?(options: FormatOptions): string | null;
   /** Calls `take` for each row change that a message stands for. */
-  changes(message: Message, take: RowTaker): void;
+  changes(message: Message, take: RowTaker, table: FormatTable): void;
   /** The fields of the message that this format writes for a row. `row` is the type of the row. */
   written(row: SqlType): readonly Field[];
   write(row: Row, isRemoval: boolean): Row;
@@ -54,6 +55,17 @@ export const unknownChange = (field: string, value: Value | undefined): BadValue
   new BadValue(
     `the field "${field}" is ${value === undefined ? "missing" : `'${String(value)}', which says nothing about a row`}`,
   );
+
+/** The row before an update or a deletion. Databases send it only if they are configured to; `advice` tells the user how. */
+export function oldRow(row: Value | undefined, advice: string): Row {
+  if (row === undefined || row === null) throw new BadValue(`the row before the change is missing; ${advice}`);
+  return row as Row;
+}
+
+export const newRow = (row: Value | undefined): Row => {
+  if (row === undefined || row === null) throw new BadValue("the row after the change is missing");
+  return row as Row;
+};
 
 /** Reads those fields of a message for which `readers` has a reader, and skips the others. */
 const messageReader =
@@ -139,7 +151,7 @@ function readerFor(format: ChangeFormat, table: FormatTable, wanted: readonly nu
         scanner.load(bytes.toString());
         const message = read(scanner);
         if (message === null) return;
-        format.changes(message, isPlain ? take : (kind, row) => take(kind, complete(message, row)));
+        format.changes(message, isPlain ? take : (kind, row) => take(kind, complete(message, row)), table);
       } catch (error) {
         if (!(error instanceof BadJson || error instanceof BadValue)) throw error;
         refuseRecord(table, { format: format.name, ignoresErrors: shared.read.ignoresErrors }, bytes, error);
@@ -161,6 +173,7 @@ export function changeFormat(format: ChangeFormat): Format {
   return {
     name: format.name,
     kinds: allKinds,
+    mayRepeat: format.mayRepeat === true,
     metadata: new Map(Object.entries(format.metadata).map(([key, { type }]) => [key, type])),
     check(table) {
       opened(

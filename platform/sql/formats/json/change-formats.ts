@@ -16,9 +16,18 @@ import { timestampOf } from "../../values/calendar.ts";
 import type { MapValue, Row, Value } from "../../values/value.ts";
 import type { FormatOptions } from "../base/options.ts";
 import { readTimestamp } from "../base/times.ts";
+import { debeziumChanges } from "../debezium/changes.ts";
 import type { RowTaker } from "../format.ts";
-import { type ChangeFormat, changeFormat, type Message, type MessageMetadata, unknownChange } from "./change-format.ts";
-import { BadValue, type ReadJson } from "./read-values.ts";
+import {
+  type ChangeFormat,
+  changeFormat,
+  type Message,
+  type MessageMetadata,
+  newRow,
+  oldRow,
+  unknownChange,
+} from "./change-format.ts";
+import type { ReadJson } from "./read-values.ts";
 
 const texts = arrayType(stringType);
 const properties = mapType(notNull(stringType), stringType);
@@ -53,37 +62,6 @@ const before = (type: SqlType, word: string): readonly Field[] => [
   { name: word, type: stringType },
 ];
 
-/** The row before an update or a deletion. Databases send it only if they are configured to; `advice` tells the user how. */
-function oldRow(row: Value | undefined, advice: string): Row {
-  if (row === undefined || row === null) throw new BadValue(`the row before the change is missing; ${advice}`);
-  return row as Row;
-}
-
-const newRow = (row: Value | undefined): Row => {
-  if (row === undefined || row === null) throw new BadValue("the row after the change is missing");
-  return row as Row;
-};
-
-const replica = "a table of PostgreSQL needs REPLICA IDENTITY FULL for it";
-
-interface DebeziumMessage {
-  readonly op: Value | undefined;
-  readonly before: Value | undefined;
-  readonly after: Value | undefined;
-}
-
-/** Calls `take` for each row change that a message of Debezium stands for. */
-export function debeziumChanges({ after, before, op }: DebeziumMessage, take: RowTaker): void {
-  if (op === "c" || op === "r") take(rowKinds.insert, newRow(after));
-  else if (op === "u") {
-    const old = oldRow(before, replica);
-    const changed = newRow(after);
-    take(rowKinds.updateBefore, old);
-    take(rowKinds.updateAfter, changed);
-  } else if (op === "d") take(rowKinds.delete, oldRow(before, replica));
-  else throw unknownChange("op", op);
-}
-
 export const debeziumJson = changeFormat({
   name: "debezium-json",
   metadata: {
@@ -105,8 +83,9 @@ export const debeziumJson = changeFormat({
   },
   fields: ({ row, text }) => ({ before: row, after: row, op: text }),
   inside: (options) => (options.boolean("schema-include") ? "payload" : null),
-  changes: (message, take) =>
-    debeziumChanges({ op: message.get("op"), before: message.get("before"), after: message.get("after") }, take),
+  mayRepeat: true,
+  changes: (message, take, table) =>
+    debeziumChanges({ op: message.get("op"), before: message.get("before"), after: message.get("after") }, take, table),
   written: (row) => before(row, "op"),
   write: (row, isRemoval) => (isRemoval ? [row, null, "d"] : [null, row, "c"]),
 });

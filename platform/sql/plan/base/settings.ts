@@ -17,6 +17,8 @@ export interface PlanSettings {
   readonly hasTwoPhases: boolean;
   /** `table.exec.source.cdc-events-duplicate`: whether a source that sends updates and deletes may send some of them twice. */
   readonly sourceRepeatsChanges: boolean;
+  /** Whether the changes of a source that is known to repeat them are applied by key. False only if that setting is false. */
+  readonly appliesChanges: boolean;
   readonly dropsNullInNotNull: boolean;
   readonly lengthEnforcer: "IGNORE" | "TRIM_PAD" | "ERROR";
   readonly nestedEnforcer: "IGNORE" | "ROWS" | "ROWS_AND_COLLECTIONS";
@@ -68,6 +70,7 @@ export function readPlanSettings(settings: ReadonlyMap<string, string>): PlanSet
     miniBatch: hasMiniBatch ? { latencyMs: duration("table.exec.mini-batch.allow-latency", 0), rowsMax } : null,
     hasTwoPhases: choice("table.optimizer.agg-phase-strategy", ["AUTO", "TWO_PHASE", "ONE_PHASE"]) !== "ONE_PHASE",
     sourceRepeatsChanges: flag("table.exec.source.cdc-events-duplicate", false),
+    appliesChanges: flag("table.exec.source.cdc-events-duplicate", true),
     dropsNullInNotNull: choice("table.exec.sink.not-null-enforcer", ["ERROR", "DROP"]) === "DROP",
     lengthEnforcer: choice("table.exec.sink.type-length-enforcer", ["IGNORE", "TRIM_PAD", "ERROR"]),
     nestedEnforcer: choice("table.exec.sink.nested-constraint-enforcer", ["IGNORE", "ROWS", "ROWS_AND_COLLECTIONS"]),

@@ -1,6 +1,7 @@
 // A running query: operators that are connected with each other. Whoever runs it pushes rows and watermarks into its sources, and gets the rows of its sinks.
 // The query itself does no IO and reads no clock.
 import {
+  type ApplyChanges,
   endOfInput,
   JoinedSplits,
   LookUpJoin,
@@ -31,6 +32,7 @@ import { OperatorShapes } from "../operator-shapes.ts";
 import type { Division } from "../physical/division.ts";
 import type { PhysicalNode } from "../physical/node.ts";
 import { OperatorContext } from "../physical/operator-context.ts";
+import { type AppliedChanges, appliedChanges } from "./applied-changes.ts";
 import { valueForms } from "./object-forms.ts";
 import { Placement } from "./placement.ts";
 import { limitsReached } from "./reached-limits.ts";
@@ -116,6 +118,8 @@ class JobBuilder {
   readonly #built = new Map<PhysicalNode, Map<boolean, SentRows>>();
   readonly #steps = new StepFigures();
   readonly #readers: Reader[] = [];
+  /** Their operators come after all others, so that those have the same numbers as in a job without them. */
+  readonly #applied: AppliedChanges[] = [];
   readonly #constants: (readonly [rows: readonly Row[], output: RowInput])[] = [];
   /** Null: the job has one subtask. */
   readonly #placement: Placement | null;
@@ -237,7 +241,10 @@ class JobBuilder {
       byTable.set(key, [...(byTable.get(key) ?? []), reader]);
     }
     return [...byTable.values()].map((readers): PlannedSource => {
-      const columns = [...new Set(readers.flatMap(({ reads }) => reads))].sort((one, other) => one - other);
+      const { table } = readers[0]!;
+      const needed = [...readers.flatMap(({ reads }) => reads), ...(table.applied ? table.primaryKey : [])];
+      const columns = [...new Set(needed)].sort((one, other) => one - other);
+      const applied = table.applied ? this.#apply(table, columns) : null;
       const open = ({ openSplit, reads }: Reader): RowInput => {
         const places = reads.map((index) => columns.indexOf(index));
         const input = openSplit();
@@ -247,9 +254,12 @@ class JobBuilder {
         return picking;
       };
       return {
-        table: readers[0]!.table,
+        table,
         columns,
-        openSplit: () => (readers.length === 1 ? open(readers[0]!) : new SendToAll(readers.map(open))),
+        openSplit() {
+          const input = readers.length === 1 ? open(readers[0]!) : new SendToAll(readers.map(open));
+          return applied?.open(input) ?? input;
+        },
         end() {
           for (const { splits } of readers) splits.end();
         },
@@ -260,8 +270,16 @@ class JobBuilder {
     });
   }
 
+  #apply(table: ConnectedTable, columns: readonly number[]): ApplyChanges {
+    const applied = appliedChanges(table, columns);
+    applied.operator.host = { now: () => this.#host.now(), onDropped() {} };
+    this.#applied.push(applied);
+    return applied.operator;
+  }
+
   #job(sources: readonly PlannedSource[], sinks: readonly PlannedSink[], steps: () => readonly PlanStep[]): Job {
-    const operators = this.#operators;
+    const applied = this.#applied;
+    const operators = [...this.#operators, ...applied.map(({ operator }) => operator)];
     const stepOfOperator = this.#stepOfOperator;
     const constants = this.#constants;
     const host = this.#host;
@@ -285,10 +303,12 @@ class JobBuilder {
       operators,
       get shapes() {
         const shapes = new OperatorShapes();
-        return stepOfOperator.map(([step, sendsBefore]) => shapes.of(step, sendsBefore));
+        const ofSteps = stepOfOperator.map(([step, sendsBefore]) => shapes.of(step, sendsBefore));
+        return [...ofSteps, ...applied.map(({ shape }) => shape)];
       },
       ...(lookUps.length === 0 ? {} : { clockMs: callsClockMs, onWaiting: callsClock }),
       start() {
+        for (const { operator } of applied) operator.start();
         for (const [rows, output] of constants) for (const row of rows) output.onRow(rowKinds.insert, row);
         endConstants();
       },

@@ -4,6 +4,7 @@ import {
   Calc,
   DelayWatermarks,
   DropUpdateBefore,
+  FinalRows,
   Normalize,
   type RowKind,
   rowKinds,
@@ -38,7 +39,7 @@ export function planScan({ columns, reads, table }: Of<"scan">, { context, isStr
   const { sends } = context.abilities(table);
   const has = (kind: RowKind): boolean => sends!.includes(kind);
   const key = table.primaryKey.map((column) => reads.indexOf(column));
-  return physicalNode({
+  const scan = physicalNode({
     name: "TableSourceScan",
     details: [
       ["table", `[[${table.path.join(", ")}]]`],
@@ -52,6 +53,15 @@ export function planScan({ columns, reads, table }: Of<"scan">, { context, isStr
     create: ({ sendsBefore }) => (sendsBefore || !has(rowKinds.updateBefore) ? null : new DropUpdateBefore()),
     isForSplit: true,
     source: { kind: "table", table, reads },
+  });
+  if (isStreaming || !has(rowKinds.updateBefore)) return scan;
+  return physicalNode({
+    name: "FinalRows",
+    inputs: [scan],
+    columns,
+    keys: scan.keys,
+    needsBefore: () => true,
+    create: () => new FinalRows(),
   });
 }
 

@@ -22,9 +22,12 @@ export function tableScope(columns: readonly PlanColumn[], { functions }: PlanCo
 }
 
 export function readTable(path: ObjectPath, table: CatalogTable, context: PlanContext, at: Place): LogicalNode {
-  const connected = connectedTable(path, table);
-  const abilities = context.abilities(connected);
-  const { sends } = abilities;
+  const declared = connectedTable(path, table);
+  const abilities = context.abilities(declared);
+  const { repeats, sends } = abilities;
+  const { appliesChanges, stateTtlMs } = context.settings;
+  const isApplied = repeats !== undefined && appliesChanges && table.primaryKey !== null;
+  const connected = isApplied ? { ...declared, applied: { ...repeats, ttlMs: stateTtlMs } } : declared;
   if (sends === null) throw new SqlError("plan", `${path.join(".")}: its connector cannot be read, only written`, at);
   checkMetadata(connected, abilities, "read", at);
   const isUpsert = sends.includes(rowKinds.updateAfter) && !sends.includes(rowKinds.updateBefore);

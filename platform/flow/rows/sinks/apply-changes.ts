@@ -1,0 +1,249 @@
+// Keeps the current row of each key of a table that change data capture delivers, and sends what each incoming change
+// does to these rows. So a change that arrives twice counts once, and an update or a delete needs no old row.
+import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
+import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
+import { RowError } from "../base/row-error.ts";
+import { endOfInput, type RowInput, RowOperator } from "../base/row-operator.ts";
+import { onePerKey } from "../state/groups-on-disk.ts";
+import { StateRecord, StateTable } from "../state/state-table.ts";
+
+export interface ApplyChangesOptions {
+  readonly key: readonly number[];
+  /** Whether a new job reads the changes from their beginning. A key without a stored row then has no row. */
+  readonly readsFromBeginning: boolean;
+  /** The columns that can hold a placeholder for "this value has not changed", each with the test for it. */
+  readonly placeholders: readonly (readonly [column: number, isPlaceholder: (value: unknown) => boolean])[];
+  /** Columns that describe the change itself, such as its time. A retracted row gets them from the incoming change. */
+  readonly changeColumns: readonly number[];
+  readonly ttlMs: number;
+  /** The error message for a row whose placeholder in this column stands for a value that was never read. */
+  missingValue(row: Row, column: number): string;
+  /** The error message for an update without its old row, if an earlier version of the job may have sent that row. */
+  missingOldRow(row: Row): string;
+}
+
+const tombstones = new WeakSet<Row>();
+
+/** Marks the row of a delete as a tombstone: it has only the key, so it cannot stand for a row that is not stored. */
+export function asTombstone<Given extends Row>(row: Given): Given {
+  tombstones.add(row);
+  return row;
+}
+
+/** How long a deleted key is remembered, to recognize a repeat of its delete, if the state has no time to live. */
+const deletedKeyTtlMs = 24 * 3_600_000;
+
+/** How long a row with an unknown value waits for the change that deletes or completes it, before the job fails. */
+export const incompleteRowWaitMs = 30_000;
+
+class KeyedRow extends StateRecord {
+  row: Row;
+
+  constructor(row: Row) {
+    super();
+    this.row = row;
+  }
+}
+
+/** A state table with one row for each key. */
+class RowsByKey {
+  readonly inMemory = new Map<RowKey, KeyedRow>();
+  readonly #state: StateTable<KeyedRow>;
+
+  constructor(owner: RowOperator, keyOf: RowFunction<RowKey>, ttlMs: number, mayBeOnDisk: boolean) {
+    const rows = this.inMemory;
+    this.#state = new StateTable<KeyedRow>(owner, {
+      ttlMs,
+      all: () => rows.values(),
+      save: ({ row }) => [row],
+      load([row]) {
+        const record = new KeyedRow(row as Row);
+        rows.set(keyOf(record.row), record);
+        return record;
+      },
+      forget: ({ row }) => rows.delete(keyOf(row)),
+      ...(mayBeOnDisk && { groups: onePerKey(rows, ([row]) => keyOf(row as Row)) }),
+    });
+  }
+
+  get(key: RowKey): Row | undefined {
+    const record = this.#record(key);
+    return record === undefined || this.#state.hasExpired(record) ? undefined : record.row;
+  }
+
+  set(key: RowKey, row: Row): void {
+    const known = this.#record(key);
+    if (known !== undefined) {
+      known.row = row;
+      this.#state.change(known);
+      return;
+    }
+    const record = new KeyedRow(row);
+    this.inMemory.set(key, record);
+    this.#state.add(record);
+  }
+
+  delete(key: RowKey): void {
+    const record = this.#record(key);
+    if (record === undefined) return;
+    this.inMemory.delete(key);
+    this.#state.remove(record);
+  }
+
+  #record(key: RowKey): KeyedRow | undefined {
+    this.#state.use(key);
+    return this.inMemory.get(key);
+  }
+}
+
+class Origin extends StateRecord {
+  /** False: the job resumed from a checkpoint without this operator's state, so rows were sent that it has not seen. */
+  hasSeenAll = false;
+}
+
+export class ApplyChanges extends RowOperator {
+  readonly #options: ApplyChangesOptions;
+  readonly #keyOf: RowFunction<RowKey>;
+  readonly #origin = new Origin();
+  readonly #rows: RowsByKey;
+  /** The keys that were deleted recently. They are only needed if a key without a stored row may have a row. */
+  readonly #deleted: RowsByKey;
+  /** Rows that were not sent, because the value for one of their placeholders is not known. */
+  readonly #incomplete: RowsByKey;
+  readonly #incompleteSince = new Map<RowKey, number>();
+  #openCount = 0;
+
+  constructor(options: ApplyChangesOptions) {
+    super();
+    const { key, ttlMs } = options;
+    this.#options = options;
+    this.#keyOf = keyOfColumns(key);
+    new StateTable<Origin>(this, {
+      ttlMs: 0,
+      all: () => [this.#origin],
+      save: ({ hasSeenAll }) => [hasSeenAll],
+      load: ([hasSeenAll]) => Object.assign(this.#origin, { hasSeenAll }),
+    }).add(this.#origin);
+    this.#rows = new RowsByKey(this, this.#keyOf, ttlMs, true);
+    this.#deleted = new RowsByKey(this, this.#keyOf, ttlMs || deletedKeyTtlMs, true);
+    this.#incomplete = new RowsByKey(this, this.#keyOf, 0, false);
+  }
+
+  /** Call this before the first row if the job starts without a checkpoint. */
+  start(): void {
+    this.#origin.hasSeenAll = true;
+  }
+
+  /** Returns the input for one split of the source. What its changes do to the table is sent to `output`. */
+  open(output: RowInput): RowInput {
+    let before: Row | undefined;
+    this.#openCount++;
+    return {
+      onRow: (kind, row) => {
+        const old = before;
+        before = undefined;
+        if (kind === rowKinds.updateBefore) before = row;
+        else if (kind === rowKinds.delete) this.#delete(row, output);
+        else if (old === undefined || this.#keyOf(old) === this.#keyOf(row)) this.#put(kind, old, row, output);
+        else {
+          this.#delete(old, output);
+          this.#put(rowKinds.insert, undefined, row, output);
+        }
+      },
+      onWatermark: (time) => {
+        if (time === endOfInput && --this.#openCount === 0)
+          for (const { row } of this.#incomplete.inMemory.values()) this.#refuse(row);
+        output.onWatermark(time);
+      },
+      onIdle: (isIdle) => output.onIdle(isIdle),
+    };
+  }
+
+  override onClock(now: number): void {
+    for (const [key, { row }] of this.#incomplete.inMemory) {
+      const since = this.#incompleteSince.get(key);
+      if (since === undefined) this.#incompleteSince.set(key, now);
+      else if (now - since >= incompleteRowWaitMs) this.#refuse(row);
+    }
+  }
+
+  /** Whether the operator has the row of every key that has one. */
+  get #knowsAllRows(): boolean {
+    return this.#origin.hasSeenAll && this.#options.readsFromBeginning && this.#options.ttlMs === 0;
+  }
+
+  /** Whether this key may have a row although none is stored. The old row in a change is then taken on trust. */
+  #isUnknown(key: RowKey): boolean {
+    return !this.#knowsAllRows && this.#deleted.get(key) === undefined;
+  }
+
+  #put(kind: RowKind, before: Row | undefined, given: Row, output: RowInput): void {
+    const key = this.#keyOf(given);
+    const held = this.#takeIncomplete(key);
+    let old = this.#rows.get(key);
+    if (old === undefined && held === undefined && kind === rowKinds.updateAfter && this.#isUnknown(key)) {
+      if (before === undefined && !this.#origin.hasSeenAll) throw new RowError(this.#options.missingOldRow(given));
+      old = before;
+    }
+    const row = this.#filled(given, old ?? held);
+    if (old === undefined && this.#placeholderIn(row) !== undefined) {
+      // A repeated update of a row that was deleted since has no stored row. The repeated delete follows it.
+      this.#incomplete.set(key, row);
+      return;
+    }
+    if (old === undefined && !this.#knowsAllRows) this.#deleted.delete(key);
+    const isSame = old !== undefined && areRowsEqual(old, row);
+    if (!isSame || !this.#knowsAllRows) this.#rows.set(key, row);
+    if (old === undefined) output.onRow(rowKinds.insert, row);
+    // With a time to live, later operators need the update too, to keep their own state of the row.
+    else if (!isSame || this.#options.ttlMs > 0) {
+      output.onRow(rowKinds.updateBefore, this.#retracted(old, before ?? row));
+      output.onRow(rowKinds.updateAfter, row);
+    }
+  }
+
+  #delete(given: Row, output: RowInput): void {
+    const key = this.#keyOf(given);
+    const held = this.#takeIncomplete(key);
+    const isTombstone = tombstones.has(given);
+    const stored = this.#rows.get(key);
+    if (stored === undefined && isTombstone) return;
+    const old = stored ?? (held === undefined && this.#isUnknown(key) ? given : undefined);
+    this.#rows.delete(key);
+    if (!this.#knowsAllRows) {
+      const keyOnly = given.map((value, column) => (this.#options.key.includes(column) ? value : null));
+      this.#deleted.set(key, keyOnly);
+    }
+    if (old !== undefined) output.onRow(rowKinds.delete, isTombstone ? old : this.#retracted(old, given));
+  }
+
+  #takeIncomplete(key: RowKey): Row | undefined {
+    if (this.#incomplete.inMemory.size === 0) return undefined;
+    const row = this.#incomplete.get(key);
+    this.#incomplete.delete(key);
+    this.#incompleteSince.delete(key);
+    return row;
+  }
+
+  #placeholderIn(row: Row): number | undefined {
+    return this.#options.placeholders.find(([column, isPlaceholder]) => isPlaceholder(row[column]))?.[0];
+  }
+
+  /** Replaces the placeholders in a row with the values of its previous version. */
+  #filled(row: Row, old: Row | undefined): Row {
+    if (old === undefined || this.#placeholderIn(row) === undefined) return row;
+    const filled = [...row];
+    for (const [column, isPlaceholder] of this.#options.placeholders)
+      if (isPlaceholder(row[column])) filled[column] = old[column];
+    return filled;
+  }
+
+  #retracted(old: Row, change: Row): Row {
+    const { changeColumns } = this.#options;
+    return changeColumns.length === 0 ? old : old.map((value, at) => (changeColumns.includes(at) ? change[at] : value));
+  }
+
+  #refuse(row: Row): never {
+    throw new RowError(this.#options.missingValue(row, this.#placeholderIn(row)!));
+  }
+}

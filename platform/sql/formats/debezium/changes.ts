@@ -1,0 +1,35 @@
+// Which row changes a message of Debezium stands for, in any of its encodings.
+import { rowKinds } from "@blumfeld/flow/rows";
+import type { Row, Value } from "../../values/value.ts";
+import type { FormatTable, RowTaker } from "../format.ts";
+import { newRow, oldRow, unknownChange } from "../json/change-format.ts";
+import { BadValue } from "../json/read-values.ts";
+
+export interface DebeziumMessage {
+  readonly op: Value | undefined;
+  readonly before: Value | undefined;
+  readonly after: Value | undefined;
+}
+
+const advice =
+  "a table of PostgreSQL needs REPLICA IDENTITY FULL for it, unless the SQL table has a PRIMARY KEY and 'table.exec.source.cdc-events-duplicate' is not false";
+
+/** Calls `take` for each row change that a message of Debezium stands for. */
+export function debeziumChanges(
+  { after, before, op }: DebeziumMessage,
+  take: RowTaker,
+  { appliedKey }: Pick<FormatTable, "appliedKey">,
+): void {
+  if (op === "c" || op === "r") take(rowKinds.insert, newRow(after));
+  else if (op === "u") {
+    const old = appliedKey === undefined ? oldRow(before, advice) : ((before ?? null) as Row | null);
+    const changed = newRow(after);
+    if (old !== null) take(rowKinds.updateBefore, old);
+    take(rowKinds.updateAfter, changed);
+  } else if (op === "d") take(rowKinds.delete, oldRow(before, advice));
+  else if (op === "t")
+    throw new BadValue(
+      "the table was truncated, which a query cannot follow; use DELETE in the database, and read on with a new job whose 'scan.startup.mode' begins after this record",
+    );
+  else throw unknownChange("op", op);
+}

@@ -1,0 +1,189 @@
+// The format `debezium-confluent`: Debezium's messages as a converter of Kafka Connect writes them with a Schema
+// Registry, in Avro, Protobuf or JSON Schema. Each record is read with its own schema.
+import type { Schema } from "@blumfeld/connect";
+import { type RegisteredData, registeredData } from "@blumfeld/connect/registered-data";
+import { asTombstone, rowKinds } from "@blumfeld/flow/rows";
+import { RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
+import { SqlError } from "../../errors.ts";
+import { type Field, typeText } from "../../types/index.ts";
+import type { Row, Value } from "../../values/value.ts";
+import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
+import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
+import { debeziumChanges } from "./changes.ts";
+import { converterOf, missingAsNull, type OnMisfit, rowConverter } from "./values.ts";
+
+const name = "debezium-confluent";
+
+/** The length of what stands before a payload: a zero byte, and the schema's id. */
+const prefixBytes = 5;
+
+export const schemaIdOf = (bytes: Buffer): number | null =>
+  bytes.length >= prefixBytes && bytes[0] === 0 ? bytes.readInt32BE(1) : null;
+
+/** The schema of the rows in Debezium's messages. Null: this is not the schema of such messages. */
+export function rowSchemaOf({ fields = [] }: Schema): Schema | null {
+  const [before, after, source, op] = ["before", "after", "source", "op"].map(
+    (wanted) => fields.find((field) => field.name === wanted)?.schema,
+  );
+  const isMessage = [before, after, source].every((each) => each?.type === "struct") && op?.type === "string";
+  return isMessage ? after! : null;
+}
+
+export interface MessageOptions {
+  readonly format: string;
+  readonly connection: RegistryConnection;
+  readonly onMisfit: OnMisfit;
+  /** The id of the schema that the table's columns were made from. Null: they were declared. */
+  readonly schemaId: number | null;
+  /** The schema of the table's rows, whose defaults stand for the fields that a record lacks. */
+  readonly declared?: Schema | null;
+  /** Another reader, for the messages whose schema has a text that `takes` accepts. */
+  readonly other?: { takes(text: string): boolean; readonly reader: RowReader };
+}
+
+type Read = (struct: unknown, take: RowTaker) => void;
+
+/** Reads Debezium's messages, and the keys of their tombstones. */
+export class MessageReader implements RowReader {
+  readonly #table: FormatTable;
+  readonly #columns: readonly Field[];
+  readonly #options: MessageOptions;
+  readonly #client: RegistryClient;
+  /** The schemas by their ids. Null: the records of this schema are left to the other reader. */
+  readonly #schemas = new Map<number, RegisteredData | null>();
+  readonly #fetching = new Map<number, Promise<void>>();
+  readonly #messageReads = new WeakMap<Schema, Read>();
+  readonly #keyReads = new WeakMap<Schema, Read>();
+
+  constructor(table: FormatTable, wanted: readonly number[], options: MessageOptions) {
+    this.#table = table;
+    this.#columns = wanted.map((place) => table.columns[place]!);
+    this.#options = options;
+    this.#client = new RegistryClient(options.connection);
+  }
+
+  prepare(bytes: Buffer): Promise<void> | null {
+    const id = schemaIdOf(bytes);
+    const { other, schemaId } = this.#options;
+    if (id === null) return null;
+    if (this.#schemas.get(id) === null) return other!.reader.prepare!(bytes);
+    if (this.#schemas.has(id) && (schemaId === null || this.#schemas.has(schemaId))) return null;
+    const kept = other === undefined ? bytes : Buffer.from(bytes);
+    const ids = schemaId === null ? [id] : [id, schemaId];
+    return Promise.all(ids.map((each) => this.#fetch(each, "value"))).then(() => this.prepare(kept) ?? undefined);
+  }
+
+  read(bytes: Buffer | null, take: RowTaker): void {
+    if (bytes === null) return;
+    const id = schemaIdOf(bytes);
+    if (id !== null && this.#schemas.get(id) === null) this.#options.other!.reader.read(bytes, take);
+    else this.#read(bytes, this.#messageReads, (schema) => this.#messageRead(schema, id!), take);
+  }
+
+  readonly tombstones: RowReader = {
+    prepare: (key) => {
+      const id = schemaIdOf(key);
+      return id === null || this.#schemas.has(id) ? null : this.#fetch(id, "key");
+    },
+    read: (key, take) => {
+      if (key !== null && this.#schemas.get(schemaIdOf(key) ?? -1))
+        this.#read(key, this.#keyReads, (schema) => this.#keyRead(schema), take);
+    },
+  };
+
+  #fetch(id: number, part: "key" | "value"): Promise<void> {
+    const fetch = async (): Promise<void> => {
+      const { references, text, type } = await this.#client.schema(id, `${this.#table.topic ?? ""}-${part}`);
+      const isOthers = this.#options.other?.takes(text) === true;
+      this.#schemas.set(id, isOthers ? null : registeredData(type, text, await this.#client.resolve(references)));
+    };
+    let fetching = this.#fetching.get(id);
+    if (fetching === undefined) {
+      fetching = fetch().finally(() => this.#fetching.delete(id));
+      this.#fetching.set(id, fetching);
+    }
+    return fetching;
+  }
+
+  #read(bytes: Buffer, reads: WeakMap<Schema, Read>, make: (schema: Schema) => Read, take: RowTaker): void {
+    // The rows are passed on afterwards, so that an error of the query is not reported as one of the record.
+    const changes: Parameters<RowTaker>[] = [];
+    try {
+      const id = schemaIdOf(bytes);
+      if (id === null) throw new Error("it does not begin with the id of a schema");
+      const { schema, value } = this.#schemas.get(id)!.read(bytes.subarray(prefixBytes));
+      let read = reads.get(schema!);
+      if (read === undefined) {
+        read = make(schema!);
+        reads.set(schema!, read);
+      }
+      read(value, (kind, row) => changes.push([kind, row]));
+    } catch (error) {
+      throw new SqlError("run", `a record cannot be read as ${this.#options.format}: ${(error as Error).message}`);
+    }
+    for (const [kind, row] of changes) take(kind, row);
+  }
+
+  #messageRead({ fields = [] }: Schema, id: number): Read {
+    const rowOf = (field: string): ((struct: unknown) => Row | null) => {
+      const schema = fields.find((each) => each.name === field)?.schema;
+      if (schema === undefined) return () => null;
+      const convert = rowConverter(schema, this.#columns, this.#options.onMisfit, (each) => this.#missing(each, id));
+      return (struct) => (struct === null ? null : convert(struct));
+    };
+    const [toBefore, toAfter] = [rowOf("before"), rowOf("after")];
+    return (struct, take) => {
+      const { after, before, op } = struct as Readonly<Record<string, Value>>;
+      debeziumChanges({ op, before: toBefore(before), after: toAfter(after) }, take, this.#table);
+    };
+  }
+
+  /** A column that was added to the database's table has its default in the rows that were there before. */
+  #missing(column: Field, id: number): Value {
+    const { declared = null, onMisfit, schemaId } = this.#options;
+    const own = schemaId === null ? declared : rowSchemaOf(this.#schemas.get(schemaId)!.schemaOf(null));
+    const field = own?.fields?.find((each) => each.name === column.name);
+    if (schemaId !== null && id > schemaId && field !== undefined)
+      throw new Error(
+        `the column ${column.name} was dropped or renamed in the database: start a new query, which gets the current columns`,
+      );
+    if (field?.schema.defaultValue === undefined) return missingAsNull(column);
+    return converterOf(field.schema, column, onMisfit)(field.schema.defaultValue);
+  }
+
+  #keyRead(schema: Schema): Read {
+    const key = this.#table.appliedKey ?? [];
+    // A tombstone says nothing about a table whose primary key has other columns than the record's key.
+    if (schema.fields?.length !== key.length || !schema.fields.every((field) => key.includes(field.name)))
+      return () => {};
+    const convert = rowConverter(schema, this.#columns, this.#options.onMisfit, () => null);
+    return (struct, take) => take(rowKinds.delete, asTombstone(convert(struct)));
+  }
+}
+
+const refuse: OnMisfit = ({ name: column, type }, shown) => {
+  throw new Error(
+    `the column ${column} has the value ${shown.slice(0, 100)}, which ${typeText(type)} cannot hold: copy the statement that SHOW CREATE TABLE prints, and declare the column as STRING`,
+  );
+};
+
+export function debeziumConfluent(session: SessionRegistry): Format {
+  const optionsOf = (table: FormatTable) =>
+    registryOptions(name, table, session, (options) => {
+      for (const option of ["schema", "subject"])
+        if (table.options.has(option)) options.problem(`'${name}.${option}' is not supported: the format only reads`);
+      return { schemaId: options.integer("schema-id") };
+    });
+  return {
+    name,
+    kinds: [rowKinds.insert, rowKinds.updateBefore, rowKinds.updateAfter, rowKinds.delete],
+    mayRepeat: true,
+    metadata: new Map(),
+    check: (table) => void optionsOf(table),
+    reader(table, wanted) {
+      const { connection, more } = optionsOf(table);
+      return new MessageReader(table, wanted, { format: name, connection, onMisfit: refuse, schemaId: more.schemaId });
+    },
+    writer: null,
+  };
+}
