@@ -6,9 +6,9 @@ import { SqlError } from "../../errors.ts";
 import { type Field, stringType } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
 import { changeCounter } from "../base/changed-values.ts";
-import { debeziumChanges } from "../debezium/changes.ts";
 import { MessageReader } from "../debezium/debezium-confluent.ts";
 import type { Format, FormatTable, RowReader } from "../format.ts";
+import { debeziumChanges } from "../json/debezium-changes.ts";
 import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
 import { avroConfluent } from "./avro-confluent.ts";
 

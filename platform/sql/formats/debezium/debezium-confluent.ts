@@ -8,8 +8,8 @@ import { SqlError } from "../../errors.ts";
 import { type Field, typeText } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
+import { debeziumChanges } from "../json/debezium-changes.ts";
 import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
-import { debeziumChanges } from "./changes.ts";
 import { converterOf, missingAsNull, type OnMisfit, rowConverter } from "./values.ts";
 
 const name = "debezium-confluent";

@@ -16,7 +16,6 @@ import { timestampOf } from "../../values/calendar.ts";
 import type { MapValue, Row, Value } from "../../values/value.ts";
 import type { FormatOptions } from "../base/options.ts";
 import { readTimestamp } from "../base/times.ts";
-import { debeziumChanges } from "../debezium/changes.ts";
 import type { RowTaker } from "../format.ts";
 import {
   type ChangeFormat,
@@ -27,6 +26,7 @@ import {
   oldRow,
   unknownChange,
 } from "./change-format.ts";
+import { debeziumChanges } from "./debezium-changes.ts";
 import type { ReadJson } from "./read-values.ts";
 
 const texts = arrayType(stringType);

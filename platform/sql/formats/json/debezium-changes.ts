@@ -2,8 +2,8 @@
 import { rowKinds } from "@blumfeld/flow/rows";
 import type { Row, Value } from "../../values/value.ts";
 import type { FormatTable, RowTaker } from "../format.ts";
-import { newRow, oldRow, unknownChange } from "../json/change-format.ts";
-import { BadValue } from "../json/read-values.ts";
+import { newRow, oldRow, unknownChange } from "./change-format.ts";
+import { BadValue } from "./read-values.ts";
 
 export interface DebeziumMessage {
   readonly op: Value | undefined;
