@@ -2,14 +2,14 @@
 import { Admin, Producer } from "@blumfeld/client";
 import { type Schema, schemaOf, struct } from "@blumfeld/connect";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
-import { startSubject } from "../../../../testing/suites/client/subject.ts";
-import { startJsonServer } from "../../../../testing/support/json-server.ts";
-import { converterNamed } from "../../../connect/testing/running-converters.ts";
-import { RegistryFixture } from "../../../registry/testing/registry-fixture.ts";
-import { printerOf } from "../../values/print.ts";
-import { utc } from "../../values/time-zone.ts";
-import { SqlEngine, type SqlEngineOptions } from "../engine.ts";
-import type { Execution } from "../execution.ts";
+import { converterNamed } from "../../platform/connect/testing/running-converters.ts";
+import { RegistryFixture } from "../../platform/registry/testing/registry-fixture.ts";
+import { SqlEngine, type SqlEngineOptions } from "../../platform/sql/session/engine.ts";
+import type { Execution } from "../../platform/sql/session/execution.ts";
+import { printerOf } from "../../platform/sql/values/print.ts";
+import { utc } from "../../platform/sql/values/time-zone.ts";
+import { startSubject } from "../suites/client/subject.ts";
+import { startJsonServer } from "./json-server.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
