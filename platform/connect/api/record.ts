@@ -38,6 +38,11 @@ export interface SourceRecord extends ConnectRecord {
    * found nothing to send in it.
    */
   readonly isOffsetOnly?: boolean;
+  /**
+   * Set for a record after which a restart must not go back, such as the last one of a snapshot. The worker stores its
+   * source offset as soon as Kafka has it, and polls again only then.
+   */
+  readonly isMilestone?: boolean;
 }
 
 /** The place of a record in Kafka, after the record was written. */

@@ -19,3 +19,24 @@ test("a task with large records waits for Kafka long before it has sent many", a
   expect(delivery.activeCount).toBe(2);
   expect(delivery.send({ polled, converted, dropped: [] })).toBeNull();
 });
+
+test("the offset of a milestone is stored as soon as Kafka has all records up to it", async () => {
+  const answers: ((places: readonly never[]) => void)[] = [];
+  const stored: unknown[] = [];
+  const delivery = new AtLeastOnce({
+    producer: { send: () => new Promise((resolve) => answers.push(resolve)) },
+    listener: { wantsRecords: false, onOffsetCommit() {} },
+    offsets: { write: async (offsets: readonly unknown[]) => void stored.push(...offsets) },
+    control: { clock: { monotonicMs: () => 0 }, timers: { after: () => ({ cancel() {} }) } },
+  } as unknown as AtLeastOnceOptions);
+  const send = (at: number, isMilestone: boolean) => {
+    const polled = [{ sourcePartition: { server: "a" }, sourceOffset: { at }, isMilestone }];
+    const converted = [{ topic: "t", value: Buffer.alloc(1) }];
+    return delivery.send({ polled: polled as unknown as readonly SourceRecord[], converted, dropped: [] });
+  };
+  expect(send(1, false)).toBeNull();
+  const flushed = send(2, true);
+  for (const answer of answers.toReversed()) answer([]);
+  await flushed;
+  expect(stored).toEqual([{ partition: { server: "a" }, offset: { at: 2 } }]);
+});

@@ -73,6 +73,7 @@ export class AtLeastOnce implements SourceDelivery {
     this.#activeBytes += sending.bytes;
     if (batch.converted.length === 0) this.#acknowledge(sending, []);
     else this.#follow(sending, producer.send(batch.converted));
+    if (batch.polled.some(({ isMilestone }) => isMilestone === true)) return this.#flushAll();
     return this.#isAbove(1) ? this.#untilBelow(0.5) : null;
   }
 
@@ -168,10 +169,18 @@ export class AtLeastOnce implements SourceDelivery {
     this.#onProgress = null;
   }
 
+  /** Waits until Kafka has all records that were sent, and stores their offsets. */
+  async #flushAll(): Promise<void> {
+    await this.#untilBelow(0);
+    this.#flushing = this.#flushing.then(() => this.#flush());
+    await this.#flushing;
+  }
+
   #armFlush(): void {
     const { control, flushIntervalMs } = this.#options;
     this.#timer = control.timers.after(flushIntervalMs, () => {
-      this.#flushing = this.#flush().then(() => {
+      this.#flushing = this.#flushing.then(async () => {
+        await this.#flush();
         if (!this.#isClosed && !control.signal.aborted) this.#armFlush();
       });
     });

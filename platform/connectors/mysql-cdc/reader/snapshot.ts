@@ -246,7 +246,7 @@ class SnapshotRows {
     const { snapshot: _, ...complete } = this.#offset;
     if (this.#last !== null) return void (await this.#send(this.#last.table, this.#last.row, "last", complete));
     const place = { partition: records.partition, offset: records.place(complete) };
-    await queue.add([heartbeatRecord(records.names, place, nowMs())], 512);
+    await queue.add([{ ...heartbeatRecord(records.names, place, nowMs()), isMilestone: true }], 512);
   }
 
   #send(definition: TableDefinition, row: Row, mark: SnapshotMark, offset: Position): Promise<void> | null {
@@ -261,7 +261,8 @@ class SnapshotRows {
       source: source.of(this.#place, database, name, 0, mark),
       offset,
     });
-    return queue.add(made, rowBytes(row));
+    const marked = mark === "last" ? made.map((record) => ({ ...record, isMilestone: true })) : made;
+    return queue.add(marked, rowBytes(row));
   }
 }
 

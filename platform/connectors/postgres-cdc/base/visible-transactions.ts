@@ -1,5 +1,6 @@
-// Knows which transactions a snapshot has seen. A replication slot that was created for the snapshot begins exactly where the snapshot ends. A slot that
-// existed before also delivers changes that the snapshot has read already: they are recognised by their transactions, and left out.
+// Knows which transactions a snapshot has seen. A replication slot that was created for the snapshot begins exactly
+// where the snapshot ends. A slot that existed before also delivers changes that the snapshot has read already: they
+// are recognised by their transactions, and most are left out.
 
 export class VisibleTransactions {
   /**

@@ -31,7 +31,9 @@ interface OpenTransaction {
   readonly xid: number;
   readonly finalLsn: bigint;
   readonly timeUs: bigint;
-  /** Whether the snapshot already contains the transaction's changes. If so, they are not sent again. */
+  /**
+   * Whether the snapshot already contains the transaction's changes. If so, most are not sent again: see `#replayed`.
+   */
   readonly isSkipped: boolean;
   origin: { readonly name: string; readonly lsn: bigint } | null;
 }
@@ -68,6 +70,14 @@ export class ChangeStream {
   /** The LSN up to which everything was sent: the end of the last transaction, or a later place without changes for this connector. */
   #doneLsn: bigint | null;
   #visible: VisibleTransactions | null;
+  /**
+   * The tables whose changes are sent although the snapshot has seen them. An earlier snapshot, which a crash has
+   * interrupted, may have sent a row that was deleted before this one. Only the log tells of that. So from a table's
+   * first removal on, all its changes are sent, and the last record of each key is right.
+   */
+  readonly #replayed = new Set<number>();
+  /** Whether an earlier run has read the log since the snapshot. Nobody knows then which tables it was replaying. */
+  readonly #replaysAll: boolean;
   /** What an earlier run has sent of the transaction in which it stopped. Null once this run has passed that transaction. */
   #sent: StoredPosition | null;
   #lastLsn = -1n;
@@ -87,6 +97,7 @@ export class ChangeStream {
     this.#doneLsn = this.#commitLsn;
     this.#visible = from?.visible ?? null;
     this.#sent = from;
+    this.#replaysAll = from !== null && (from.commitLsn !== null || from.txId !== null);
   }
 
   /** Whether the stream is between two transactions. */
@@ -128,7 +139,7 @@ export class ChangeStream {
       case "truncate":
         return this.#onTruncate(message, lsn);
       default:
-        return this.#isNews(lsn) ? this.#onChange(message, lsn) : null;
+        return this.#isNews(lsn) && this.#isWanted(message.oid, message) ? this.#onChange(message, lsn) : null;
     }
   }
 
@@ -181,16 +192,30 @@ export class ChangeStream {
   }
 
   /**
-   * Whether this change still has to be sent, because neither an earlier run nor the snapshot has sent it. Changes of several rows can have the same LSN. They
-   * are counted, so that the LSN and the count together identify a change.
+   * Whether this change still has to be sent, because no earlier run has sent it. Changes of several rows can have the
+   * same LSN. They are counted, so that the LSN and the count together identify a change.
    */
   #isNews(lsn: bigint): boolean {
-    if (this.#transaction?.isSkipped === true) return false;
     this.#eventCount = lsn === this.#lastLsn ? this.#eventCount + 1 : 1;
     this.#lastLsn = lsn;
     const sent = this.#sent;
     if (sent === null) return true;
     return lsn > sent.lsn || (lsn === sent.lsn && this.#eventCount > sent.eventCount);
+  }
+
+  /** Whether a change is sent, as far as the snapshot is concerned. */
+  #isWanted(oid: number, change: Message): boolean {
+    if (this.#transaction?.isSkipped !== true) return true;
+    const { isChosen, isOutbox, isSignal, table } = this.#relationOf(oid);
+    if (!isChosen || isOutbox || isSignal) return false;
+    const { keyColumns } = this.#options.records.formats.of(table);
+    // Nobody could recognise a repeated row of a table without a key.
+    if (keyColumns.length === 0) return false;
+    const changesKey = ({ old, row }: MessageOf<"update">): boolean =>
+      old !== null &&
+      table.columns.some(({ name }, place) => keyColumns.includes(name) && old.row[place] !== row[place]);
+    if (change.kind === "update" ? changesKey(change) : change.kind !== "insert") this.#replayed.add(oid);
+    return this.#replaysAll || this.#replayed.has(oid);
   }
 
   #onChange(
@@ -234,10 +259,10 @@ export class ChangeStream {
   }
 
   /** One TRUNCATE may empty several tables. Each counts as a change of its own, so that a restart between two of them sends only the second again. */
-  #onTruncate({ oids }: MessageOf<"truncate">, lsn: bigint): Promise<void> | null {
+  #onTruncate(message: MessageOf<"truncate">, lsn: bigint): Promise<void> | null {
     let room: Promise<void> | null = null;
-    for (const oid of oids) {
-      if (!this.#isNews(lsn)) continue;
+    for (const oid of message.oids) {
+      if (!this.#isNews(lsn) || !this.#isWanted(oid, message)) continue;
       const relation = this.#relationOf(oid);
       this.#options.snapshot.onTruncate(relation.table);
       room = this.#emit(relation, "t", null, null, lsn) ?? room;
@@ -338,6 +363,7 @@ export class ChangeStream {
 
   #onLogicalMessage(message: MessageOf<"message">, lsn: bigint): Promise<void> | null {
     const { isTransactional, prefix } = message;
+    if (isTransactional && this.#transaction?.isSkipped === true) return null;
     if (isTransactional ? !this.#isNews(lsn) : this.#sent !== null && lsn <= this.#sent.lsn) return null;
     if (prefix === markPrefix) {
       const [kind, id] = message.content.toString("utf8").split("/");

@@ -43,7 +43,7 @@ export async function readFirst(
   await session.query("COMMIT");
   const end = snapshotOffset(place, true);
   // Does not wait if the queue is full, because this is only one record. The reader waits for room when it adds the first change after the snapshot.
-  queue.add([positionRecord(records, end)], 0);
+  queue.add([{ ...positionRecord(records, end), isMilestone: true }], 0);
   return end;
 }
 

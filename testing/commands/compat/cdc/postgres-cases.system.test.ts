@@ -255,6 +255,20 @@ describe("PostgresCdc on a real database", { timeout: 120_000 }, () => {
     await expect(restart({ "slot.name": "foreign_one" })).rejects.toThrow("of a physical standby");
   });
 
+  test("rows that vanish between a snapshot without a stored offset and its repetition are deleted", async () => {
+    await client.query("CREATE TABLE twice (id int PRIMARY KEY); INSERT INTO twice VALUES (1), (2), (3)");
+    const config = configOf("twice", "public.twice");
+    const first = await run(config, [], 2);
+    expect(shown(first.records)).toEqual(["r 1", "r 2"]);
+    await client.query("INSERT INTO twice VALUES (4)");
+    await client.query("DELETE FROM twice WHERE id = 1");
+    await client.query("UPDATE twice SET id = 5 WHERE id = 2");
+    await client.query("DELETE FROM twice WHERE id = 3; INSERT INTO twice VALUES (3)");
+    const snapshot = ["r 4", "r 5", "r 3"];
+    const log = ["d 1", "- 1", "d 2", "- 2", "c 5", "d 3", "- 3", "c 3"];
+    expect(shown((await run(config, [], 12, 100)).records)).toEqual([...snapshot, ...log]);
+  });
+
   test("an open transaction holds up a new slot: the task says so, and ends when it has to", async () => {
     const other = await connected("postgres", databasePassword);
     await other.query("CREATE TABLE held (id int PRIMARY KEY)");
