@@ -1,4 +1,5 @@
 # One broker in a container: docker build -f deploy/docker/Dockerfile -t blumfeld . && docker run -p 9092:9092 -v blumfeld:/var/lib/blumfeld blumfeld
+# KAFKA_* variables set the broker's settings, as in the image apache/kafka. compose.yaml adds the services.
 FROM node:22-bookworm-slim AS build
 WORKDIR /source
 COPY . .
@@ -12,4 +13,4 @@ VOLUME /var/lib/blumfeld
 EXPOSE 9092 9400
 # Clients are answered with the address that they dialled.
 ENTRYPOINT ["blum"]
-CMD ["start", "--data", "/var/lib/blumfeld/data", "--listen", "0.0.0.0:9092", "--set", "advertised.listeners=PLAINTEXT://auto:9092", "--metrics", "0.0.0.0:9400"]
+CMD ["start", "--env", "--data", "/var/lib/blumfeld/data", "--listen", "0.0.0.0:9092", "--set", "advertised.listeners=PLAINTEXT://auto:9092", "--metrics", "0.0.0.0:9400"]

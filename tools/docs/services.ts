@@ -6,7 +6,7 @@ import { defaultText, escaped } from "./configuration.ts";
 
 const opening = `# Settings of services
 
-Generated from the services' tables by \`npm run codegen\`. Services run beside any Kafka cluster: \`blum start --with NAME\` starts one with a broker,
+Generated from the services' tables by \`npm run codegen\`. Services run beside any Kafka cluster: \`blum start --with NAME\` starts one [with a broker](with-services.md),
 \`blum NAME start --config FILE\` alone. Names and meanings are those of the original programs, so their properties files work as they are.
 
 A value comes from the command's \`--set name=value\`, else from an environment variable, else from the file. \`blum start\` takes \`--set NAME.setting=value\`.

@@ -24,6 +24,7 @@ interface StartFlags {
   readonly listen?: string;
   readonly set: readonly string[];
   readonly metrics?: string;
+  readonly env?: boolean;
   readonly memory?: boolean;
   readonly secure?: boolean;
   readonly brokers?: string;
@@ -70,6 +71,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("-l, --listen <host:port>", "where clients connect; port 0 takes a free one (default 127.0.0.1:9092)")
     .option("-s, --set <name=value>", "a setting by its Kafka name; may be repeated", collect, [])
     .option("-m, --metrics <host:port>", "serve metrics for Prometheus at http://host:port/metrics")
+    .option("--env", "also take settings from KAFKA_* variables, as the image apache/kafka does; they override --set")
     .option("--memory", "keep all data in memory; write nothing to disk")
     .option("--secure", "for development: SASL_SSL with certificates, users and ACLs that the first start creates")
     .option("--brokers <count>", "start a cluster of this many processes on this machine, in one data directory")
@@ -83,6 +85,14 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("--json", "print the ready line as JSON")
     .addHelpText("after", examples)
     .action(async (flags: StartFlags) => {
+      if (flags.env === true && (flags.secure === true || flags.brokers !== undefined))
+        throw new CliFailure(
+          "--secure and --brokers create their own settings",
+          "leave out --env, and use --set",
+          exitCode.usage,
+        );
+      if (flags.env !== true && Object.keys(io.environment).some((name) => name.startsWith("KAFKA_")))
+        (await import("../cluster/image-variables.ts")).warnOfVariables(io);
       const forConsole = isConsoleWanted(flags) ? flags.set.filter((text) => text.startsWith(consolePrefix)) : [];
       const given = { ...flags, set: flags.set.filter((text) => !forConsole.includes(text)), forConsole };
       const beside = await servicesOf(io, given, services);
@@ -188,7 +198,7 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
   const server = await loadServer();
   const { createProcessLogger, startBroker } = server;
   const logger = createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
-  const plain = optionsOf(flags, server);
+  const plain = await withVariables(io, flags, optionsOf(flags, server));
   const place = flags.secure === true ? securePlaceOf(flags, server) : null;
   const secure = place === null ? null : await secureFolderOf(flags, plain, place, server);
   const options: StartOptions = {
@@ -254,6 +264,10 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
     }, reject);
   });
   await stopped;
+}
+
+async function withVariables(io: CliIo, flags: StartFlags, options: StartOptions): Promise<StartOptions> {
+  return flags.env === true ? (await import("../cluster/image-start.ts")).withImageVariables(io, options) : options;
 }
 
 function surroundingsOf(broker: RunningBroker, { port }: StartOptions, secure: SecureFolder | null): Surroundings {
