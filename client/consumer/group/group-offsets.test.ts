@@ -37,7 +37,7 @@ describe.each(["read_uncommitted", "read_committed"] as const)("a reader with %s
   const where = { topic: "orders", partition: 0 };
 
   /** A partition with five messages. The group has committed offset 1 for it. A transaction that is still open includes a commit of offset 3. */
-  function started() {
+  function started(more: { readonly retryBackoffMsMax?: number } = {}) {
     const cluster = new ModelCluster(1);
     const group = new ModelGroup(cluster.time);
     cluster.fault = (request) => group.answer(request);
@@ -49,7 +49,7 @@ describe.each(["read_uncommitted", "read_committed"] as const)("a reader with %s
     group.unstable.add("orders-0");
     const { bootstrapServers, ports, time } = cluster;
     const options = { groupId: "g", groupProtocol: "classic", autoCommit: false, apiTimeoutMs: 5_000 } as const;
-    const consumer = new Consumer({ bootstrapServers, ports, isolationLevel, ...options });
+    const consumer = new Consumer({ bootstrapServers, ports, isolationLevel, ...options, ...more });
     const commitTransaction = (): void => {
       group.offsets.set("orders-0", { offset: 3, leaderEpoch: 0 });
       group.unstable.clear();
@@ -69,6 +69,14 @@ describe.each(["read_uncommitted", "read_committed"] as const)("a reader with %s
     const { consumer, time } = started();
     const refused = expect(consumer.committed([where])).rejects.toMatchObject({ code: "UNSTABLE_OFFSET_COMMIT" });
     await time.until(refused);
+    await time.until(consumer.close());
+  });
+
+  test("asks again with exponential backoff, not after the longest one, when a transaction has outlasted a call", async () => {
+    const { consumer, time, commitTransaction } = started({ retryBackoffMsMax: 60_000 });
+    consumer.assign([where]);
+    time.after(5_500, commitTransaction);
+    expect((await time.until(consumer.poll(10_000))).map(({ offset }) => offset)).toEqual([3, 4]);
     await time.until(consumer.close());
   });
 

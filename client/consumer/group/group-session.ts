@@ -8,6 +8,7 @@ import { ErrorCode } from "@blumfeld/core/protocol";
 import { commitChannel, rebalanceChannel } from "../../base/diagnostics.ts";
 import { clientError, errorFromCode, KafkaError } from "../../base/errors.ts";
 import { type TopicPartitionInput, topicNameOf } from "../../base/records.ts";
+import { backoffMs } from "../../connection/backoff.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import { type CommittedOffset, commitOffsets, fetchCommitted, type GroupMetadata } from "./group-offsets.ts";
@@ -209,8 +210,9 @@ export class GroupSession {
    * rebalance meanwhile. The partitions are not read before the answer.
    */
   async startAssigned(partitions: readonly AssignedPartition[]): Promise<void> {
-    const { deadlines, options } = this.#cluster.context;
-    for (let open = partitions; open.length > 0; ) {
+    const { deadlines, options, random } = this.#cluster.context;
+    const policy = { initialMs: options.retryBackoffMs, maxMs: options.retryBackoffMsMax };
+    for (let open = partitions, retry = 0; open.length > 0; retry++) {
       try {
         return await this.startFromCommitted(open);
       } catch (error) {
@@ -223,7 +225,7 @@ export class GroupSession {
           );
         else this.#host.notify(error);
       }
-      await deadlines.sleep(options.retryBackoffMsMax).catch(() => {});
+      await deadlines.sleep(backoffMs(policy, retry, random)).catch(() => {});
       open = open.filter(({ isRevoked, isStarting }) => isStarting && !isRevoked);
     }
   }

@@ -140,14 +140,14 @@ test("a handler that takes longer than the session ends its work while another m
   // When `join` resolves, both members have their partitions. By then the first member's running handlers are done, because it gives up partitions only after
   // that.
   const second = await join("joined", topic, config, times);
-  await soon(500);
   const admin = kafka.admin();
   await admin.connect();
-  const [committed] = await admin.fetchOffsets({ groupId: "joined", topics: [topic] });
+  const committed = async () =>
+    (await admin.fetchOffsets({ groupId: "joined", topics: [topic] }))[0]!.partitions.map(({ offset }) => offset);
+  await expect.poll(committed).toEqual(["1", "1"]);
   await admin.disconnect();
   await Promise.all([first.disconnect(), second.disconnect()]);
   expect(seen.sort()).toEqual(["0", "1"]);
-  expect(committed!.partitions.map(({ offset }) => offset)).toEqual(["1", "1"]);
 });
 
 test("topics that begin at different ends wait for an open transaction that has committed their offsets", {

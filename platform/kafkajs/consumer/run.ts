@@ -5,6 +5,7 @@
 //
 // If a handler fails, its partition goes back to the first unresolved message, and no handler is started for a while. After `retries` failures at the same
 // offset the run ends and calls `onCrash`.
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Consumer as Client, Message, RebalanceEvent } from "@blumfeld/client";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { isRebalancing, singleError } from "../base/client-errors.ts";
@@ -224,7 +225,11 @@ export class ConsumerRun implements HandlerContext {
       else client.seekToBeginning(unknown);
     } catch (error) {
       if (!this.isRunning) return;
-      if ((error as { retriable?: boolean }).retriable === true) return this.#begin(others);
+      if ((error as { retriable?: boolean }).retriable === true) {
+        // The client gives up at once if its next backoff would outlast the call's timeout, so wait here.
+        await sleep(this.#parts.retry.initialRetryTime, undefined, { ref: false });
+        return this.isRunning ? this.#begin(others) : undefined;
+      }
       this.#fail(singleError(error));
     }
     for (const where of others) this.#beginning.delete(keyOf(where));
