@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type RunningBroker, startBroker } from "./index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-delay-"));
@@ -48,10 +48,28 @@ async function see(topic: string, count: number): Promise<Seen[]> {
   return seen;
 }
 
+/** How far ahead records are due. */
+const delayMs = 200;
+
+/** Stops the wall clock of this process, and so the broker's, until the test ends. Returns the time at which records are due. */
+function stopClock(): number {
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
+  return Date.now() + delayMs;
+}
+
+/** Like `see`, but sets the clock to `dueMs`: only after a pause, in which a record that comes too early would be seen. */
+async function seeAt(dueMs: number, topic: string, count: number): Promise<Seen[]> {
+  const seeing = see(topic, count);
+  await new Promise((resolve) => setTimeout(resolve, 2 * delayMs));
+  vi.setSystemTime(dueMs);
+  return seeing;
+}
+
 test("a record is seen when it is due and not before, whole and once; others at once", async () => {
   await createTopic("due");
   await using producer = new Producer({ bootstrapServers, compression: "lz4" });
-  const dueMs = Date.now() + 1500;
+  const dueMs = stopClock();
   const headers = [
     ["deliver-at", String(dueMs)],
     ["trace", "7"],
@@ -62,11 +80,11 @@ test("a record is seen when it is due and not before, whole and once; others at 
     { topic: "due", key: "c", value: "also now", headers: [["deliver-at", "1"]] },
   ]);
   expect(sent[2]!.offset - sent[0]!.offset).toBe(2);
-  const seen = await see("due", 3);
+  expect((await see("due", 2)).map(({ value }) => value)).toEqual(["now", "also now"]);
+  const seen = await seeAt(dueMs, "due", 3);
   expect(seen.map(({ value }) => value)).toEqual(["now", "also now", "later"]);
   expect(seen[2]).toMatchObject({ key: "b", headers: [`deliver-at=${dueMs}`, "trace=7"] });
   expect(seen[2]!.seenMs).toBeGreaterThanOrEqual(dueMs);
-  expect(seen[1]!.seenMs).toBeLessThan(dueMs);
 });
 
 test("a time that is none, or too far ahead, is refused by name", async () => {
@@ -79,7 +97,7 @@ test("a time that is none, or too far ahead, is refused by name", async () => {
 
 test("what waits outlives a restart and a deletion of all records", async () => {
   await createTopic("lasting");
-  const dueMs = Date.now() + 6000;
+  const dueMs = stopClock();
   {
     await using producer = new Producer({ bootstrapServers });
     await producer.send([
@@ -91,7 +109,7 @@ test("what waits outlives a restart and a deletion of all records", async () => 
   }
   await broker.close();
   await start();
-  const seen = await see("lasting", 1);
+  const seen = await seeAt(dueMs, "lasting", 1);
   expect(seen.map(({ value }) => value)).toEqual(["kept"]);
   expect(seen[0]!.seenMs).toBeGreaterThanOrEqual(dueMs);
 });

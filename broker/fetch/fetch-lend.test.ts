@@ -7,7 +7,7 @@ import { seededRandom } from "@blumfeld/core/base";
 import { controlKey, endTxnMarkerValue, type Offset, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, type FetchRequestInit } from "@blumfeld/core/protocol";
 import { FileDisk } from "@blumfeld/host/disk";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readBatches } from "../../testing/support/wire/batches.ts";
 import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
 import { lentBytesMin } from "./fetch-lend.ts";
@@ -96,9 +96,10 @@ test("answers are the same whether the connection sends the files or the broker 
 /** Fetches everything. Calls `meanwhile` when the broker has sent only a part of the response, and reads the response after that. */
 async function fetchSlowly(client: FixtureClient, meanwhile: () => void): Promise<string[]> {
   client.connection.pause();
+  using reads = vi.spyOn(partitionOf(onFiles).log!, "read");
   client.send(ApiKey.Fetch, version, fetchOf(0, 50_000_000));
-  // Wait until the broker has filled the socket's buffers. They hold some megabytes and the answer is larger, so the rest of it has not been sent yet.
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  // The answer is larger than the socket's buffers, so the rest of it cannot be sent while the client is paused.
+  await expect.poll(() => reads.mock.calls.length).toBeGreaterThan(0);
   meanwhile();
   client.connection.resume();
   const answer = await client.receive(ApiKey.Fetch, version);

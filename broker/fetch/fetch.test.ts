@@ -120,23 +120,22 @@ describe("fetch", () => {
     await produce(client, 0, batch("x".repeat(100_000)));
     const { sessionId } = await client.ask(ApiKey.Fetch, version, fetchOf({ 0: 0 }, { sessionEpoch: 0 }));
     expect(sessionId).not.toBe(0);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-    expect(fixture!.broker.parts.responseBuffers.givenBytes).toBe(0);
+    await expect.poll(() => fixture!.broker.parts.responseBuffers.givenBytes).toBe(0);
   });
 
   it("waits until there are enough bytes, and no longer than asked", async () => {
     const client = await start();
     const other = await fixture!.client();
     const one = batch("x".repeat(1_000));
-    const started = performance.now();
-    client.send(ApiKey.Fetch, version, fetchOf({ 0: 0, 1: 0 }, { maxWaitMs: 10_000, minBytes: one.length * 2 + 1 }));
+    // The fetch may wait for longer than the test, so only the records can end its wait.
+    client.send(ApiKey.Fetch, version, fetchOf({ 0: 0, 1: 0 }, { maxWaitMs: 3_600_000, minBytes: one.length * 2 + 1 }));
     await produce(other, 0, Buffer.from(one));
     await produce(other, 1, Buffer.from(one));
+    await expect.poll(() => fixture!.broker.parts.requestWheel.size).toBe(1);
     await new Promise((resolve) => setTimeout(resolve, 30));
     expect(client.answerCount).toBe(0);
     await produce(other, 0, Buffer.from(one));
     const woken = await client.receive(ApiKey.Fetch, version);
-    expect(performance.now() - started).toBeLessThan(5_000);
     expect(woken.responses[0]!.partitions.map((part) => part.records?.length)).toEqual([one.length * 2, one.length]);
     const before = performance.now();
     const late = await client.ask(ApiKey.Fetch, version, fetchOf({ 0: 2 }, { maxWaitMs: 80 }));
@@ -150,7 +149,7 @@ describe("fetch", () => {
     const other = await fixture!.client();
     await produce(other, 0, batch("one"));
     await produce(other, 0, batch("two"));
-    client.send(ApiKey.Fetch, version, fetchOf({ 0: 2 }, { maxWaitMs: 10_000 }));
+    client.send(ApiKey.Fetch, version, fetchOf({ 0: 2 }, { maxWaitMs: 3_600_000 }));
     const wheel = fixture!.broker.parts.requestWheel;
     while (wheel.size === 0) await new Promise((resolve) => setTimeout(resolve, 2));
     fixture!.apply([{ type: "RemoveTopicRecord", version: 0, value: { topicId: fixture!.topicId("t") } }]);

@@ -78,8 +78,7 @@ function begin({ onHeartbeat, registrations = [] }: Script, options: Partial<Bro
 }
 
 const until = async (isSo: () => boolean): Promise<void> => {
-  for (let round = 0; round < 400 && !isSo(); round++) await new Promise((resolve) => setTimeout(resolve, 5));
-  expect(isSo()).toBe(true);
+  await expect.poll(isSo, { interval: 5 }).toBe(true);
 };
 
 test("registers again while its earlier life is thought alive, is fenced, enters, leaves when it may", async () => {

@@ -1,5 +1,6 @@
 // Tests requests to the active controller: they still reach it after another node has become the controller, they contain the client's name and version, and
 // they time out.
+import type { Clock, Timers } from "@blumfeld/core/base";
 import {
   ApiKey,
   decodeRequestHead,
@@ -11,6 +12,7 @@ import {
   readPrincipal,
 } from "@blumfeld/core/protocol";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { VirtualTime } from "@blumfeld/host/simulated";
 import { describe, expect, test } from "vitest";
 import type { ControllerChannel, ControllerOrigin } from "../base/interfaces.ts";
 import { RequestError } from "../base/request-context.ts";
@@ -24,7 +26,11 @@ const node = (id: number): PeerAddress => ({ id, host: "127.0.0.1", port: 9000 +
 
 function routerOf(
   answering: Answering,
-  options: { leader: () => PeerAddress | null; local?: { isActive: boolean; channel: ControllerChannel } },
+  options: {
+    leader: () => PeerAddress | null;
+    local?: { isActive: boolean; channel: ControllerChannel };
+    time?: Clock & Timers;
+  },
 ): ControllerRouter {
   const peers: Peers = {
     request: async <Key extends ApiKey>(
@@ -36,12 +42,12 @@ function routerOf(
     forget: () => {},
     close: () => Promise.resolve(),
   };
-  const { leader, local } = options;
+  const { leader, local, time } = options;
   return new ControllerRouter({
     peers,
     nodeId: 1,
-    clock: systemClock,
-    timers: systemTimers,
+    clock: time ?? systemClock,
+    timers: time ?? systemTimers,
     leaderAddress: leader,
     local: local === undefined ? null : { controller: local, channel: local.channel },
   });
@@ -129,10 +135,12 @@ describe("the way to the active controller", () => {
   });
 
   test("is given up in time where nobody leads, and at once when the node closes", async () => {
-    const router = routerOf(() => ({}), { leader: () => null });
-    const startMs = performance.now();
-    expect(await codeOf(allocate(router, 1))).toBe(ErrorCode.REQUEST_TIMED_OUT);
-    expect(performance.now() - startMs).toBeLessThan(3_000);
+    const time = new VirtualTime();
+    const router = routerOf(() => ({}), { leader: () => null, time });
+    const startMs = time.monotonicMs();
+    expect(await time.until(codeOf(allocate(router, 1)))).toBe(ErrorCode.REQUEST_TIMED_OUT);
+    expect(time.monotonicMs() - startMs).toBeLessThan(3_000);
+    // The clock stands still from here on.
     const waiting = codeOf(allocate(router, 60_000));
     router.close();
     expect(await waiting).toBe(ErrorCode.REQUEST_TIMED_OUT);

@@ -189,8 +189,7 @@ describe("a restart", () => {
     const properties = { "metadata.log.max.record.bytes.between.snapshots": 3000 };
     const first = await startMetadata({ properties });
     for (let round = 0; round < 40; round++) await create(first, [`topic-${round}`, 3]);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(listSnapshots(first.disk, "/data/__cluster_metadata-0").length).toBeGreaterThan(1);
+    await expect.poll(() => listSnapshots(first.disk, "/data/__cluster_metadata-0").length).toBeGreaterThan(1);
     const topics = [...first.node.image.topicsByName.keys()].sort();
     await first.node.close();
     const second = await startMetadata({ disk: first.disk, properties });

@@ -142,7 +142,7 @@ describe("replication", () => {
     for (let index = 0; index < 5; index++) await produce(client, "t", `kept${index}`);
     // No follower fetches this record any more: only the leader has it.
     for (const id of [2, 3]) cluster.node(id).broker.parts.replication!.close();
-    await new Promise((wake) => setTimeout(wake, 300));
+    await until("no fetch waits at the leader", () => cluster!.node(1).broker.parts.requestWheel.size === 0);
     await produce(client, "t", "lost", { acks: 1 });
     await produce(client, "t", "lost too", { acks: 1 });
     expect(cluster.log(1, "t").writtenEndOffset).toBe(7);

@@ -81,7 +81,7 @@ describe("session", () => {
   it("takes up nothing behind a waiting fetch, and goes on after it", async () => {
     const client = await start();
     const other = await fixture!.client();
-    client.send(ApiKey.Fetch, 11, fetchRequest(0, { maxWaitMs: 10_000 }));
+    client.send(ApiKey.Fetch, 11, fetchRequest(0, { maxWaitMs: 3_600_000 }));
     client.send(ApiKey.Produce, 9, produceRequest(batch("behind")));
     client.send(ApiKey.ApiVersions, 0, {});
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -94,21 +94,25 @@ describe("session", () => {
 
   it("tells of requests that take too long, in one line, and not of a fetch that waits", async () => {
     const config = { slowRequestMs: 50 };
-    fixture = await BrokerFixture.start({ topics: [{ name: "t", partitionCount: 2 }], config });
+    let nowMs = 0;
+    const clock = { wallMs: Date.now, monotonicMs: () => nowMs };
+    fixture = await BrokerFixture.start({ topics: [{ name: "t", partitionCount: 2 }], config, clock });
     const client = await fixture.client();
-    await client.ask(ApiKey.Fetch, 11, fetchRequest(0, { maxWaitMs: 100 }));
+    const fetching = client.ask(ApiKey.Fetch, 11, fetchRequest(0, { maxWaitMs: 100 }));
+    await expect.poll(() => fixture!.broker.parts.requestWheel.size).toBe(1);
+    nowMs += 200;
+    await fetching;
     expect(fixture.logger.lines).toEqual([]);
     const log = fixture.broker.parts.partitions.get("t", 0)!.log!;
     const write = log.writePending.bind(log);
     log.writePending = () => {
-      const untilMs = performance.now() + 60;
-      while (performance.now() < untilMs);
+      nowMs += 60;
       write();
     };
     for (let time = 0; time < 3; time++) await client.ask(ApiKey.Produce, 9, produceRequest(batch("late")));
     const reported = fixture.logger.lines.filter((line) => line.includes("slow request"));
     expect(reported).toHaveLength(1);
-    expect(reported[0]).toMatch(/^warn slow request .*"api":"Produce".*"elapsedMs":[6-9]\d/);
+    expect(reported[0]).toMatch(/^warn slow request .*"api":"Produce".*"elapsedMs":60\b/);
   });
 
   it("does not answer acks=0, and closes where it fails", async () => {

@@ -79,7 +79,8 @@ const ranges = [
   { first: 3, last: 5, deliveryCount: 1, isRejected: true },
   { first: 9, last: 9, deliveryCount: 5, isRejected: false },
 ];
-const settled = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 20));
+/** The writer's timers are microtasks here, so all its work is done by the next turn of the event loop. */
+const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("written again with a growing back-off until it is taken, and finished once", async () => {
   const made = world((_offsets, attempt) => (attempt < 12 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE));

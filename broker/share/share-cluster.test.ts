@@ -1,5 +1,6 @@
 // Tests share partitions on several brokers: dead letters are written to a partition that another broker leads, and a broker that is stopping gives up its
 // search for a missing coordinator.
+import type { Timers } from "@blumfeld/core/base";
 import { RecordBatchBuilder, shareGroupStateTopic } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, expect, test } from "vitest";
@@ -74,16 +75,27 @@ test("the ends of partitions are known wherever they are led", { timeout: 30_000
 test("who asks a coordinator that never comes stops within a second of the broker", { timeout: 30_000 }, async () => {
   const made = await DataCluster.start();
   made.createTopic(shareGroupStateTopic, everywhere);
-  const shares = new ShareCoordinator(made.node(1).broker.parts);
+  const { parts } = made.node(1).broker;
+  let waitedMs = 0;
+  let lastWaitMs = 0;
+  const timers: Timers = {
+    ...parts.timers,
+    after(delayMs, callback) {
+      waitedMs += delayMs;
+      lastWaitMs = delayMs;
+      return parts.timers.after(delayMs, callback);
+    },
+  };
+  const shares = new ShareCoordinator(Object.create(parts, { timers: { value: timers } }));
   let count = 0;
   const asking = shares.persistently(async () => {
     count++;
     return { errorCode: ErrorCode.NOT_COORDINATOR, errorMessage: null };
   });
-  await new Promise((wake) => setTimeout(wake, 300));
+  await expect.poll(() => count).toBeGreaterThan(1);
   await made.stop();
-  const stoppedMs = performance.now();
+  // The wait that is running now counts in full.
+  waitedMs = lastWaitMs;
   expect((await asking).errorCode).toBe(ErrorCode.NOT_COORDINATOR);
-  expect(performance.now() - stoppedMs).toBeLessThan(1000);
-  expect(count).toBeGreaterThan(1);
+  expect(waitedMs).toBeLessThan(1000);
 });

@@ -1,5 +1,6 @@
 // Tests that impossible ranges of acquired records, from a faulty broker, are refused at once.
 import { expect, test } from "vitest";
+import { costOfCalls } from "../../testing/support/counted-work.ts";
 import { acquiredOffsets } from "./acquired-records.ts";
 
 const range = (firstOffset: bigint, lastOffset: bigint) => ({ firstOffset, lastOffset, deliveryCount: 1 });
@@ -21,7 +22,10 @@ test.each([
   ["offsets beyond what a number holds", [range(2n ** 60n, 2n ** 60n)]],
   ["negative offsets", [range(-5n, -1n)]],
 ])("%s", (_what, ranges) => {
-  const before = process.cpuUsage();
-  expect(acquiredOffsets(ranges)).toHaveProperty("problem");
-  expect(process.cpuUsage(before).user / 1000).toBeLessThan(100);
+  let outcome: unknown;
+  const addedCount = costOfCalls(Set.prototype, "add", () => {
+    outcome = acquiredOffsets(ranges);
+  });
+  expect(outcome).toHaveProperty("problem");
+  expect(addedCount).toBe(0);
 });

@@ -128,7 +128,7 @@ function formatted(): MemoryDisk {
   return disk;
 }
 
-const settled = () => new Promise((resolve) => setTimeout(resolve, 5));
+const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 describe("the only voter's addresses", () => {
   const moved = [{ name: "CONTROLLER", host: "other", port: 4242 }];

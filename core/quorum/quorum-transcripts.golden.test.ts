@@ -173,7 +173,7 @@ function responseOf(request: Line): Line {
     .find((each) => each.dir === "resp" && each.conn === request.conn && each.corr === request.corr)!;
 }
 
-const settled = () => new Promise((resolve) => setTimeout(resolve, 5));
+const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 // These tests find requests by the times at which they were sent in cluster.jsonl, a recording in this repository. With another recording, the tests are
 // skipped.

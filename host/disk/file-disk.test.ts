@@ -119,7 +119,7 @@ describe("a file disk", () => {
   test("a holder touches the file, for those who cannot see the system's lock", async () => {
     const lock = new FileDisk().lock(`${root}/.lock`)!;
     const before = statSync(`${root}/.lock`).mtimeMs;
-    await expect.poll(() => statSync(`${root}/.lock`).mtimeMs, { timeout: 10_000 }).not.toBe(before);
+    await expect.poll(() => statSync(`${root}/.lock`).mtimeMs).not.toBe(before);
     lock.release();
   });
 

@@ -48,7 +48,7 @@ test("a peer that does not read its answer is disconnected, and one that waits f
   });
   const unread = talk("GET /large HTTP/1.1\r\nhost: a\r\n\r\n", (socket) => socket.pause());
   expect(await talk(get)).toContain("late");
-  await expect.poll(() => ended.sort(), { timeout: 10_000 }).toEqual(["/", "/large"]);
+  await expect.poll(() => ended.sort()).toEqual(["/", "/large"]);
   void unread;
 });
 

@@ -122,7 +122,8 @@ describe("system timers", () => {
       if (!isStopped) systemTimers.atTurnEnd(again);
     };
     systemTimers.atTurnEnd(again);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    do await new Promise((resolve) => setTimeout(resolve, 1));
+    while (runs <= 1);
     isStopped = true;
     // The callbacks queue themselves again and again. Nevertheless the timer must fire. How often the callbacks run until then depends on the machine.
     expect(runs).toBeGreaterThan(1);
@@ -132,7 +133,7 @@ describe("system timers", () => {
     let calls = 0;
     systemTimers.after(5, () => calls++);
     systemTimers.after(5, () => calls++).cancel();
-    await new Promise((resolve) => setTimeout(resolve, 40));
+    await new Promise<void>((resolve) => systemTimers.after(40, resolve));
     expect(calls).toBe(1);
   });
 });

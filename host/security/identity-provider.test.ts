@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { exportJWK, SignJWT } from "jose";
-import { afterAll, afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { authority } from "../../testing/suites/security/certificates.ts";
 import { credentialsFrom } from "./credentials.ts";
 import { jwtCheck } from "./jwt-check.ts";
@@ -160,7 +160,9 @@ describe("a client's token", () => {
   });
 
   test("holds to its end while the provider is down", async () => {
-    const exp = Math.floor(Date.now() / 1000) + 4;
+    const startMs = 1_700_000_000_000;
+    using now = vi.spyOn(Date, "now").mockReturnValue(startMs);
+    const exp = startMs / 1000 + 100;
     const token = await new SignJWT({}).setProtectedHeader({ alg: "RS256" }).setExpirationTime(exp).sign(privateKey);
     answer = { status: 200, body: { access_token: token } };
     const login = loginOf(secret);
@@ -168,12 +170,10 @@ describe("a client's token", () => {
     answer = null;
     // The provider is down from here on. In the last fifth of the token's life each login requests a new token, and still gets the old one if the request
     // fails.
-    while (asked.length === 1 && Date.now() < exp * 1000 - 100) {
-      expect(await login.token()).toBe(token);
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-    expect(asked.length).toBeGreaterThan(1);
-    await new Promise((resolve) => setTimeout(resolve, exp * 1000 + 10 - Date.now()));
+    now.mockReturnValue(exp * 1000 - 100);
+    expect(await login.token()).toBe(token);
+    await expect.poll(() => asked.length).toBeGreaterThan(1);
+    now.mockReturnValue(exp * 1000 + 10);
     await expect(login.token()).rejects.toThrow("the request to");
   });
 });

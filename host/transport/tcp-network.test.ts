@@ -41,10 +41,7 @@ describe("TCP network", () => {
   }
 
   async function until(condition: () => boolean): Promise<void> {
-    for (let waited = 0; !condition(); waited++) {
-      if (waited > 500) throw new Error("not within 5 s");
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
+    await expect.poll(condition, { interval: 10 }).toBe(true);
   }
 
   it("closes a connection that is idle, and one whose frame makes no progress, but none that moves", async () => {
@@ -137,8 +134,7 @@ describe("TCP network", () => {
     for (let count = 0; count < 20; count++)
       (await open(port)).write(Buffer.concat([frameOf(1, 9_000), frameOf(2, 30)]));
     await until(() => frames.length === 40);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-    expect(network!.memory.givenBytes).toBe(0);
+    await expect.poll(() => network!.memory.givenBytes).toBe(0);
   });
 
   it.each([

@@ -69,10 +69,7 @@ describe("TLS handshakes", () => {
   }
 
   async function until(condition: () => boolean): Promise<void> {
-    for (let waited = 0; !condition(); waited++) {
-      if (waited > 500) throw new Error("not within 5 s");
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
+    await expect.poll(condition, { interval: 10 }).toBe(true);
   }
 
   it("tells plain bytes by an alert that they are out of place", async () => {

@@ -110,10 +110,12 @@ test("a client above its user's quota is read more slowly, and others are not", 
   const startMs = performance.now();
   slow.send(publish(5, { topic: "open/s", payload, qos: 1, packetId: 1 }), pingreq);
   writer.send(publish(5, { topic: "open/w", payload, qos: 1, packetId: 1 }), pingreq);
-  await writer.take(2);
-  const writerMs = performance.now() - startMs;
-  await slow.take(2);
-  expect(performance.now() - startMs).toBeGreaterThan(writerMs + 1_000);
+  const served: string[] = [];
+  await Promise.all(
+    Object.entries({ slow, writer }).map(([name, client]) => client.take(2).then(() => served.push(name))),
+  );
+  expect(served).toEqual(["writer", "slow"]);
+  expect(performance.now() - startMs).toBeGreaterThan(5_000);
 });
 
 test("a subscriber above its user's quota gets its messages more slowly", async () => {

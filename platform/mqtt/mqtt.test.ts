@@ -262,7 +262,7 @@ test("members of a shared subscription share the messages, over both gateways", 
         member.send(ack(packetType.puback, packet.packetId));
       }
     })().catch(() => {});
-  await expect.poll(() => [...got].sort(), { timeout: 15_000 }).toEqual([...sent].sort());
+  await expect.poll(() => [...got].sort()).toEqual([...sent].sort());
   for (const member of members) member.drop();
 });
 

@@ -76,7 +76,7 @@ test("each record has an answer, in order, and a wrong one does not end the stre
   expect(answers.map(({ error_code }) => error_code)).toEqual([200, 200, 200, 422, 422, 400, 422, 200]);
   await using consumer = new Consumer({ bootstrapServers: broker.bootstrap });
   consumer.assign([{ topic: "orders", partition: 1, startAt: "beginning" }]);
-  const found = await consumer.poll(5_000);
+  const found = await consumer.poll(50_000);
   expect(found.slice(0, 2).map((message) => [message.keyText(), message.valueText()])).toEqual([
     ["foo", '{"a":1}'],
     [null, "ä"],

@@ -154,7 +154,7 @@ describe("refusals", () => {
       await new Promise((resolve) => setTimeout(resolve, 200));
       return endlessStreams.bytes - before;
     };
-    await expect.poll(sent, { timeout: 5_000 }).toBe(0);
+    await expect.poll(sent).toBe(0);
     expect(endlessStreams.count).toBe(1);
     leaving.abort();
     await expect.poll(() => endlessStreams.count).toBe(0);

@@ -158,7 +158,7 @@ test("a group with members is not moved, and what was kept stays", async () => {
   await commit("crew", "busy", 0);
   const consumer = new Consumer({ bootstrapServers: broker.bootstrap, groupId: "crew" });
   consumer.subscribe(["busy"]);
-  await consumer.poll(4000);
+  while (consumer.assignment().length === 0) await consumer.poll(50);
   const refused = await blum(["group", "reset", "crew", "--to", "latest", "--execute"]);
   expect(refused.code).toBe(1);
   expect(refused.error).toMatch(/has 1 members/);

@@ -30,15 +30,19 @@ interface Run {
   readonly error: string;
 }
 
-async function blum(args: readonly string[], input?: string, stopAfterMs?: number): Promise<Run> {
+async function blum(args: readonly string[], input?: string, stopAt?: string): Promise<Run> {
   let out = "";
   let error = "";
+  let wasStopped = false;
+  let stop = (): void => {};
   async function* source(): AsyncGenerator<Uint8Array> {
     yield Buffer.from(input ?? "");
   }
   const io: CliIo = {
     out(text) {
       out += text;
+      // The pause gives a command that would end by itself the time to do so.
+      if (out === stopAt) setTimeout(stop, 100);
     },
     error(text) {
       error += text;
@@ -48,15 +52,18 @@ async function blum(args: readonly string[], input?: string, stopAfterMs?: numbe
     columnCount: 80,
     environment: { BLUM_BOOTSTRAP: broker.bootstrap },
     onStopSignal(callback) {
-      const timer = stopAfterMs === undefined ? undefined : setTimeout(() => callback("SIGINT"), stopAfterMs);
-      return () => clearTimeout(timer);
+      stop = () => {
+        wasStopped = true;
+        callback("SIGINT");
+      };
+      return () => {};
     },
     exit: (code) => {
       throw new Error(`exit ${code}`);
     },
   };
   const code = await runBlum(args, io);
-  return { code, out, error };
+  return { code, out, error, ...(wasStopped ? { wasStopped } : {}) };
 }
 
 test("lines go out and come back, keys, nulls and headers with them", async () => {
@@ -119,10 +126,8 @@ describe("places", () => {
   });
 
   test("without an end it goes on until it is stopped, and ends well", async () => {
-    expect(await blum(["consume", "ends", "-p", "0"], "", 700)).toMatchObject({
-      code: 0,
-      out: "day 1\nday 2\nday 3\n",
-    });
+    const out = "day 1\nday 2\nday 3\n";
+    expect(await blum(["consume", "ends", "-p", "0"], "", out)).toMatchObject({ code: 0, out, wasStopped: true });
   });
 });
 
@@ -147,7 +152,7 @@ describe("what is wrong is told", () => {
     [["produce", "ends", "-i", "xml"], 2, /--input xml/],
     [["produce", "ends", "no-such-file"], 1, /no-such-file/],
     [["produce", "ends", "-p", "9"], 1, /partition 9 of topic ends is not 0 to 2/],
-  ])("%j", { timeout: 15_000 }, async (args, code, complaint) => {
+  ])("%j", async (args, code, complaint) => {
     const run = await blum(args, "x\n");
     expect(run.error).toMatch(complaint);
     expect(run.error).not.toContain("    at ");

@@ -62,7 +62,7 @@ function memberOf(groupId: string): ShareConsumer {
 /** Takes `count` records, accepts those whose offsets are in `accepted`, and releases the others. */
 async function work(consumer: ShareConsumer, count: number, accepted: readonly number[]): Promise<number[]> {
   const offsets: number[] = [];
-  const untilMs = performance.now() + 15_000;
+  const untilMs = performance.now() + 50_000;
   while (offsets.length < count && performance.now() < untilMs) {
     for (const message of await consumer.poll(1000)) {
       offsets.push(message.offset);

@@ -12,10 +12,12 @@ import { runBlumWith } from "../fixture/run-blum.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-directories-"));
 const [one, two] = [join(folder, "one"), join(folder, "two")];
+/** No periodic heartbeat comes while a test waits for something. */
+const rareHeartbeats = { "broker.heartbeat.interval.ms": 600_000, "broker.session.timeout.ms": 1_800_000 };
 let broker: RunningBroker;
 let admin: Admin;
 beforeAll(async () => {
-  broker = await startBroker({ port: 0, properties: { "log.dirs": `${one},${two}` } });
+  broker = await startBroker({ port: 0, properties: { "log.dirs": `${one},${two}`, ...rareHeartbeats } });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
 });
 afterAll(async () => {
@@ -97,13 +99,11 @@ test("a cordoned directory gets no replica, and the admin client and the gauges 
   // Cordon all directories. The broker tells the controller immediately instead of waiting for its next heartbeat.
   expect(await cordon("*")).toBeNull();
   await expect
-    .poll(
-      () =>
-        admin.createTopic({ name: `none-${performance.now()}`, partitions: 1 }).then(
-          () => "made",
-          (error) => error.code,
-        ),
-      { timeout: 1_000 },
+    .poll(() =>
+      admin.createTopic({ name: `none-${performance.now()}`, partitions: 1 }).then(
+        () => "made",
+        (error) => error.code,
+      ),
     )
     .toBe("INVALID_REPLICATION_FACTOR");
   // A controller does not know which directories the brokers have. So for `cordoned.log.dirs` it refuses a directory's path, and accepts only `*`, which

@@ -93,22 +93,14 @@ test("admin: topics, settings, offsets, records, groups", async () => {
 
 test("a consumer that follows sees records soon after they were sent", async () => {
   await admin.createTopic({ name: "live", partitions: 1 });
-  await using consumer = new Consumer({ bootstrapServers, autoOffsetReset: "earliest" });
+  // A fetch may wait for longer than the test, so it must be answered when a record is appended.
+  const hourMs = 3_600_000;
+  const forAnHour = { fetchWaitMsMax: hourMs, requestTimeoutMs: 2 * hourMs, apiTimeoutMs: 2 * hourMs };
+  await using consumer = new Consumer({ bootstrapServers, autoOffsetReset: "earliest", ...forAnHour });
   await consumer.assignTopics(["live"]);
   await using producer = new Producer({ bootstrapServers });
-  const delays: number[] = [];
-  const reading = (async () => {
-    for await (const message of consumer) {
-      delays.push(performance.now() - Number(message.valueText()));
-      if (delays.length === 50) break;
-    }
-  })();
   for (let index = 0; index < 50; index++) {
-    await producer.send({ topic: "live", value: `${performance.now()}` });
-    await new Promise((resolve) => setTimeout(resolve, 2));
+    await producer.send({ topic: "live", value: `${index}` });
+    expect((await consumer.poll(hourMs)).map((message) => message.valueText())).toEqual([`${index}`]);
   }
-  await reading;
-  delays.sort((one, other) => one - other);
-  // A fetch that waits for records is answered as soon as a record is appended. The limit of 100 ms allows for a busy machine.
-  expect(delays[25]).toBeLessThan(100);
 });

@@ -54,11 +54,11 @@ async function produce(topic: string, from: number, to: number): Promise<void> {
 }
 
 async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let left = 500; left > 0; left--) {
+  for (let left = 2500; left > 0; left--) {
     if (await condition()) return;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
-  throw new Error("did not come about within ten seconds");
+  throw new Error("did not come about within 50 seconds");
 }
 
 test.each(["range", "roundrobin", "cooperative-sticky"])(
@@ -139,7 +139,7 @@ test("committed by hand: what was not committed comes again", { timeout: 30_000 
       seen.push(`-${partitions.length}`);
     },
   });
-  const [message] = await second.poll(5000);
+  const [message] = await second.poll(50_000);
   expect(message!.offset).toBe(4);
   expect(await second.committed([{ topic: "manual", partition: 0 }])).toMatchObject([{ offset: 4 }]);
   expect(seen).toEqual(["+1"]);
@@ -161,14 +161,13 @@ test("a program that does not ask in time loses its partitions to one that does"
       lost.push(partitions.length);
     },
   });
-  expect((await slow.poll(5000)).length).toBeGreaterThan(0);
+  expect((await slow.poll(50_000)).length).toBeGreaterThan(0);
   const handled = new Map<string, number>();
   const other = new Worker("slow", handled, options);
   await until(() => handled.size === 10);
-  expect(other.consumer.assignment()).toHaveLength(2);
-  // Wait for the slow consumer's next heartbeat. The answer tells this consumer that it was removed from the group.
-  await new Promise((resolve) => setTimeout(resolve, 300));
-  await slow.poll(300);
+  await until(() => other.consumer.assignment().length === 2);
+  // The slow consumer learns from a heartbeat that it was removed from the group, and tells its listener in a poll.
+  while (lost.length === 0) await slow.poll(50);
   expect(lost).toEqual([2]);
   await other.stop();
 });

@@ -193,9 +193,9 @@ test.skipIf(!hasTerminals).each([
       seen += bytes.toString();
     });
     const closed = new Promise((resolve) => child.once("close", resolve));
-    await expect.poll(() => seen, { timeout: 15_000 }).toContain("orders");
+    await expect.poll(() => seen).toContain("orders");
     child.stdin.write("g");
-    await expect.poll(() => seen, { timeout: 5000 }).toContain("billing");
+    await expect.poll(() => seen).toContain("billing");
     end(child);
     await closed;
     expect(seen.indexOf("\u001b[?1049h")).toBeGreaterThanOrEqual(0);

@@ -10,26 +10,20 @@ test("lists answer only what has changed", async () => {
   await admin.createTopic({ name: "one-more", partitions: 1 });
   let list = await page.get("api/topics");
   await expect
-    .poll(
-      async () => {
-        list = await page.get("api/topics");
-        // While the service still fills the list (`isFilling`), each answer has the whole list, so wait for a later one.
-        return list.isFilling ? [] : list.rows.name;
-      },
-      { timeout: 15_000 },
-    )
+    .poll(async () => {
+      list = await page.get("api/topics");
+      // While the service still fills the list (`isFilling`), each answer has the whole list, so wait for a later one.
+      return list.isFilling ? [] : list.rows.name;
+    })
     .toContain("one-more");
   expect(list.isWhole).toBe(true);
   await admin.deleteTopic("one-more");
   await expect
-    .poll(
-      async () => {
-        const next = await page.get("api/topics", { since: list.version });
-        expect(next.isWhole).toBe(false);
-        return next.gone;
-      },
-      { timeout: 15_000 },
-    )
+    .poll(async () => {
+      const next = await page.get("api/topics", { since: list.version });
+      expect(next.isWhole).toBe(false);
+      return next.gone;
+    })
     .toContain("one-more");
 });
 

@@ -7,8 +7,8 @@ import { ConsoleClient } from "../../../testing/support/console/console-client.t
 import type { GetRoutes } from "../contract/index.ts";
 import { startConsole } from "../index.ts";
 
-/** Shorter than any timeout of the client: an answer that comes within this time has not waited for the lost broker. */
-const answerMsMax = 10_000;
+/** Longer than the test may take: a page that waited for the lost broker would never open. */
+const apiTimeoutMs = 3_600_000;
 
 test("with a broker away, every page opens and names what is missing, and the other partitions can be read", async () => {
   await using cluster = await startCluster({ brokers: 3 });
@@ -19,17 +19,15 @@ test("with a broker away, every page opens and names what is missing, and the ot
     await using producer = new Producer({ bootstrapServers });
     await producer.send([0, 1, 2].map((partition) => ({ topic: "single", partition, value: `of ${partition}` })));
   }
-  const web = await startConsole({ bootstrapServers, port: 0 });
+  const web = await startConsole({ bootstrapServers, port: 0, client: { apiTimeoutMs } });
   try {
     const page = new ConsoleClient(web.url);
     await page.get("api/overview");
     const prepared = await page.post("api/downloads", { topics: ["single"], format: "csv" });
     await cluster.nodes[2]!.stop();
 
-    const inTime = async <Path extends keyof GetRoutes>(path: Path, query: GetRoutes[Path]["query"] = {} as never) => {
-      const startMs = performance.now();
+    const open = async <Path extends keyof GetRoutes>(path: Path, query: GetRoutes[Path]["query"] = {} as never) => {
       const answer = await page.get(path, query);
-      expect(performance.now() - startMs, path).toBeLessThan(answerMsMax);
       expect(answer, path).not.toHaveProperty("code");
       return answer;
     };
@@ -43,14 +41,14 @@ test("with a broker away, every page opens and names what is missing, and the ot
       "transactions",
       "access",
     ] as const)
-      await inTime(`api/${path}`);
-    const { brokers } = await inTime("api/brokers");
+      await open(`api/${path}`);
+    const { brokers } = await open("api/brokers");
     expect(brokers.value!.map(({ error, id }) => [id, error?.code])).toEqual([
       [1, undefined],
       [2, undefined],
       [3, "BROKER_NOT_AVAILABLE"],
     ]);
-    const { partitions } = await inTime("api/topic", { name: "single" });
+    const { partitions } = await open("api/topic", { name: "single" });
     expect(partitions.value!.map(({ end, error }) => end ?? error!.message)).toEqual([
       1,
       1,

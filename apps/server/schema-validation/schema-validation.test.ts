@@ -265,7 +265,7 @@ test("while the registry is away, records wait at the client", async () => {
     await own.createTopic({ name: "t", partitions: 1, configs: { "blumfeld.schema.validation": "value" } });
     await using producer = new Producer({ bootstrapServers: elsewhere.bootstrap });
     const sending = producer.send({ topic: "t", key: null, value: framed(1, "02") });
-    await expect.poll(() => elsewhere.metrics(), { timeout: 15_000 }).toMatch(/schema_unchecked_batches_total [1-9]/);
+    await expect.poll(() => elsewhere.metrics()).toMatch(/schema_unchecked_batches_total [1-9]/);
     isThere = true;
     expect(await sending).toMatchObject({ offset: 0 });
     expect(new Set(asked)).toEqual(new Set([`Basic ${Buffer.from("broker:secret").toString("base64")}`]));
@@ -294,7 +294,7 @@ test("the first batches of an idempotent producer keep their order, though the r
     // Each message fills a batch of its own, and several requests are in flight.
     await using producer = new Producer({ bootstrapServers: elsewhere.bootstrap, batchBytes: 1 });
     const sending = [1, 2, 2].map((id) => producer.send({ topic: "t", key: null, value: framed(id, "02") }));
-    await expect.poll(() => elsewhere.metrics(), { timeout: 15_000 }).toMatch(/schema_unchecked_batches_total [1-9]/);
+    await expect.poll(() => elsewhere.metrics()).toMatch(/schema_unchecked_batches_total [1-9]/);
     isThere = true;
     expect(await Promise.all(sending)).toMatchObject([{ offset: 0 }, { offset: 1 }, { offset: 2 }]);
   } finally {

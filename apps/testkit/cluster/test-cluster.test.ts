@@ -205,9 +205,9 @@ describe("groups", () => {
     await consumer.connect();
     await consumer.subscribe({ topic: topic.name, fromBeginning: true });
     await consumer.run({ eachMessage: async () => {} });
-    await expect.poll(() => joinedCount, { timeout: 15_000 }).toBe(1);
+    await expect.poll(() => joinedCount).toBe(1);
     await cluster.expireSession("workers");
-    await expect.poll(() => joinedCount, { timeout: 15_000 }).toBe(2);
+    await expect.poll(() => joinedCount).toBe(2);
   });
 
   test("without a member there is none to expire", async () => {

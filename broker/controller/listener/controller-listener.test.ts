@@ -162,10 +162,10 @@ describe("the metadata log", () => {
     const { disk, storage } = fixture.metadata;
     const isKept = () => listSnapshots(disk, storage.metadataPath).some(({ endOffset }) => endOffset > 0);
     while (!isKept()) await new Promise((resolve) => setTimeout(resolve, 5));
-    await new Promise((resolve) => setTimeout(resolve, 20));
-    const first = onlyPartitionOf(
-      await client.ask(ApiKey.Fetch, 18, metadataFetch(fixture, 0, { lastFetchedEpoch: 0 })),
-    );
+    const fromStart = async () =>
+      onlyPartitionOf(await client.ask(ApiKey.Fetch, 18, metadataFetch(fixture, 0, { lastFetchedEpoch: 0 })));
+    await expect.poll(async () => (await fromStart()).snapshotId.endOffset).toBeGreaterThan(0n);
+    const first = await fromStart();
     const { endOffset, epoch } = first.snapshotId;
     expect(endOffset).toBeGreaterThan(0n);
     expect(first.records).toHaveLength(0);

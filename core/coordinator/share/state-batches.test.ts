@@ -1,6 +1,7 @@
 // Compares merged ranges of delivery states with a model that has one entry for each offset.
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { costOfCalls, ReadCounter } from "../../../testing/support/counted-work.ts";
 import { combinedBatches, type StateBatch } from "./state-batches.ts";
 
 const offsetMax = 40;
@@ -54,8 +55,14 @@ test("many over many cost one sweep", () => {
       deliveryState: 2,
       deliveryCount: 1,
     }));
-  const startedMs = performance.now();
-  expect(combinedBatches(spread(0), spread(2), 0)).toHaveLength(100_000);
-  // If `combinedBatches` changed its list with one `splice` for each range, this test would take many seconds.
-  expect(performance.now() - startedMs).toBeLessThan(2000);
+  const reads = new ReadCounter();
+  const [old, added] = [0, 2].map((shift) => spread(shift).map((batch) => reads.watch(batch)));
+  let combined: StateBatch[] = [];
+  const combine = (): void => {
+    combined = combinedBatches(old!, added!, 0);
+  };
+  // A `splice` for each range would move the rest of the list each time.
+  expect(costOfCalls(Array.prototype, "splice", combine, (list) => list.length)).toBeLessThanOrEqual(100_000);
+  expect(combined.length).toBe(100_000);
+  expect(reads.count).toBeLessThan(20 * 100_000);
 });

@@ -294,8 +294,7 @@ describe("from time to time", () => {
     broker.config = { ...logConfigDefaults, segmentBytes: 100 };
     const log = broker.log("a");
     for (let count = 0; count < 3; count++) broker.append(log, 1);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-    expect(log.recoveryPoint).toBe(2);
+    await expect.poll(() => log.recoveryPoint).toBe(2);
     await broker.manager.close({ brokerEpoch: 1 });
   });
 });

@@ -42,6 +42,16 @@ function append(log: PartitionLog, batches: number, producer = false): void {
   log.setHighWatermark(log.writtenEndOffset);
 }
 
+/** Waits until the copy in `/two` has its first bytes. */
+async function untilCopying(disk: FaultyDisk): Promise<void> {
+  const hasBytes = (folder: string): boolean =>
+    disk
+      .listDirectory(folder)
+      .some(({ name }) => name.endsWith(".log") && disk.status(`${folder}/${name}`)!.sizeBytes > 0);
+  while (!disk.listDirectory("/two").some(({ name }) => name.endsWith("-future") && hasBytes(`/two/${name}`)))
+    await new Promise((resolve) => setImmediate(resolve));
+}
+
 async function settled(manager: LogManager): Promise<void> {
   while ([...manager.replicaMoves()].length > 0) await new Promise((resolve) => setTimeout(resolve, 2));
 }
@@ -104,7 +114,7 @@ describe("a replica that moves", () => {
     const log = manager.getOrCreate(place, { topicId: null, directory: "/one" });
     append(log, 100);
     manager.moveReplica(place, "/two");
-    await new Promise((resolve) => setTimeout(resolve, 4));
+    await untilCopying(disk);
     log.truncateTo(30 as Offset);
     append(log, 10);
     const expected = servedRecords(log);
@@ -132,11 +142,11 @@ describe("a replica that moves", () => {
     const manager = await open(disk, { moveBytesPerSecond: () => 10 });
     append(manager.getOrCreate(place, { topicId: null, directory: "/one" }), 100);
     manager.moveReplica(place, "/two");
-    await new Promise((resolve) => setTimeout(resolve, 3));
+    await untilCopying(disk);
     await manager.close({ brokerEpoch: 1 });
     expect(disk.listDirectory("/two").some(({ name }) => name.endsWith("-future"))).toBe(true);
     const again = await open(disk);
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await expect.poll(() => again.log(place)!.directory).toBe("/two");
     await settled(again);
     expect(again.log(place)).toMatchObject({ directory: "/two", logEndOffset: 300 });
     disk.failNext("write", /^\/one\/.*future.*\.log$/, "EIO");

@@ -2,6 +2,7 @@
 // requests.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { ReadCounter } from "../../../testing/support/counted-work.ts";
 import type { Uuid } from "../../base/index.ts";
 import type { AclEntry } from "../../controller/index.ts";
 import { AclAuthorizer, type AclSubject, parseSuperUsers } from "./acl-authorizer.ts";
@@ -173,27 +174,32 @@ test("an entry for an IPv6 address holds however it is written: as Java does, wh
 
 test("a hundred thousand entries: each holds, and a question costs by its own resource's", () => {
   const count = 100_000;
+  const reads = new ReadCounter();
   const authorizer = new AclAuthorizer({ superUsers: new Set(), isOpenWithoutAcls: false });
   authorizer.replaceAll(
-    Array.from({ length: count }, (_unused, index) => ({
-      id: `${index}` as Uuid,
-      resourceType: 2,
-      resourceName: `topic-${index}`,
-      patternType: AclPattern.Literal,
-      principal: `User:${index}`,
-      host: "*",
-      operation: AclOperation.Read,
-      permissionType: AclPermission.Allow,
-    })),
+    Array.from({ length: count }, (_unused, index) =>
+      reads.watch({
+        id: `${index}` as Uuid,
+        resourceType: 2,
+        resourceName: `topic-${index}`,
+        patternType: AclPattern.Literal,
+        principal: `User:${index}`,
+        host: "*",
+        operation: AclOperation.Read,
+        permissionType: AclPermission.Allow,
+      }),
+    ),
   );
   const asks = (user: number, topic: number): boolean =>
     authorizer.authorize({ principal: `User:${user}`, host: "10.0.0.1" }, AclOperation.Read, 2, `topic-${topic}`);
-  const startMs = performance.now();
+  reads.count = 0;
   let wrongCount = 0;
   for (let index = 0; index < count; index += 20) if (!asks(index, index) || asks(index + 1, index)) wrongCount++;
   expect(wrongCount).toBe(0);
-  // Three seconds are enough only with the index: checking every ACL for each request would take more than ten times as long.
-  expect(performance.now() - startMs).toBeLessThan(3000);
+  // Each question reads a few fields of the one entry of its topic. Without the index it would read all entries.
+  const questionCount = (2 * count) / 20;
+  expect(reads.count).toBeGreaterThanOrEqual(questionCount);
+  expect(reads.count).toBeLessThan(10 * questionCount);
 });
 
 test("super users are read as Kafka writes them; what is no principal is told", () => {

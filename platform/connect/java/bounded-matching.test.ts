@@ -1,14 +1,17 @@
-import { expect, test } from "vitest";
+import { Script } from "node:vm";
+import { expect, test, vi } from "vitest";
 import { regexRouter } from "../transforms/routers.ts";
 import { javaRegExp } from "./regular-expression.ts";
 
 const name = `${"a".repeat(60)}!`;
 
 test.each(["(a+)+b", "(?:a|aa)+b", "(a*)*b", "(x(a|a)*)*|(a|a?)+b"])("%s does not hold the event loop", (pattern) => {
-  const beganMs = performance.now();
+  using runs = vi.spyOn(Script.prototype, "runInContext");
   const expression = javaRegExp(pattern, { isWhole: true });
   expect(() => expression.test(name)).toThrow("takes longer than 100 ms");
-  expect(performance.now() - beganMs).toBeLessThan(5_000);
+  // The engine ends each attempt after its timeout. An attempt is repeated if the process got little CPU time for it.
+  expect(new Set(runs.mock.calls.map(([, options]) => options?.timeout))).toEqual(new Set([100]));
+  expect(runs.mock.calls.length).toBeLessThanOrEqual(4);
   expect([expression.test("aab"), expression.test("c")]).toEqual([true, false]);
 });
 

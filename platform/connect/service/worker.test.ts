@@ -1,6 +1,6 @@
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import type { Config } from "../api/connector.ts";
 import { changeConnector, deleteConnector } from "../herder/changes.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
@@ -38,7 +38,7 @@ async function startWorker(isExactlyOnce: boolean, sessionKeyMsMax = 3_600_000) 
   worker.begin(new ConfigMemory((record) => worker.onRecord(record)), statuses, runtime);
   await group.join();
   await worker.change(() => changeConnector("lines", config));
-  await vi.waitFor(() => expect(runtime.running.size).toBe(4));
+  await expect.poll(() => runtime.running.size).toBe(4);
   return { worker, runtime, statuses };
 }
 
@@ -52,8 +52,8 @@ test("tasks that start together fence their predecessors once, so that none fenc
     isStartedMeanwhile ||= runtime.running.has("lines-0");
   };
   await worker.change(() => changeConnector("lines", { ...config, topic: "other" }));
-  await vi.waitFor(() => expect(count).toBeGreaterThan(0));
-  await vi.waitFor(() => expect(runtime.running.size).toBe(4));
+  await expect.poll(() => count).toBeGreaterThan(0);
+  await expect.poll(() => runtime.running.size).toBe(4);
   expect([count, isStartedMeanwhile]).toEqual([1, false]);
   await worker.close();
 });
@@ -83,7 +83,7 @@ test("a worker that closes also waits for the tasks of a connector that was dele
 test("the key for requests between workers is replaced in time, also if the workers never share their work anew", async () => {
   const { worker } = await startWorker(false, 1_000);
   const first = worker.config.sessionKey!;
-  await vi.waitFor(() => expect(worker.config.sessionKey!.createdMs).toBeGreaterThan(first.createdMs), 10_000);
+  await expect.poll(() => worker.config.sessionKey!.createdMs).toBeGreaterThan(first.createdMs);
   expect(worker.config.sessionKey!.key).not.toEqual(first.key);
   await worker.close();
 });

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { recordMaker, startSink, startSource } from "../../../testing/support/connect/connector-lab.ts";
+import { costOfCalls } from "../../../testing/support/counted-work.ts";
 import { fileStreamSink } from "./file-sink.ts";
 import { fileStreamSource } from "./file-source.ts";
 import { LineReader } from "./lines.ts";
@@ -73,8 +74,20 @@ test("tasks that write the same file do not mix their lines", async () => {
 
 test("a single \\r does not make all other lines slow", () => {
   const reader = new LineReader(0);
-  reader.add(Buffer.from(`${"a line\n".repeat(300_000)}end\r`));
-  const beganMs = performance.now();
-  expect(reader.take(Number.POSITIVE_INFINITY)).toHaveLength(300_000);
-  expect(performance.now() - beganMs).toBeLessThan(5000);
+  const text = `${"a line\n".repeat(300_000)}end\r`;
+  reader.add(Buffer.from(text));
+  let lineCount = 0;
+  const take = (): void => {
+    lineCount = reader.take(Number.POSITIVE_INFINITY).length;
+  };
+  const searchedChars = costOfCalls(
+    String.prototype,
+    "indexOf",
+    take,
+    (self, [, from = 0], at) => (at === -1 ? self.length : Number(at) + 1) - Number(from),
+  );
+  expect(lineCount).toBe(300_000);
+  // The text is searched once for each of the two line ends.
+  expect(searchedChars).toBeGreaterThanOrEqual(text.length);
+  expect(searchedChars).toBeLessThanOrEqual(2 * text.length);
 });

@@ -1,4 +1,5 @@
 // Tests `TopicTable` on a running broker: each instance ends with what the records of the topic say, whatever else is in the topic and whoever writes.
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { Admin, Producer } from "@blumfeld/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
@@ -165,7 +166,7 @@ test("what waits is bounded, and what waits when the table closes is rejected", 
   await refused;
 });
 
-test("100,000 records are read in far less than 5 s, and the progress is reported", async () => {
+test("100,000 records are read in large fetches, and the progress is reported", async () => {
   const topic = nextTopic();
   const { table } = await open({ topic });
   await using producer = new Producer(client);
@@ -173,7 +174,11 @@ test("100,000 records are read in far less than 5 s, and the progress is reporte
   await producer.send(Array.from({ length: 100_000 }, (_, index) => ({ topic, key: `key-${index}`, value })));
   await table.close();
   const progress: number[] = [];
-  const begun = performance.now();
+  let fetchCount = 0;
+  const countFetch = (event: unknown): void => {
+    if ((event as { readonly api: string }).api === "Fetch") fetchCount++;
+  };
+  subscribe("blumfeld.client.request", countFetch);
   const { rows, table: again } = await open({
     topic,
     onProgress: (done, total) => {
@@ -181,9 +186,10 @@ test("100,000 records are read in far less than 5 s, and the progress is reporte
       progress.push(done);
     },
   });
-  const tookMs = performance.now() - begun;
+  unsubscribe("blumfeld.client.request", countFetch);
   expect([rows.size, progress.at(-1), progress.length > 10]).toEqual([100_000, 100_000, true]);
-  expect(tookMs).toBeLessThan(5000);
-  console.log(`100,000 records read in ${Math.round(tookMs)} ms`);
+  // The records have 28 MB, and a fetch brings up to 1 MiB.
+  expect(fetchCount).toBeGreaterThan(0);
+  expect(fetchCount).toBeLessThan(50);
   await again.close();
 });

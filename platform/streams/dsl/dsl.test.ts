@@ -113,12 +113,13 @@ test.each([
   ["key", ["other", "slow", "quick"]],
   ["none", ["other", "quick", "slow"]],
 ] as const)("results of an asynchronous function go on in the order %s", async (order, expected) => {
-  const waits: Readonly<Record<string, number>> = { slow: 60, quick: 30, other: 1 };
+  const turns: Readonly<Record<string, number>> = { slow: 60, quick: 30, other: 1 };
+  const later = async (value: string): Promise<string> => {
+    for (let turn = 0; turn < turns[value]!; turn++) await new Promise((done) => setImmediate(done));
+    return value;
+  };
   const builder = new StreamsBuilder();
-  builder
-    .stream("in", text)
-    .mapValuesAsync((value) => new Promise<string>((done) => setTimeout(() => done(value), waits[value])), { order })
-    .to("out", text);
+  builder.stream("in", text).mapValuesAsync(later, { order }).to("out", text);
   const driver = new TopologyTestDriver(builder.build());
   const input = driver.createInputTopic("in", text);
   for (const value of ["slow", "quick", "other"]) input.pipeInput(value === "other" ? "b" : "a", value);

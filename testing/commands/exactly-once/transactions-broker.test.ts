@@ -40,8 +40,7 @@ async function committed(topic: string): Promise<string[]> {
  * Waits until a consumer of committed records sees these values. The response to EndTxn comes when it is certain whether the transaction is committed or
  * aborted, but the markers are written after that.
  */
-const seen = (topic: string, values: readonly string[]) =>
-  expect.poll(() => committed(topic), { timeout: 5000 }).toEqual(values);
+const seen = (topic: string, values: readonly string[]) => expect.poll(() => committed(topic)).toEqual(values);
 
 describe.each(isOlderKafka ? [0] : [2, 0])("transaction.version %i", (level) => {
   beforeAll(async () => {
@@ -133,7 +132,7 @@ describe.each(isOlderKafka ? [0] : [2, 0])("transaction.version %i", (level) => 
     const tx = producer.beginTransaction();
     await tx.send({ topic, value: "slow" });
     await expect
-      .poll(async () => (await admin.describeTransaction(named("slow"))).state, { timeout: 15_000, interval: 50 })
+      .poll(async () => (await admin.describeTransaction(named("slow"))).state, { interval: 50 })
       .toBe("CompleteAbort");
     const code = level === 2 ? "INVALID_TXN_STATE" : "PRODUCER_FENCED";
     const message = expect.stringContaining("timeout");

@@ -251,8 +251,9 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
       return { consumer, run };
     };
     const members = [start(), start()];
-    for (let round = 0; handled.size < 1500 && round < 300; round++) {
-      await sleep(100);
+    while (handled.size < 1500) {
+      const before = handled.size;
+      await expect.poll(() => handled.size, { interval: 100 }).toBeGreaterThan(before);
       if (members.length < 4 && random.below(2) === 0) members.push(start());
       else if (members.length > 1) {
         const { consumer, run } = members.splice(random.below(members.length), 1)[0]!;
@@ -355,7 +356,7 @@ test("a topic by its id is described and deleted, and not the one made anew unde
   expect((await admin.describeTopics([{ id }]))[0]!.error).not.toBeNull();
   // Repeat the request, because Kafka's brokers know a new topic only a moment after its creation.
   await expect
-    .poll(async () => (await admin.describeTopics(["reborn"]))[0], { timeout: 5000 })
+    .poll(async () => (await admin.describeTopics(["reborn"]))[0])
     .toMatchObject({ error: null, partitions: [{ partition: 0 }] });
 });
 

@@ -81,9 +81,7 @@ describe.skipIf(isKafka)("dead letters", () => {
 
   async function read(topic: string, count: number, bootstrap = bootstrapServers): Promise<Message[]> {
     await using own = new Admin({ bootstrapServers: bootstrap });
-    await expect
-      .poll(async () => (await own.listTopics()).some(({ name }) => name === topic), { timeout: 10_000 })
-      .toBe(true);
+    await expect.poll(async () => (await own.listTopics()).some(({ name }) => name === topic)).toBe(true);
     await using consumer = new Consumer({ bootstrapServers: bootstrap, autoOffsetReset: "earliest" });
     await consumer.assignTopics([topic]);
     const messages: Message[] = [];

@@ -67,10 +67,8 @@ describe("length 100 MiB, then 1 byte each 10 s: progress deadline closes; all r
     const { port, stop } = await listen({ receiveBytesMax: 4 * 1024 * 1024 });
     const connections = await Promise.all(Array.from({ length: 16 }, () => WireConnection.open(port)));
     for (const each of connections) each.write(int32(90 * 1024 * 1024), Buffer.alloc(1024 * 1024));
-    const untilMs = performance.now() + 5000;
     const endedCount = (): number => connections.filter((each) => each.isEnded).length;
-    while (endedCount() < 8 && performance.now() < untilMs) await pause(20);
-    expect(endedCount()).toBeGreaterThanOrEqual(8);
+    await expect.poll(endedCount).toBeGreaterThanOrEqual(8);
     for (const each of connections) each.destroy();
     await stop();
   });
@@ -140,6 +138,16 @@ describe("peer that never reads 50 MiB fetches: per-connection and global output
   });
 });
 
+/** Rejects while the broker has no room for the connection, because it has not noticed yet that others have ended. */
+async function errorOfNewConnection(broker: Victim): Promise<number> {
+  const connection = await broker.open();
+  try {
+    return (await connection.ask(ApiKey.ApiVersions, 0, {})).errorCode;
+  } finally {
+    connection.destroy();
+  }
+}
+
 describe("2,000 connects at once; > max.connections.per.ip; > max.connections", () => {
   test("2,000 connects at once", async () => {
     watch.stop();
@@ -148,10 +156,7 @@ describe("2,000 connects at once; > max.connections.per.ip; > max.connections", 
     const open = connections.filter((each) => each !== null);
     expect(open.length).toBeGreaterThan(0);
     for (const each of open) each.destroy();
-    await pause(200);
-    const after = await victim.open();
-    expect((await after.ask(ApiKey.ApiVersions, 0, {})).errorCode).toBe(0);
-    after.destroy();
+    await expect.poll(() => errorOfNewConnection(victim)).toBe(0);
     watch = new StallWatch();
   });
 
@@ -163,15 +168,10 @@ describe("2,000 connects at once; > max.connections.per.ip; > max.connections", 
     // open.
     const small = await startVictim(properties);
     const connections = await Promise.all(Array.from({ length: 12 }, () => small.open()));
-    await pause(300);
-    const open = connections.filter((each) => !each.isEnded);
-    expect(open.length).toBeLessThanOrEqual(4);
+    await expect.poll(() => connections.filter((each) => !each.isEnded).length).toBeLessThanOrEqual(4);
     await small.control.check();
     for (const each of connections) each.destroy();
-    await pause(200);
-    const again = await small.open();
-    expect((await again.ask(ApiKey.ApiVersions, 0, {})).errorCode).toBe(0);
-    again.destroy();
+    await expect.poll(() => errorOfNewConnection(small)).toBe(0);
     await small.stop();
   });
 
@@ -184,8 +184,7 @@ describe("2,000 connects at once; > max.connections.per.ip; > max.connections", 
       "max.connections": 3,
     });
     const connections = await Promise.all(Array.from({ length: 10 }, () => two.open()));
-    await pause(200);
-    expect(connections.filter((each) => !each.isEnded).length).toBeLessThanOrEqual(2);
+    await expect.poll(() => connections.filter((each) => !each.isEnded).length).toBeLessThanOrEqual(2);
     const internal = await WireConnection.open(port);
     expect((await internal.ask(ApiKey.ApiVersions, 0, {})).errorCode).toBe(0);
     for (const each of [internal, ...connections]) each.destroy();
@@ -248,9 +247,7 @@ describe("RST or FIN in any state, duplicate correlation ids, replayed frames: s
       if (how === "RST") connection.reset();
       else connection.finish();
     }
-    await pause(100);
-    const [, end] = await offsets(setup, topic);
-    expect(end).toBeGreaterThanOrEqual(1);
+    await expect.poll(async () => (await offsets(setup, topic))[1]).toBeGreaterThanOrEqual(1);
     expect((await fetch(setup, topic, 0, 0)).errorCode).toBe(0);
     setup.destroy();
   });

@@ -2,7 +2,7 @@
 // must keep working meanwhile. Each test has the name of its row in that document.
 import type { Uuid } from "@blumfeld/core/base";
 import { ApiKey, decodeCorrelationId, encodeRequestFrame } from "@blumfeld/core/protocol";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { WireConnection } from "../../support/wire/index.ts";
 import { framed, header } from "./bytes.ts";
 import { pause, StallWatch, stallMsMax, startVictim, type Victim } from "./victim.ts";
@@ -79,12 +79,10 @@ test("1,000 connects at once", async () => {
 test("> max.connections: closed; clients' connections have a count of their own", async () => {
   const small = await startVictim({ "max.connections": 5 });
   const connections = await Promise.all(Array.from({ length: 12 }, () => open(small)));
-  await pause(300);
-  expect(connections.filter((each) => !each.isEnded).length).toBeLessThanOrEqual(5);
+  await expect.poll(() => connections.filter((each) => !each.isEnded).length).toBeLessThanOrEqual(5);
   await small.control.check();
   for (const each of connections) each.destroy();
-  await pause(200);
-  await expectServed(small);
+  await vi.waitFor(() => expectServed(small), 20_000);
   await small.stop();
 });
 

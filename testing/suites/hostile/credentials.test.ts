@@ -93,7 +93,7 @@ test("delegation token, expired: 66", async () => {
   const { hmac } = await as("alice", createToken(50));
   const renew = () =>
     as("alice", (connection) => connection.ask(ApiKey.RenewDelegationToken, 2, { hmac, renewPeriodMs: 60_000n }));
-  await expect.poll(async () => (await renew()).errorCode, { timeout: 5_000 }).toBe(ErrorCode.DELEGATION_TOKEN_EXPIRED);
+  await expect.poll(async () => (await renew()).errorCode).toBe(ErrorCode.DELEGATION_TOKEN_EXPIRED);
 });
 
 test("principal mapping rule with a bad regex: refused at start", async () => {

@@ -101,7 +101,8 @@ test("a group at group.max.size: 81", async () => {
     const { memberId } = await join({ groupId: "full" }, other);
     return join({ groupId: "full", memberId }, other);
   });
-  await pause(200);
+  const described = () => connection.ask(ApiKey.DescribeGroups, 5, { groups: ["full"] });
+  await expect.poll(async () => (await described()).groups[0]!.members).toHaveLength(3);
   expect((await join({ groupId: "full", memberId: first.memberId })).errorCode).toBe(ErrorCode.NONE);
   for (const { errorCode } of await Promise.all(joining)) expect(errorCode).toBe(ErrorCode.NONE);
   expect((await join({ groupId: "full" })).errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED);

@@ -95,7 +95,7 @@ test("a slow reader gets all records of a topic that is deleted meanwhile; reade
   for (const [index, { records }] of batches.entries())
     expect(records[0]!.value!.equals(Buffer.from(valueAt(index))), `record ${index}`).toBe(true);
   reader!.destroy();
-  await expect.poll(deletedFilesOpen, { timeout: 10_000 }).toEqual([]);
+  await expect.poll(deletedFilesOpen).toEqual([]);
 }, 60_000);
 
 test("readers that read nothing hold no memory for their answers", async () => {
@@ -112,5 +112,5 @@ test("readers that read nothing hold no memory for their answers", async () => {
   );
   for (const each of [...greedy, other]) each.destroy();
   await deleteTopic();
-  await expect.poll(deletedFilesOpen, { timeout: 10_000 }).toEqual([]);
+  await expect.poll(deletedFilesOpen).toEqual([]);
 }, 60_000);

@@ -29,6 +29,9 @@ const base = {
 };
 
 let fixture: BrokerFixture;
+/** The monotonic time of tests that steer it. Null: the machine's. */
+let steeredMs: number | null = null;
+const clock = { wallMs: () => Date.now(), monotonicMs: () => steeredMs ?? systemClock.monotonicMs() };
 
 function securityFrom(more: Readonly<Record<string, string>> = {}): ListenerSecurity | SecurityProblem {
   const outcome = parseBrokerSettings({ ...base, ...more });
@@ -37,7 +40,7 @@ function securityFrom(more: Readonly<Record<string, string>> = {}): ListenerSecu
   return ListenerSecurity.from({
     settings,
     image: () => fixture.image,
-    clock: systemClock,
+    clock,
     random: systemRandom,
     logger: silentLogger,
   });
@@ -46,7 +49,7 @@ function securityFrom(more: Readonly<Record<string, string>> = {}): ListenerSecu
 async function start(more: Readonly<Record<string, string>> = {}): Promise<void> {
   const listenerSecurity = securityFrom(more);
   if ("problem" in listenerSecurity) throw new Error(listenerSecurity.problem);
-  fixture = await BrokerFixture.start({ broker: { listenerSecurity } });
+  fixture = await BrokerFixture.start({ broker: { listenerSecurity }, clock });
   for (const [mechanism, digest] of [
     ["SCRAM-SHA-256", "sha256"],
     ["SCRAM-SHA-512", "sha512"],
@@ -59,7 +62,10 @@ async function start(more: Readonly<Record<string, string>> = {}): Promise<void>
   }
 }
 
-afterEach(() => fixture.stop());
+afterEach(() => {
+  steeredMs = null;
+  return fixture.stop();
+});
 
 const bootstrap = (): string => `127.0.0.1:${fixture.broker.port()}`;
 
@@ -219,16 +225,17 @@ describe("with all mechanisms", () => {
   });
 
   test("authenticating anew too soon, as another mechanism or as somebody else does not work", async () => {
+    steeredMs = systemClock.monotonicMs();
     const client = await fixture.client();
     await handshake(client, "PLAIN");
     const first = await client.ask(ApiKey.SaslAuthenticate, 2, { authBytes: plainToken("alice", "alice-secret") });
     expect(first).toMatchObject({ errorCode: ErrorCode.NONE, sessionLifetimeMs: 0n });
     expect(await handshake(client, "PLAIN")).toBe(ErrorCode.ILLEGAL_SASL_STATE);
-    await new Promise((wake) => setTimeout(wake, 1100));
+    steeredMs += 1100;
     expect(await handshake(client, "PLAIN")).toBe(ErrorCode.NONE);
     const again = await client.ask(ApiKey.SaslAuthenticate, 2, { authBytes: plainToken("alice", "alice-secret") });
     expect(again.errorCode).toBe(ErrorCode.NONE);
-    await new Promise((wake) => setTimeout(wake, 1100));
+    steeredMs += 1100;
     expect(await handshake(client, "PLAIN")).toBe(ErrorCode.NONE);
     const other = await client.ask(ApiKey.SaslAuthenticate, 2, { authBytes: plainToken("bob", "bob-secret") });
     expect(other.errorCode).toBe(ErrorCode.SASL_AUTHENTICATION_FAILED);
@@ -238,6 +245,7 @@ describe("with all mechanisms", () => {
 
 test("a session ends by connections.max.reauth.ms unless it is authenticated anew", async () => {
   await start({ "connections.max.reauth.ms": "1500" });
+  steeredMs = systemClock.monotonicMs();
   const login = async (client: FixtureClient): Promise<bigint> => {
     expect(await handshake(client, "PLAIN")).toBe(ErrorCode.NONE);
     const { sessionLifetimeMs } = await client.ask(ApiKey.SaslAuthenticate, 2, {
@@ -249,9 +257,9 @@ test("a session ends by connections.max.reauth.ms unless it is authenticated ane
   const lazy = await fixture.client();
   expect(await login(keen)).toBe(1500n);
   await login(lazy);
-  await new Promise((wake) => setTimeout(wake, 1100));
+  steeredMs += 1100;
   await login(keen);
-  await new Promise((wake) => setTimeout(wake, 600));
+  steeredMs += 600;
   expect((await keen.ask(ApiKey.Metadata, 12, { topics: null })).brokers).toHaveLength(1);
   lazy.send(ApiKey.Metadata, 12, { topics: null });
   expect(await endsWith(lazy)).toBeNull();

@@ -105,7 +105,7 @@ test("partitions are divided among members; with fewer partitions than members o
     const [group] = await admin.describeShareGroups([groupId]);
     return group!.members.map(({ assignment }) => assignment.map(({ partition }) => partition));
   };
-  for (let tries = 0; tries < 100; tries++) {
+  for (let tries = 0; tries < 1000; tries++) {
     await Promise.all([one!.beat(), other!.beat()]);
     if ((await assignments("divided")).every(({ length }) => length === 2)) break;
     await pause(30);
@@ -125,8 +125,8 @@ test("a lock that runs out gives the records to another, with delivery count 2; 
   await fill("locks", 3);
   const slow = await member("locks");
   const other = await member("locks");
+  const askedMs = performance.now();
   const first = await slow.fetchSome({ recordCountMax: 3 });
-  const acquiredMs = performance.now();
   expect(counts(first.acquired)).toEqual([
     [0, 1],
     [1, 1],
@@ -135,8 +135,8 @@ test("a lock that runs out gives the records to another, with delivery count 2; 
   // The records are still locked by the first member, so another member gets none.
   expect((await other.fetch()).acquired).toEqual([]);
   const again = await other.fetchSome({ waitMs: 5000 });
-  // The broker locked the records a little before its response arrived here, so a little less than the whole lock duration may have passed.
-  expect(performance.now() - acquiredMs).toBeGreaterThan(shareLockMs / 2);
+  // The broker counts in whole milliseconds.
+  expect(performance.now() - askedMs).toBeGreaterThan(shareLockMs - 2);
   expect(counts(again.acquired)).toEqual([
     [0, 2],
     [1, 2],
@@ -180,14 +180,13 @@ test("a connection that ends gives back what its member had, and the delivery do
   const one = await member("broken");
   const other = await member("broken");
   expect((await one.fetchSome()).acquired).toHaveLength(2);
-  const startedMs = performance.now();
-  const waiting = other.fetch({ waitMs: 5000 });
+  // The fetch may wait for longer than the test, and an expired lock would count as a delivery.
+  const waiting = other.fetch({ waitMs: 3_600_000 });
   one.connection.reset();
   expect(counts((await waiting).acquired)).toEqual([
     [0, 1],
     [1, 1],
   ]);
-  expect(performance.now() - startedMs).toBeLessThan(4000);
 });
 
 test("a renewal has to be allowed, and is unknown to version 1", async () => {

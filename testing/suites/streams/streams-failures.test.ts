@@ -66,7 +66,7 @@ test("an application that is closed early or cannot start releases its state", {
 
   const last = newApp();
   await last.start();
-  await expect.poll(() => last.state, { timeout: 10_000 }).toBe("running");
+  await expect.poll(() => last.state).toBe("running");
   await Promise.all([last.close(), last.close()]);
   expect(last.state).toBe("closed");
 });
@@ -106,7 +106,7 @@ test("a fenced application goes on with a new producer, and counts each record o
   app.onStateChange((state) => states.push(state));
   // The application writes nothing for this record and only commits its offset. So it notices only at the end of the transaction that it was fenced.
   await add("bad 2");
-  await expect.poll(() => states, { timeout: 10_000 }).toEqual(["rebalancing", "running"]);
+  await expect.poll(() => states).toEqual(["rebalancing", "running"]);
   await add("two");
   expect(await valuesOf("kept", 2, String)).toEqual(["one", "two"]);
   expect(app.droppedRecords()).toMatchObject([{ reason: "failed", count: 2 }]);
@@ -141,7 +141,7 @@ test("a record that fails while the application is closed is not counted", { tim
   await first.start();
   await using producer = new Producer({ bootstrapServers });
   await producer.send({ topic: "votes", key: "yes", value: "" });
-  await expect.poll(() => closed, { timeout: 10_000 }).not.toBeNull();
+  await expect.poll(() => closed).not.toBeNull();
   await closed;
   expect(String(first.failure)).toContain("the program fails here");
 

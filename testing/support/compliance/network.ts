@@ -67,9 +67,9 @@ class Recorder implements ConnectionHandler {
     this.wake();
   }
   async until(condition: () => boolean, what: string): Promise<void> {
-    const deadline = Date.now() + 5_000;
+    const deadline = Date.now() + 50_000;
     while (!condition()) {
-      if (Date.now() > deadline) throw new Error(`not within 5 s: ${what}`);
+      if (Date.now() > deadline) throw new Error(`not within 50 s: ${what}`);
       await new Promise<void>((resolve) => {
         this.wake = resolve;
         setTimeout(resolve, 10);

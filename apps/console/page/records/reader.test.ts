@@ -75,7 +75,7 @@ test("a search that was stopped in the middle of an answer goes on without showi
   });
   const reader = new RecordReader({ topics: ["orders"], back: true, filter: { text: "x" } });
   const reading = reader.more();
-  await vi.waitFor(() => expect(reader.state.get().rows).toHaveLength(3));
+  await expect.poll(() => reader.state.get().rows).toHaveLength(3);
   reader.stop("user");
   await reading;
   expect(reader.state.get()).toMatchObject({ pause: "user", position: "a", isReading: false });

@@ -10,9 +10,7 @@ test("a deletion can be stopped, names who reads the topic, and hits no namesake
   await admin.alterGroupOffsets("reader", [{ topic: "old", partition: 0, offset: 1 }]);
   const { id } = (await admin.describeTopics(["old"]))[0]!;
   await expect
-    .poll(async () => (await page.post("api/plan", { kind: "topic.delete", topics: [{ name: "old", id }] })).hit, {
-      timeout: 15_000,
-    })
+    .poll(async () => (await page.post("api/plan", { kind: "topic.delete", topics: [{ name: "old", id }] })).hit)
     .toEqual([{ about: { kind: "group", name: "reader" }, text: "has read it" }]);
   const plan = await page.post("api/plan", { kind: "topic.delete", topics: [{ name: "old", id }] });
   expect(plan).toMatchObject({

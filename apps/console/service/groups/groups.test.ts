@@ -64,7 +64,7 @@ test("records that were deleted before they were read are not behind, and a grou
   await admin.alterGroupOffsets("late", [{ topic: "lost", partition: 0, offset: 2 }]);
   await admin.deleteRecords([{ topic: "lost", partition: 0, beforeOffset: 6 }]);
   await expect
-    .poll(async () => (await page.get("api/group", { id: "late" })).row, { timeout: 15_000 })
+    .poll(async () => (await page.get("api/group", { id: "late" })).row)
     .toMatchObject({
       behind: 4,
       lost: 4,

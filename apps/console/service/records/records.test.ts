@@ -218,8 +218,6 @@ test("a link to a topic that was made anew is refused", async () => {
   await admin.deleteTopic("again");
   await admin.createTopic({ name: "again", partitions: 1 });
   await expect
-    .poll(async () => (await page.send("api/records", { topics: ["again"], position: end.position })).status, {
-      timeout: 15_000,
-    })
+    .poll(async () => (await page.send("api/records", { topics: ["again"], position: end.position })).status)
     .toBe(409);
 });

@@ -1,4 +1,4 @@
-// Compares the results of LinearRegex with those of JavaScript's RegExp, for the syntax that both support. Also measures how long LinearRegex takes for hostile
+// Compares the results of LinearRegex with those of JavaScript's RegExp, for the syntax that both support. Also counts the work of LinearRegex for hostile
 // patterns.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -75,9 +75,9 @@ describe("LinearRegex", () => {
 
   it("is linear where backtracking takes forever", () => {
     const regex = new LinearRegex("(a+)+(b|a)*c");
-    const startedMs = performance.now();
     expect(regex.matches("a".repeat(20_000))).toBe(false);
-    // Backtracking would need 2^20000 steps. The time limit only has to distinguish that from linear time.
-    expect(performance.now() - startedMs).toBeLessThan(5000);
+    // Backtracking would need 2^20000 steps. Here each character meets each part of the pattern at most once.
+    expect(regex.workCount).toBeGreaterThanOrEqual(20_000);
+    expect(regex.workCount).toBeLessThanOrEqual(20_000 * regex.pattern.length);
   });
 });

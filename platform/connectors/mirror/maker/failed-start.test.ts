@@ -22,5 +22,5 @@ test("if a flow cannot start, those that start after its failure are closed too"
   await expect(mirror).rejects.toThrow("wrong settings");
   const close = vi.fn(async () => {});
   start({ url: "http://127.0.0.1:1", close });
-  await vi.waitFor(() => expect(close).toHaveBeenCalledOnce());
+  await expect.poll(() => close).toHaveBeenCalledOnce();
 });

@@ -216,9 +216,11 @@ test("streams are joined by keys, windows and time, and connected", async () => 
 });
 
 test("asynchronous functions run side by side, in order or not, and are tried again", async () => {
-  const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+  let endFirst = (): void => {};
+  // The first call ends only after the last one has.
   const slowFirst = async (value: number) => {
-    await wait(value === 1 ? 40 : 1);
+    if (value === 1) await new Promise<void>((resolve) => (endFirst = resolve));
+    if (value === 3) setImmediate(endFirst);
     return value;
   };
   const numbers = env.fromElements(1, 2, 3);
@@ -231,7 +233,7 @@ test("asynchronous functions run side by side, in order or not, and are tried ag
   };
   expect(await all(env.fromElements(7).asyncWait(flaky, { retries: { count: 2, delayMs: 1 } }))).toEqual([7]);
   await expect(all(env.fromElements(7).asyncWait(() => Promise.reject(new Error("never"))))).rejects.toThrow("never");
-  await expect(all(env.fromElements(7).asyncWait(() => wait(5_000), { timeoutMs: 20 }))).rejects.toThrow(
+  await expect(all(env.fromElements(7).asyncWait(() => new Promise(() => {}), { timeoutMs: 20 }))).rejects.toThrow(
     "has not answered for 20 ms",
   );
 });
