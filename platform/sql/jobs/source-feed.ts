@@ -20,6 +20,8 @@ export interface SourceFeedOptions {
   readonly ready: () => Promise<void> | null;
   /** Resolves when the sinks have room for more rows, and other work has had its turn. */
   readonly settled: () => Promise<void>;
+  /** Ends the run with this error. */
+  readonly fail: (error: unknown) => void;
   readonly nowMs: () => number;
   /** The subtask that reads, if several read the source together. */
   readonly subtask?: Subtask | undefined;
@@ -103,12 +105,7 @@ export class SourceFeed implements SourceOutput {
       open.input.onIdle(false);
     }
     const rowsBefore = this.#rows;
-    try {
-      push(open.input);
-    } catch (error) {
-      this.hasFailed = true;
-      throw error;
-    }
+    this.#work(() => push(open.input));
     this.#rate.add(this.#rows - rowsBefore, open.lastRowsMs);
     this.#options.positions.set(this.#keyOf(split), position);
     await this.#options.settled();
@@ -129,7 +126,21 @@ export class SourceFeed implements SourceOutput {
   #end(split: string): void {
     const open = this.#splits.get(split);
     this.#splits.delete(split);
-    open?.input.onWatermark(endOfInput);
+    this.#work(() => open?.input.onWatermark(endOfInput));
+  }
+
+  /**
+   * An error ends the run at once, and not only when the source has closed its connections. A checkpoint in between
+   * would store the effects of some rows together with a position before them.
+   */
+  #work(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.hasFailed = true;
+      this.#options.fail(error);
+      throw error;
+    }
   }
 
   /**

@@ -122,6 +122,7 @@ export class SubtaskRun {
         positions: this.#owner.positions,
         ready: () => this.#ready(),
         settled: () => this.#afterRows(),
+        fail: (error) => this.#owner.fail(error),
         nowMs: () => clock.monotonicMs(),
         pendingRecords: () => source.pendingRecords ?? null,
         subtask: plan.divided?.sharedSources.includes(place) ? plan.divided.exchanges.subtask : undefined,

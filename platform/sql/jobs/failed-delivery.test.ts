@@ -1,0 +1,43 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { rowKinds } from "@blumfeld/flow/rows";
+import { expect, test } from "vitest";
+import { type Connector, insertsOnly } from "../connectors/connector.ts";
+import { SqlEngine } from "../session/engine.ts";
+
+test("no checkpoint stores half of a failed delivery while its source is still closing", async () => {
+  let hasFailed = false;
+  const flaky: Connector = {
+    name: "flaky",
+    abilities: () => insertsOnly(true),
+    source: () => ({
+      async run(output) {
+        if (output.open("0") !== null) return;
+        try {
+          await output.deliver("0", 2, (input) => {
+            input.onRow(rowKinds.insert, [1]);
+            const isFirst = !hasFailed;
+            hasFailed = true;
+            if (isFirst) throw new Error("planned failure");
+            input.onRow(rowKinds.insert, [10]);
+          });
+        } finally {
+          // Closing takes several checkpoint intervals.
+          await delay(20);
+        }
+      },
+    }),
+  };
+  const lines: string[] = [];
+  const engine = new SqlEngine({ print: (line) => lines.push(line) }, [flaky]);
+  const settings = {
+    "execution.checkpointing.interval": "1 ms",
+    "restart-strategy.exponential-delay.initial-backoff": "1 ms",
+    "table.dml-sync": "true",
+  };
+  const runner = engine.openRunner(new Map(Object.entries(settings)));
+  await runner.execute("CREATE TABLE numbers (n INT) WITH ('connector' = 'flaky')");
+  await runner.execute("CREATE TABLE total (n INT) WITH ('connector' = 'print')");
+  await runner.execute("INSERT INTO total SELECT SUM(n) FROM numbers");
+  await engine.close();
+  expect(lines.at(-1)).toBe("+U[11]");
+});
