@@ -81,7 +81,10 @@ class RegistryRunningConverter implements RunningConverter {
       : await this.#client.lookUp(subject, wanted, { normalize });
     // This prefix contains only the schema's id. In Protobuf, the message indexes follow the id, and `encode` writes these together with the payload.
     const prefix = payloadPrefix(id, Buffer.alloc(0));
-    const encode = mapping.writer(schema, mapping.format.parse(text, []));
+    const encode = mapping.writer(
+      isChangeEvent(schema) ? keepingNulls(schema) : schema,
+      mapping.format.parse(text, []),
+    );
     const known = this.#writers.get(schema) ?? new Map<string, Writer>();
     this.#writers.set(schema, known.set(topic, { prefix, encode }));
   }
@@ -139,6 +142,18 @@ class RegistryRunningConverter implements RunningConverter {
     this.#waiting.set(key, promise);
     return promise;
   }
+}
+
+const isChangeEvent = ({ fields = [], name = "" }: Schema): boolean =>
+  name.endsWith("Envelope") && ["before", "after", "op"].every((each) => fields.some((field) => field.name === each));
+
+/**
+ * Removes the defaults of optional fields, which would be written in place of null. In a change event, a default is that
+ * of the database's column, and null means that the row has NULL there.
+ */
+function keepingNulls(schema: Schema): Schema {
+  const fields = schema.fields?.map((field) => ({ ...field, schema: keepingNulls(field.schema) }));
+  return { ...schema, fields, ...(schema.isOptional && { defaultValue: undefined }) };
 }
 
 /** Reads the schema's id at the beginning of a key or value. Throws a DataError if there is none. */
