@@ -70,9 +70,12 @@ function dateValue(value: Date, schema: Schema | null, column: Column, { dialect
     (schema === null ? null : logicalName(schema)) ?? (column.kind === "string" ? "timestamp" : column.kind);
   if (logical === "date") return dateText(ms);
   if (logical === "time") return timeText(ms);
-  if (column.kind === "string") return value.toISOString();
+  // SQL adds `nanosOfMs` to the Date of a timestamp that is finer than milliseconds.
+  const { nanosOfMs = 0 } = value as { readonly nanosOfMs?: number };
+  const finer = nanosOfMs === 0 ? "" : String(nanosOfMs).padStart(6, "0").replace(/000$/, "");
+  if (column.kind === "string") return value.toISOString().replace("Z", `${finer}Z`);
   if (column.kind === "date") return instantText(instantOf(ms), zone).split(" ")[0]!;
-  return dialect.instantValue(instantOf(ms), zone, column);
+  return dialect.instantValue({ ms, nanos: instantOf(ms).nanos + nanosOfMs }, zone, column);
 }
 
 function decimalValue(value: Decimal, column: Column, { decimalDigitsMax, name }: Dialect): string {

@@ -13,6 +13,7 @@ import {
 } from "@blumfeld/connect";
 import { SqlError } from "../../errors.ts";
 import type { SqlType } from "../../types/type.ts";
+import { momentOf } from "../../values/calendar.ts";
 import { parseDecimal } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { floorDivideWhole, whole } from "../../values/whole.ts";
@@ -98,7 +99,11 @@ export function connectForm(type: SqlType): ConnectForm {
       const units = unitsPerMs(type.precision);
       return {
         schema: timestamp(details),
-        toConnect: (value) => new Date(Number(BigInt(value as Whole) / units)),
+        toConnect(value) {
+          const { ms, nanos } = momentOf(value as Whole, type.precision);
+          // A Date holds only milliseconds. The JDBC sink also writes the nanoseconds after them.
+          return nanos === 0 ? new Date(ms) : Object.assign(new Date(ms), { nanosOfMs: nanos });
+        },
         // A row that was read from a database has a bigint here: the nanoseconds since 1970. A Date would only hold milliseconds.
         toSql: (value) =>
           typeof value === "bigint"
