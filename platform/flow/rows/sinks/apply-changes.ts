@@ -4,10 +4,12 @@ import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { RowError } from "../base/row-error.ts";
 import { endOfInput, type RowInput, RowOperator } from "../base/row-operator.ts";
-import { onePerKey } from "../state/groups-on-disk.ts";
+import { RowLayouts, RowsByKey } from "../state/rows-by-key.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 
 export interface ApplyChangesOptions {
+  /** The name and type of each column, by which a changed query finds its values in stored rows. */
+  readonly columns: readonly string[];
   readonly key: readonly number[];
   /** Whether a new job reads the changes from their beginning. A key without a stored row then has no row. */
   readonly readsFromBeginning: boolean;
@@ -18,7 +20,7 @@ export interface ApplyChangesOptions {
   readonly ttlMs: number;
   /** The error message for a row whose placeholder in this column stands for a value that was never read. */
   missingValue(row: Row, column: number): string;
-  /** The error message for an update without its old row, if an earlier version of the job may have sent that row. */
+  /** The error message for an update without its old row, if the job has sent that row but does not have all of it. */
   missingOldRow(row: Row): string;
 }
 
@@ -36,65 +38,9 @@ const deletedKeyTtlMs = 24 * 3_600_000;
 /** How long a row with an unknown value waits for the change that deletes or completes it, before the job fails. */
 export const incompleteRowWaitMs = 30_000;
 
-class KeyedRow extends StateRecord {
-  row: Row;
-
-  constructor(row: Row) {
-    super();
-    this.row = row;
-  }
-}
-
-/** A state table with one row for each key. */
-class RowsByKey {
-  readonly inMemory = new Map<RowKey, KeyedRow>();
-  readonly #state: StateTable<KeyedRow>;
-
-  constructor(owner: RowOperator, keyOf: RowFunction<RowKey>, ttlMs: number, mayBeOnDisk: boolean) {
-    const rows = this.inMemory;
-    this.#state = new StateTable<KeyedRow>(owner, {
-      ttlMs,
-      all: () => rows.values(),
-      save: ({ row }) => [row],
-      load([row]) {
-        const record = new KeyedRow(row as Row);
-        rows.set(keyOf(record.row), record);
-        return record;
-      },
-      forget: ({ row }) => rows.delete(keyOf(row)),
-      ...(mayBeOnDisk && { groups: onePerKey(rows, ([row]) => keyOf(row as Row)) }),
-    });
-  }
-
-  get(key: RowKey): Row | undefined {
-    const record = this.#record(key);
-    return record === undefined || this.#state.hasExpired(record) ? undefined : record.row;
-  }
-
-  set(key: RowKey, row: Row): void {
-    const known = this.#record(key);
-    if (known !== undefined) {
-      known.row = row;
-      this.#state.change(known);
-      return;
-    }
-    const record = new KeyedRow(row);
-    this.inMemory.set(key, record);
-    this.#state.add(record);
-  }
-
-  delete(key: RowKey): void {
-    const record = this.#record(key);
-    if (record === undefined) return;
-    this.inMemory.delete(key);
-    this.#state.remove(record);
-  }
-
-  #record(key: RowKey): KeyedRow | undefined {
-    this.#state.use(key);
-    return this.inMemory.get(key);
-  }
-}
+/** Fills the columns that an earlier query has not stored with the values of a change. */
+const completed = (stored: Row, change: Row): Row =>
+  stored.includes(undefined) ? stored.map((value, column) => (value === undefined ? change[column] : value)) : stored;
 
 class Origin extends StateRecord {
   /** False: the job resumed from a checkpoint without this operator's state, so rows were sent that it has not seen. */
@@ -105,6 +51,7 @@ export class ApplyChanges extends RowOperator {
   readonly #options: ApplyChangesOptions;
   readonly #keyOf: RowFunction<RowKey>;
   readonly #origin = new Origin();
+  readonly #originState: StateTable<Origin>;
   readonly #rows: RowsByKey;
   /** The keys that were deleted recently. They are only needed if a key without a stored row may have a row. */
   readonly #deleted: RowsByKey;
@@ -118,15 +65,21 @@ export class ApplyChanges extends RowOperator {
     const { key, ttlMs } = options;
     this.#options = options;
     this.#keyOf = keyOfColumns(key);
-    new StateTable<Origin>(this, {
+    const layouts = new RowLayouts(options.columns);
+    this.#originState = new StateTable<Origin>(this, {
       ttlMs: 0,
       all: () => [this.#origin],
-      save: ({ hasSeenAll }) => [hasSeenAll],
-      load: ([hasSeenAll]) => Object.assign(this.#origin, { hasSeenAll }),
-    }).add(this.#origin);
-    this.#rows = new RowsByKey(this, this.#keyOf, ttlMs, true);
-    this.#deleted = new RowsByKey(this, this.#keyOf, ttlMs || deletedKeyTtlMs, true);
-    this.#incomplete = new RowsByKey(this, this.#keyOf, 0, false);
+      save: ({ hasSeenAll }) => [hasSeenAll, layouts.all],
+      load: ([hasSeenAll, stored]) => {
+        layouts.restore(stored as RowLayouts["all"]);
+        return Object.assign(this.#origin, { hasSeenAll });
+      },
+    });
+    this.#originState.add(this.#origin);
+    const shared = { keyOf: this.#keyOf, layouts, mayBeOnDisk: true };
+    this.#rows = new RowsByKey(this, { ...shared, ttlMs });
+    this.#deleted = new RowsByKey(this, { ...shared, ttlMs: ttlMs || deletedKeyTtlMs });
+    this.#incomplete = new RowsByKey(this, { ...shared, ttlMs: 0, mayBeOnDisk: false });
   }
 
   /** Call this before the first row if the job starts without a checkpoint. */
@@ -138,6 +91,8 @@ export class ApplyChanges extends RowOperator {
   open(output: RowInput): RowInput {
     let before: Row | undefined;
     this.#openCount++;
+    // The rows that follow may be the first ones with these columns.
+    this.#originState.change(this.#origin);
     return {
       onRow: (kind, row) => {
         const old = before;
@@ -185,6 +140,10 @@ export class ApplyChanges extends RowOperator {
       if (before === undefined && !this.#origin.hasSeenAll) throw new RowError(this.#options.missingOldRow(given));
       old = before;
     }
+    if (old?.includes(undefined)) {
+      if (before === undefined && kind !== rowKinds.insert) throw new RowError(this.#options.missingOldRow(given));
+      old = completed(old, before ?? given);
+    }
     const row = this.#filled(given, old ?? held);
     if (old === undefined && this.#placeholderIn(row) !== undefined) {
       // A repeated update of a row that was deleted since has no stored row. The repeated delete follows it.
@@ -208,7 +167,8 @@ export class ApplyChanges extends RowOperator {
     const isTombstone = tombstones.has(given);
     const stored = this.#rows.get(key);
     if (stored === undefined && isTombstone) return;
-    const old = stored ?? (held === undefined && this.#isUnknown(key) ? given : undefined);
+    const isTrusted = stored === undefined && held === undefined && this.#isUnknown(key);
+    const old = isTrusted ? given : stored && completed(stored, given);
     this.#rows.delete(key);
     if (!this.#knowsAllRows) {
       const keyOnly = given.map((value, column) => (this.#options.key.includes(column) ? value : null));
@@ -234,7 +194,7 @@ export class ApplyChanges extends RowOperator {
     if (old === undefined || this.#placeholderIn(row) === undefined) return row;
     const filled = [...row];
     for (const [column, isPlaceholder] of this.#options.placeholders)
-      if (isPlaceholder(row[column])) filled[column] = old[column];
+      if (isPlaceholder(row[column])) filled[column] = old[column] === undefined ? row[column] : old[column];
     return filled;
   }
 

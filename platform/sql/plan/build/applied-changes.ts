@@ -3,7 +3,7 @@
 import { ApplyChanges, areEqual } from "@blumfeld/flow/rows";
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import type { StateShape } from "../../jobs/runnable-plan.ts";
-import { type SqlType, typeText } from "../../types/index.ts";
+import { orNull, type SqlType, typeText } from "../../types/index.ts";
 import { printerOf } from "../../values/print.ts";
 import { utc } from "../../values/time-zone.ts";
 import type { Row, Value } from "../../values/value.ts";
@@ -46,11 +46,13 @@ export interface AppliedChanges {
 export function appliedChanges(table: ConnectedTable, reads: readonly number[]): AppliedChanges {
   const columns = reads.map((index) => table.columns[index]!);
   const key = table.primaryKey.map((index) => reads.indexOf(index));
+  const described = columns.map((column) => `${column.name} ${typeText(orNull(column.type))}`);
   const name = table.path[2];
   const rowText = (row: Row): string =>
     key.map((at) => `${columns[at]!.name}=${printerOf(columns[at]!.type, { zone: utc })(row[at]!)}`).join(", ");
   const operator = new ApplyChanges({
     ...table.applied!,
+    columns: described,
     key,
     placeholders: columns.flatMap(({ metadata, type }, at) => {
       const forms = metadata === null ? placeholdersOf(type) : [];
@@ -61,9 +63,9 @@ export function appliedChanges(table: ConnectedTable, reads: readonly number[]):
     missingValue: (row, at) =>
       `the change of ${name} with ${rowText(row as Row)} has ${placeholder} in the column ${columns[at]!.name}, and the query has not read the value that it stands for: set REPLICA IDENTITY FULL on the table in PostgreSQL, and update the row`,
     missingOldRow: (row) =>
-      `the update of ${name} with ${rowText(row as Row)} has no old row, and the job's checkpoint is from a version that did not keep the table's rows: start the job again without its state`,
+      `the update of ${name} with ${rowText(row as Row)} has no old row, and the savepoint or checkpoint from which the job started does not have all of that row: set REPLICA IDENTITY FULL on the table in PostgreSQL, and start the job again without its state`,
   });
-  const state = JSON.stringify([table.path, key, columns.map((column) => `${column.name} ${typeText(column.type)}`)]);
-  const title = `the rows of ${table.path.join(".")} (${columns.map((column) => column.name).join(", ")})`;
+  const state = JSON.stringify([table.path, key.map((at) => described[at])]);
+  const title = `the rows of ${table.path.join(".")} by ${key.map((at) => columns[at]!.name).join(", ")}`;
   return { operator, shape: { title, whole: state, state } };
 }

@@ -1,0 +1,98 @@
+// State with one row for each key, which a changed query can take over even if it reads other columns.
+import type { RowKey } from "../base/keys.ts";
+import type { Row, RowFunction } from "../base/row.ts";
+import { onePerKey } from "./groups-on-disk.ts";
+import { type StateOwner, StateRecord, StateTable } from "./state-table.ts";
+
+/** The lists of columns that stored rows have. Each stored row has the number of its list. */
+export class RowLayouts {
+  readonly #columns: readonly string[];
+  all: readonly (readonly string[])[];
+  /** The number of the list that rows have in this run. */
+  current = 0;
+
+  constructor(columns: readonly string[]) {
+    this.#columns = columns;
+    this.all = [columns];
+  }
+
+  /** Takes over the lists of earlier runs. Call this before their rows are loaded. */
+  restore(stored: readonly (readonly string[])[]): void {
+    const found = stored.findIndex((each) => JSON.stringify(each) === JSON.stringify(this.#columns));
+    this.all = found < 0 ? [...stored, this.#columns] : stored;
+    this.current = found < 0 ? stored.length : found;
+  }
+
+  /** A column that the stored row does not have is undefined. */
+  toCurrent(row: Row, layout: number): Row {
+    return layout === this.current ? row : this.#columns.map((column) => row[this.all[layout]!.indexOf(column)]);
+  }
+}
+
+class KeyedRow extends StateRecord {
+  row: Row;
+
+  constructor(row: Row) {
+    super();
+    this.row = row;
+  }
+}
+
+interface RowsByKeyOptions {
+  readonly keyOf: RowFunction<RowKey>;
+  readonly layouts: RowLayouts;
+  readonly ttlMs: number;
+  readonly mayBeOnDisk: boolean;
+}
+
+/** A state table with one row for each key. */
+export class RowsByKey {
+  readonly inMemory = new Map<RowKey, KeyedRow>();
+  readonly #state: StateTable<KeyedRow>;
+
+  constructor(owner: StateOwner, { keyOf, layouts, mayBeOnDisk, ttlMs }: RowsByKeyOptions) {
+    const rows = this.inMemory;
+    const rowOf = ([row, layout]: readonly unknown[]): Row => layouts.toCurrent(row as Row, layout as number);
+    this.#state = new StateTable<KeyedRow>(owner, {
+      ttlMs,
+      all: () => rows.values(),
+      save: ({ row }) => [row, layouts.current],
+      load(values) {
+        const record = new KeyedRow(rowOf(values));
+        rows.set(keyOf(record.row), record);
+        return record;
+      },
+      forget: ({ row }) => rows.delete(keyOf(row)),
+      ...(mayBeOnDisk && { groups: onePerKey(rows, (values) => keyOf(rowOf(values))) }),
+    });
+  }
+
+  get(key: RowKey): Row | undefined {
+    const record = this.#record(key);
+    return record === undefined || this.#state.hasExpired(record) ? undefined : record.row;
+  }
+
+  set(key: RowKey, row: Row): void {
+    const known = this.#record(key);
+    if (known !== undefined) {
+      known.row = row;
+      this.#state.change(known);
+      return;
+    }
+    const record = new KeyedRow(row);
+    this.inMemory.set(key, record);
+    this.#state.add(record);
+  }
+
+  delete(key: RowKey): void {
+    const record = this.#record(key);
+    if (record === undefined) return;
+    this.inMemory.delete(key);
+    this.#state.remove(record);
+  }
+
+  #record(key: RowKey): KeyedRow | undefined {
+    this.#state.use(key);
+    return this.inMemory.get(key);
+  }
+}
