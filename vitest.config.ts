@@ -10,9 +10,14 @@ const system = ["**/*.system.test.ts", `testing/suites/!(whole)/${suffixes}`];
 const notQuick = [...excluded, ...long, ...system];
 
 /** Loading a test file's modules takes as long as its tests. So the files of these folders share processes. */
-const together = [`{core,broker,client,platform,apps/cli}/${suffixes}`];
+const together = [`{core,host,broker,client,platform,apps}/${suffixes}`];
 /** These files of the folders above need a process of their own: they measure its memory or replace a module. */
 const apart = [
+  "apps/console/page/lib/first-answers.test.ts",
+  "apps/console/page/records/reader.test.ts",
+  "apps/server/schema-validation/shared-records.test.ts",
+  "apps/server/schema-validation/stuck-check.test.ts",
+  "host/disk/file-lock.test.ts",
   "client/share/acquired-records.test.ts",
   "platform/connectors/jdbc/dialect/postgresql.test.ts",
   "platform/connectors/jdbc/sink/connector.test.ts",
@@ -34,8 +39,8 @@ const projects = [
   },
   {
     name: "quick-apart",
-    include: [`{host,apps,testing,tools}/${suffixes}`, ...apart],
-    exclude: [...notQuick, `apps/cli/${suffixes}`],
+    include: [`{testing,tools}/${suffixes}`, ...apart],
+    exclude: notQuick,
     maxWorkers: workers(1),
   },
   { name: "system", include: system, exclude: excluded, maxWorkers: workers(2) },
