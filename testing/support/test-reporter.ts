@@ -25,11 +25,14 @@ export class TestReporter extends DefaultReporter {
   override onTestRunEnd(...args: Parameters<DefaultReporter["onTestRunEnd"]>): void {
     super.onTestRunEnd(...args);
     if (process.env.BLUMFELD_CHECK_SKIPS !== "1") return;
+    const subject = process.env.BLUMFELD_SUBJECT === undefined ? "" : `${process.env.BLUMFELD_SUBJECT}: `;
     // Vitest also marks the tests of a file as skipped if its set-up has failed. That file fails the run by itself.
     const skipped = args[0]
       .filter((module) => module.state() !== "failed")
       .flatMap((module) =>
-        [...module.children.allTests("skipped")].map((test) => `${module.relativeModuleId} > ${test.fullName}`),
+        [...module.children.allTests("skipped")].map(
+          (test) => `${subject}${module.relativeModuleId} > ${test.fullName}`,
+        ),
       );
     for (const name of unlistedSkips(skipped, readFileSync(new URL("../skips.txt", import.meta.url), "utf8"))) {
       this.error(` FAIL  ${name}\nThe test was skipped, and testing/skips.txt does not list it.`);

@@ -16,13 +16,6 @@ const configSource = { topic: 1, broker: 2, defaultBroker: 3, clientMetrics: 7, 
 /** How much a partition's leader epoch may rise when the broker restarts. In Kafka it rises by two. */
 const epochsPerRestartMax = 2;
 
-/** Parts of the expectations that are not compared yet, each with the feature that the comparison needs. */
-const skipped: Readonly<Record<string, string>> = {
-  "share groups: start offsets and lags": "share groups",
-  "acls: as one text": "an authorizer",
-  "delegationTokens: described": "SASL listeners",
-};
-
 const expectedOf = (name: string): Expected =>
   missingDataDirs ? ({ topics: {}, groups: {} } as Expected) : readExpected(name);
 
@@ -139,7 +132,5 @@ describe.skipIf(missingDataDirs).each(dataDirs)("%s", (name) => {
       ]);
       expect(Object.fromEntries(observed)).toEqual(expected.scramUsers);
     });
-
-    test.each(Object.entries(skipped))("%s wait for: %s", { skip: true }, () => {});
   });
 });

@@ -63,6 +63,8 @@ export interface ExpectedGroup {
   readonly offsets: Readonly<Record<string, { offset: string; metadata: string; leaderEpoch: number }>>;
   /** Whether all of the group's offsets could be fetched with requireStable. If so, no open transaction contains an offset of the group. */
   readonly stable: boolean;
+  /** A share group's start offsets, by `TOPIC-PARTITION`. Absent for other groups. */
+  readonly shareOffsets?: Readonly<Record<string, { startOffset: string; leaderEpoch: number; lag: string }>>;
 }
 
 export interface ExpectedTransaction {
@@ -91,6 +93,18 @@ export interface Expected {
     readonly values: Readonly<Record<string, number>>;
   }[];
   readonly scramUsers: Readonly<Record<string, readonly string[]>>;
+  /** The fields of each ACL, separated by tabs. */
+  readonly acls: readonly string[];
+  readonly delegationTokens: readonly {
+    readonly tokenId: string;
+    readonly owner: string;
+    readonly requester: string;
+    readonly renewers: readonly string[];
+    readonly hmac: string;
+    readonly issueTimestamp: string;
+    readonly expiryTimestamp: string;
+    readonly maxTimestamp: string;
+  }[];
 }
 
 export function readExpected(archive: string): Expected {
