@@ -80,6 +80,11 @@ export class Deadlines {
     });
   }
 
+  /** Waits until the promise has resolved or rejected, but at most for `delayMs`. Never rejects. */
+  async settled(promise: Promise<unknown>, delayMs: number): Promise<void> {
+    await Promise.allSettled([this.within(promise, delayMs, () => new Error("too late"))]);
+  }
+
   /** Cancels every deadline, and the timer that all of them share. */
   close(): void {
     this.#closed = true;

@@ -34,6 +34,8 @@ export class ShareMembership {
   #timer: TimerHandle | null = null;
   #isStarted = false;
   #isClosed = false;
+  /** The newest heartbeat, while it is in flight. */
+  #beating: Promise<void> | null = null;
   assigned: readonly AssignedTopic[] = [];
   /** An error that later heartbeats cannot fix. The program's next read throws it. */
   fatal: KafkaError | null = null;
@@ -50,18 +52,31 @@ export class ShareMembership {
     this.#isTopicsNew = true;
     if (!this.#isStarted) {
       this.#isStarted = true;
-      void this.#beat();
+      this.#beat();
     } else this.#arm(0);
   }
 
   async leave(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    if (this.#epoch <= epochJoining) return;
-    await this.#send({ memberEpoch: epochLeaving }, leaveMsMax).catch(() => {});
+    const { deadlines } = this.#cluster.context;
+    if (this.#epoch <= epochJoining) {
+      if (this.#beating === null) return;
+      // The heartbeat that joins is in flight. Leave after it, or the group keeps partitions for this member until its
+      // session times out.
+      await deadlines.settled(this.#beating, leaveMsMax);
+    }
+    await deadlines.settled(this.#send({ memberEpoch: epochLeaving }, leaveMsMax), leaveMsMax);
   }
 
-  async #beat(): Promise<void> {
+  #beat(): void {
+    const beating = this.#beatOnce().finally(() => {
+      if (this.#beating === beating) this.#beating = null;
+    });
+    this.#beating = beating;
+  }
+
+  async #beatOnce(): Promise<void> {
     const { requestTimeoutMs, retryBackoffMs } = this.#cluster.context.options;
     const isJoining = this.#epoch === epochJoining;
     const hasTopics = isJoining || this.#isTopicsNew;
@@ -123,6 +138,6 @@ export class ShareMembership {
   #arm(delayMs: number): void {
     this.#timer?.cancel();
     if (this.#isClosed) return;
-    this.#timer = this.#cluster.context.deadlines.after(delayMs, () => void this.#beat());
+    this.#timer = this.#cluster.context.deadlines.after(delayMs, () => this.#beat());
   }
 }

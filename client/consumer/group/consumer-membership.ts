@@ -108,12 +108,17 @@ export class ConsumerMembership implements GroupMembership {
   async leave(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    if (this.#epoch <= epochJoining) return;
+    if (this.#epoch <= epochJoining) {
+      if (this.#beating === null) return;
+      // The heartbeat that joins is in flight. Leave after it, or the group keeps partitions for this member until its
+      // session times out.
+      await this.#cluster.context.deadlines.settled(this.#beating, leaveMsMax);
+    }
     const { groupId, groupInstanceId } = this.#options;
     const memberEpoch = groupInstanceId === null ? epochLeaving : epochLeavingForNow;
     const body = { groupId, memberId: this.#memberId, memberEpoch, instanceId: groupInstanceId };
     this.#epoch = epochJoining;
-    await this.#send(body, leaveMsMax).catch(() => {});
+    await this.#cluster.context.deadlines.settled(this.#send(body, leaveMsMax), leaveMsMax);
   }
 
   // --- private methods --------------------------------------------------------------------------
