@@ -5,7 +5,6 @@
 //
 // If a handler fails, its partition goes back to the first unresolved message, and no handler is started for a while. After `retries` failures at the same
 // offset the run ends and calls `onCrash`.
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Consumer as Client, Message, RebalanceEvent } from "@blumfeld/client";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { isRebalancing, singleError } from "../base/client-errors.ts";
@@ -227,7 +226,7 @@ export class ConsumerRun implements HandlerContext {
       if (!this.isRunning) return;
       if ((error as { retriable?: boolean }).retriable === true) {
         // The client gives up at once if its next backoff would outlast the call's timeout, so wait here.
-        await sleep(this.#parts.retry.initialRetryTime, undefined, { ref: false });
+        await new Promise((resolve) => setTimeout(resolve, this.#parts.retry.initialRetryTime).unref());
         return this.isRunning ? this.#begin(others) : undefined;
       }
       this.#fail(singleError(error));
