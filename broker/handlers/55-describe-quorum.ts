@@ -7,7 +7,7 @@ import type { QuorumDescription, ReplicaProgress } from "@blumfeld/core/quorum";
 import { type Handler, RequestError } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
-import { createForwardHandler } from "./forward.ts";
+import { createQuorumLeaderHandler } from "./forward.ts";
 
 /** The first version with directories and the voters' endpoints. In older versions the response must not have these fields: it could not be encoded. */
 const directoriesFrom = 2;
@@ -20,9 +20,9 @@ export function createForwardingDescribeQuorumHandler(
   parts: Pick<BrokerParts, "authorizer" | "cluster" | "controllerChannel">,
 ): Handler<typeof ApiKey.DescribeQuorum> {
   const here = createDescribeQuorumHandler(parts);
-  const there = createForwardHandler(parts, ApiKey.DescribeQuorum);
-  return (request, context) =>
-    parts.cluster.describeQuorum(context.nowMs) === null ? there(request, context) : here(request, context);
+  return createQuorumLeaderHandler(parts, ApiKey.DescribeQuorum, (request, context) =>
+    parts.cluster.describeQuorum(context.nowMs) === null ? null : here(request, context),
+  );
 }
 
 export function createDescribeQuorumHandler(

@@ -3,16 +3,18 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import type { BrokerParts } from "../parts.ts";
-import { createForwardHandler } from "./forward.ts";
+import { createQuorumLeaderHandler } from "./forward.ts";
 import { raftVoterRefusal } from "./raft-voters.ts";
 
 export function createAddRaftVoterHandler(
   parts: Pick<BrokerParts, "authorizer" | "cluster" | "clusterId" | "controllerChannel">,
 ): Handler<typeof ApiKey.AddRaftVoter> {
-  const forward = createForwardHandler(parts, ApiKey.AddRaftVoter);
+  const atLeader = createQuorumLeaderHandler(parts, ApiKey.AddRaftVoter, (request) =>
+    parts.cluster.addRaftVoter?.(request),
+  );
   return (request, context) => {
     const refused = raftVoterRefusal(parts, context, request.clusterId);
     if (refused !== null) return { throttleTimeMs: 0, errorCode: refused.errorCode, errorMessage: refused.message };
-    return parts.cluster.addRaftVoter?.(request) ?? forward(request, context);
+    return atLeader(request, context);
   };
 }

@@ -3,16 +3,18 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import type { BrokerParts } from "../parts.ts";
-import { createForwardHandler } from "./forward.ts";
+import { createQuorumLeaderHandler } from "./forward.ts";
 import { raftVoterRefusal } from "./raft-voters.ts";
 
 export function createRemoveRaftVoterHandler(
   parts: Pick<BrokerParts, "authorizer" | "cluster" | "clusterId" | "controllerChannel">,
 ): Handler<typeof ApiKey.RemoveRaftVoter> {
-  const forward = createForwardHandler(parts, ApiKey.RemoveRaftVoter);
+  const atLeader = createQuorumLeaderHandler(parts, ApiKey.RemoveRaftVoter, (request) =>
+    parts.cluster.removeRaftVoter?.(request),
+  );
   return (request, context) => {
     const refused = raftVoterRefusal(parts, context, request.clusterId);
     if (refused !== null) return { throttleTimeMs: 0, errorCode: refused.errorCode, errorMessage: refused.message };
-    return parts.cluster.removeRaftVoter?.(request) ?? forward(request, context);
+    return atLeader(request, context);
   };
 }

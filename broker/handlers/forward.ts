@@ -1,7 +1,7 @@
 // Forwards requests unchanged to the active controller, with the client's principal.
-import type { ApiKey, RequestOf, ResponseInitOf } from "@blumfeld/core/protocol";
+import { type ApiKey, ErrorCode, type RequestOf, type ResponseInitOf } from "@blumfeld/core/protocol";
 import type { ControllerOrigin } from "../base/interfaces.ts";
-import type { Handler, RequestContext } from "../base/request-context.ts";
+import { type Handler, type RequestContext, RequestError } from "../base/request-context.ts";
 import type { BrokerParts } from "../parts.ts";
 
 /** The time limit for forwarded requests that have no timeout of their own. */
@@ -24,4 +24,28 @@ export function createForwardHandler<Key extends ApiKey>(
       originOf(context as RequestContext, timeoutMs),
     );
   };
+}
+
+/**
+ * Handles a request that the leader of the metadata quorum answers, not its controller. `here` returns null while
+ * another node leads; the request is then forwarded. If this node is elected meanwhile, the request reaches its own
+ * controller, which does not know the API, and `here` is asked again.
+ */
+export function createQuorumLeaderHandler<Key extends ApiKey>(
+  parts: Pick<BrokerParts, "controllerChannel">,
+  key: Key,
+  here: (...args: Parameters<Handler<Key>>) => ReturnType<Handler<Key>> | null | undefined,
+): Handler<Key> {
+  const forward = createForwardHandler(parts, key);
+  const elsewhere = async (...args: Parameters<Handler<Key>>) => {
+    try {
+      return await forward(...args);
+    } catch (error) {
+      const isUnknown = error instanceof RequestError && error.errorCode === ErrorCode.UNSUPPORTED_VERSION;
+      const answer = isUnknown ? here(...args) : null;
+      if (answer === null || answer === undefined) throw error;
+      return answer;
+    }
+  };
+  return (...args) => here(...args) ?? elsewhere(...args);
 }
