@@ -11,13 +11,15 @@ const notQuick = [...excluded, ...long, ...system];
 
 /** Loading a test file's modules takes as long as its tests. So the files of these folders share processes. */
 const together = [`{core,host,broker,client,platform,apps}/${suffixes}`];
-/** These files of the folders above need a process of their own: they measure its memory or replace a module. */
+/** These files of the folders above need a process of their own: they measure its memory, or replace a module or the clock. */
 const apart = [
   "apps/console/page/lib/first-answers.test.ts",
   "apps/console/page/records/reader.test.ts",
+  "apps/server/no-native.test.ts",
   "apps/server/schema-validation/shared-records.test.ts",
   "apps/server/schema-validation/stuck-check.test.ts",
   "host/disk/file-lock.test.ts",
+  "host/transport/tcp-network.test.ts",
   "client/share/acquired-records.test.ts",
   "platform/connectors/jdbc/dialect/postgresql.test.ts",
   "platform/connectors/jdbc/sink/connector.test.ts",

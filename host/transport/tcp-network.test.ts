@@ -3,6 +3,7 @@
 import net from "node:net";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { frameOf, networkCompliance } from "../../testing/support/compliance/network.ts";
+import { systemClock } from "../process/system-clock.ts";
 import { onAccepted } from "./accepted.ts";
 import { ownBufferBytesMax, type TcpLimits } from "./tcp-limits.ts";
 import { TcpNetwork } from "./tcp-network.ts";
@@ -45,18 +46,34 @@ describe("TCP network", () => {
   }
 
   it("closes a connection that is idle, and one whose frame makes no progress, but none that moves", async () => {
+    vi.useFakeTimers({ toFake: ["Date", "setTimeout", "clearTimeout"] });
+    const clock = vi.spyOn(systemClock, "monotonicMs").mockImplementation(() => Date.now());
+    onTestFinished(() => {
+      clock.mockRestore();
+      vi.useRealTimers();
+    });
+    const arrived = async (condition: () => boolean): Promise<void> => {
+      do await new Promise(setImmediate);
+      while (!condition());
+    };
     const { port, closed, frames } = await serve({ connectionIdleMs: 400, frameProgressMs: 150, deadlineTickMs: 20 });
     await open(port);
     const stuck = await open(port);
-    stuck.write(frameOf(1, 1000).subarray(0, 500));
+    stuck.write(Buffer.concat([frameOf(1, 10), frameOf(1, 1000).subarray(0, 500)]));
     const busy = await open(port);
-    const ticking = setInterval(() => busy.write(frameOf(2, 10)), 50);
-    await until(() => closed.length === 2);
-    clearInterval(ticking);
-    expect(closed[0]).toMatch(/a frame that has begun made no progress within 150 ms/);
-    expect(closed[1]).toBe("idle for 400 ms");
-    expect(frames.length).toBeGreaterThan(2);
-    await until(() => closed.length === 3);
+    await arrived(() => frames.length === 1 && network!.connectionCount === 3);
+    for (let count = 2; count < 22; count++) {
+      busy.write(frameOf(2, 10));
+      await arrived(() => frames.length === count);
+      vi.advanceTimersByTime(50);
+    }
+    await arrived(() => closed.length >= 2);
+    expect(closed).toEqual([
+      expect.stringMatching(/a frame that has begun made no progress within 150 ms/),
+      "idle for 400 ms",
+    ]);
+    vi.advanceTimersByTime(1000);
+    await arrived(() => closed.length === 3);
   });
 
   it("reads Node's own sockets where Node does not give their handles", async () => {

@@ -13,7 +13,7 @@ const files = [
   ...["consumer-broker", "retry-broker", "share-broker", "streams-member"].map(
     (name) => `testing/suites/client/${name}.test.ts`,
   ),
-  "testing/commands/exactly-once/transactions-broker.test.ts",
+  "testing/commands/exactly-once/transactions-broker.system.test.ts",
 ];
 const deadlineMs = 600_000;
 
