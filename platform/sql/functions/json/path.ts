@@ -36,6 +36,7 @@ export function follow(path: JsonPath, json: Json): Json | typeof missing {
   let found: Json[] = [json];
   let isOne = true;
   for (const step of path.steps) {
+    if (isOne && (step.kind === "places" || step.kind === "range") && !isJsonArray(found[0]!)) return missing;
     isOne &&= isSingle(step);
     found = found.flatMap((each) => apply(step, each));
     if (found.length === 0) return isOne ? missing : [];

@@ -190,7 +190,9 @@ function extreme(name: string, about: string, isBest: (order: number) => boolean
     if (types.some(({ kind }) => kind === "NULL") && types.some(({ kind }) => kind !== "NULL"))
       throw new SqlError("plan", `${name} takes no bare NULL; give it a type with CAST`, given.at);
     const type = commonType(types, { allowsCasts: true });
-    const isMixed = types.some(isCharacter) && !types.every((each) => isCharacter(each) || each.kind === "NULL");
+    const isMixed = [isCharacter, isNumeric].some(
+      (isOfFamily) => types.some(isOfFamily) && !types.every((each) => isOfFamily(each) || each.kind === "NULL"),
+    );
     if (types.length === 0) throw misfit(given, forms);
     if (type === null || isMixed)
       throw new SqlError(

@@ -1,6 +1,8 @@
 // Functions that fit no other group: IP addresses, URLs, PRINTF, ELT, TYPEOF and structured types.
+
 import { SqlError } from "../../errors.ts";
 import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
+import { ddlTypeText } from "../../syntax/type-text.ts";
 import {
   bigintType,
   commonType,
@@ -24,7 +26,7 @@ const define = (name: string, declared: Omit<SimpleFunction, "group">): Function
   simpleFunction(name, { ...declared, group: "other" });
 
 /**
- * The number of an IPv4 address such as `10.0.0.1`. If it has fewer than four parts, the last one stands for all the missing bytes: `10.1` is `10.0.0.1`. Null:
+ * The number of an IPv4 address such as `10.0.0.1`. If it has fewer than four parts, zeros stand before the last one: `10.1` is `10.0.0.1`. Null:
  * it is no address.
  */
 function addressNumber(address: string): number | null {
@@ -32,7 +34,7 @@ function addressNumber(address: string): number | null {
   if (parts.length < 2 || parts.length > 4 || !parts.every((part) => /^\d{1,10}$/.test(part))) return null;
   const numbers = parts.map(Number);
   const last = numbers.pop()!;
-  if (numbers.some((number) => number > 255) || last > 256 ** (4 - numbers.length) - 1) return null;
+  if ([...numbers, last].some((number) => number > 255)) return null;
   return numbers.reduce((sum, number, index) => sum + number * 256 ** (3 - index), last);
 }
 
@@ -224,8 +226,8 @@ export const otherFunctions: readonly FunctionDefinition[] = [
     takesNulls: true,
     make:
       ([type]) =>
-      () =>
-        typeText(type!),
+      (_value: Value, isForced?: boolean) =>
+        isForced === true ? ddlTypeText(type!) : typeText(type!),
   }),
   {
     names: ["ELT"],

@@ -99,7 +99,7 @@ function momentOfNumber(type: SqlType, result: SqlType): Implementation {
     if (precision > 3 && isCut && type.kind !== "DECIMAL")
       return finerMoment(BigInt(value as Whole), precision, digits);
     const number = isCut ? Math.trunc(convert(value)) : convert(value);
-    const ms = Math.trunc(number * 10 ** (3 - precision)) + 0;
+    const ms = (isCut ? Math.trunc : Math.floor)(number * 10 ** (3 - precision)) + 0;
     return ms >= msRange[0] && ms <= msRange[1] ? timestampOf(ms, 0, digits) : null;
   };
 }

@@ -1,7 +1,7 @@
 // TO_CHANGELOG turns the changes of a table into rows, in which a text names the kind of change. FROM_CHANGELOG turns such rows back into changes.
 import { SqlError } from "../../errors.ts";
 import type { ExpressionNode, PlacedCall } from "../../syntax/tree.ts";
-import { notNull, stringType } from "../../types/index.ts";
+import { stringType } from "../../types/index.ts";
 import type { MapValue } from "../../values/value.ts";
 import { plainColumn } from "../base/column.ts";
 import type { LogicalNode } from "../logical/node.ts";
@@ -26,7 +26,7 @@ export function resolveChangelogFunction(name: string, call: PlacedCall, environ
       names: namesOf(mapping, environment, false),
       operation: 0,
       taken: [...node.columns.keys()],
-      columns: [plainColumn(named, notNull(stringType)), ...node.columns],
+      columns: [plainColumn(named, stringType), ...node.columns],
     };
   }
   const place =

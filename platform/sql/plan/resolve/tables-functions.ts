@@ -1,8 +1,10 @@
 // Resolves process table functions, which are functions of the user that take whole tables: `f(r => TABLE t PARTITION BY a, on_time => DESCRIPTOR(ts), i =>
 // 1)`.
+
 import { SqlError } from "../../errors.ts";
 import { type Scope, typeExpression } from "../../expressions/index.ts";
 import type { ExpressionNode, PlacedCall } from "../../syntax/tree.ts";
+import { notNull } from "../../types/index.ts";
 import { type PlanColumn, withUniqueNames } from "../base/column.ts";
 import type { LogicalNode } from "../logical/node.ts";
 import { describedColumn, type TableArgument, tableArgument } from "./arguments.ts";
@@ -38,10 +40,12 @@ export function resolveTablesFunction(call: PlacedCall, scope: Scope, environmen
     columns: withUniqueNames([
       ...tables.flatMap(partitionColumns),
       ...found.columns,
-      ...(timeColumns === null ? [] : [{ ...tables[0]!.node.columns[timeColumns[0]!]!, name: "rowtime" }]),
+      ...(timeColumns === null ? [] : [rowtimeOf(tables[0]!.node.columns[timeColumns[0]!]!)]),
     ]),
   };
 }
+
+const rowtimeOf = (column: PlanColumn): PlanColumn => ({ ...column, name: "rowtime", type: notNull(column.type) });
 
 const partitionColumns = ({ node, partitionBy }: TableArgument): readonly PlanColumn[] =>
   partitionBy.map((index) => ({ ...node.columns[index]!, time: null }));
