@@ -47,6 +47,17 @@ export function goldenObjects<T>(file: string): T[] {
   return goldenLines(file).map((line) => JSON.parse(line) as T);
 }
 
+/**
+ * The lines of a file with the data of Apache Flink's own tests, such as `functions.jsonl`. That data is not part of
+ * this project: there are no lines unless the environment variable FLINK_TEST_DATA names a folder with the file.
+ */
+export function flinkTestObjects<T>(file: string): T[] {
+  const given = process.env.FLINK_TEST_DATA;
+  if (!given) return goldenObjects(`sql/${file}`);
+  const lines = readFileSync(join(given, file), "utf8").split("\n");
+  return lines.filter((line) => line !== "").map((line) => JSON.parse(line) as T);
+}
+
 const recordedDataDirs = existsSync(goldenPath("protocol/data-dirs"))
   ? readdirSync(goldenPath("protocol/data-dirs")).flatMap((file) => /^(.+)\.tar\.gz$/.exec(file)?.[1] ?? [])
   : [];

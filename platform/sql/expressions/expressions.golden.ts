@@ -1,7 +1,7 @@
 // Compares this project's expressions with recorded answers of Flink: each has the same type, the same values and the same printed text, or fails in the same
 // stage.
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
+import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { differencesIn, type ExpressionCase } from "./testing/golden-expressions.ts";
 
 /** Differences that are allowed, because Flink's answer is wrong or depends on the order of a hash table. */
@@ -16,12 +16,23 @@ const faults: readonly RegExp[] = [
   /^'𝄞' > '￮': is \[true\]/,
   /^s > t: is \[true,/,
   /^GREATEST\(s, t\): is \["𝄞"/,
+  // Java finds an empty match between the two halves of a character past U+FFFF.
+  /^REGEXP_COUNT\(s, p\): is \[2,4,null,2,null,null\], not \[2,5,null,2,null,null\]$/,
+  /^REGEXP_EXTRACT_ALL\(s, p, 0\): is \[\["k9","m4"\],\["","","",""\],null,\["a","-"\],null,null\], not/,
+  // Flink refuses these two, which have a plain meaning, and refuses the third in a later stage.
+  /^ARRAY_UNION\(a, NULL\): is \[\[null\],/,
+  /^JSON\(j\): is .*, and does not fail in the stage plan/,
+  /^OBJECT_OF\(.* = OBJECT_OF\(.*: fails in the stage validate, not plan/,
 ];
 
-describe.each(["scalars", "expressions", "functions"])("Expressions of %s", (name) => {
+function check(each: ExpressionCase): void {
+  const differences = differencesIn(each) ?? [];
+  expect(differences.filter((difference) => !faults.some((fault) => fault.test(difference)))).toEqual([]);
+}
+
+describe.each(["scalars", "expressions", "calls"])("Expressions of %s", (name) => {
   const file = `sql/${name}.jsonl`;
-  test.skipIf(missingGolden(file)).each(goldenObjects<ExpressionCase>(file))("$id", (each) => {
-    const differences = differencesIn(each) ?? [];
-    expect(differences.filter((difference) => !faults.some((fault) => fault.test(difference)))).toEqual([]);
-  });
+  test.skipIf(missingGolden(file)).each(goldenObjects<ExpressionCase>(file))("$id", check);
 });
+
+test.each(flinkTestObjects<ExpressionCase>("functions.jsonl"))("Flink's own check $id", check);

@@ -2,7 +2,7 @@
 // must be the same. That is also so if the number of subtasks changes at a savepoint in the middle of the input.
 import { seededRandom } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
+import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { inputFile } from "../../../testing/support/sql-input-file.ts";
 import { compare } from "./testing/compare.ts";
 import { DividedJob } from "./testing/divided-job.ts";
@@ -26,10 +26,16 @@ function dividedJobs(seed: number): CreateJob {
   };
 }
 
-for (const file of ["tables", "planned", "nexmark", "program-cases"].map((name) => `sql/${name}.jsonl`)) {
-  const cases = goldenObjects<GoldenCase>(file).filter(isComparable);
+const files = ["tables", "planned", "nexmark", "steps"].map((name) => `sql/${name}.jsonl`);
+const sets = files.map((file) => ({ all: goldenObjects<GoldenCase>(file), isSkipped: missingGolden(file) }));
 
-  test.skipIf(missingGolden(file)).each(cases)("$id has Flink's result, also if it is rescaled", (each) => {
+for (const { all, isSkipped } of [
+  ...sets,
+  { all: flinkTestObjects<GoldenCase>("program-cases.jsonl"), isSkipped: false },
+]) {
+  const cases = all.filter(isComparable);
+
+  test.skipIf(isSkipped).each(cases)("$id has Flink's result, also if it is rescaled", (each) => {
     const createJob = dividedJobs(cases.indexOf(each));
     const { got, wanted } = compare(withoutChangelogs(each), runCase(each, inputFile, createJob));
     expect(got).toEqual(wanted);

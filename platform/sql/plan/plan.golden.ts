@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
+import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { inputFile } from "../../../testing/support/sql-input-file.ts";
 import { compare } from "./testing/compare.ts";
-import type { ChangeItem, GoldenCase } from "./testing/golden-case.ts";
+import type { ChangeItem, GoldenAnswer, GoldenCase } from "./testing/golden-case.ts";
 import { earlyWatermarks, ownAnswers } from "./testing/own-answers.ts";
 import { runCase } from "./testing/run-case.ts";
 import { expectedResults, hasRestore, type Program, runProgram } from "./testing/run-program.ts";
@@ -16,18 +16,23 @@ function withAnswer(each: GoldenCase, all: readonly GoldenCase[]): GoldenCase {
   return same === undefined ? each : { ...each, table: same.table! };
 }
 
-for (const file of ["tables", "planned", "nexmark", "program-cases"].map((name) => `sql/${name}.jsonl`)) {
-  const all = goldenObjects<GoldenCase>(file);
+function compareAll(all: readonly GoldenCase[], isSkipped: boolean): void {
   const cases = all.filter(({ fault, id }) => fault === undefined && !ownAnswers.has(id));
 
-  test.skipIf(missingGolden(file)).each(cases)("$id $note", (each) => {
+  test.skipIf(isSkipped).each(cases)("$id $note", (each) => {
     const { got, wanted } = compare(withAnswer(each, all), runCase(each, inputFile));
     expect(got).toEqual(wanted);
   });
 }
 
+for (const file of ["tables", "planned", "nexmark", "steps"].map((name) => `sql/${name}.jsonl`))
+  compareAll(goldenObjects(file), missingGolden(file));
+
+const programCases = flinkTestObjects<GoldenCase>("program-cases.jsonl");
+compareAll(programCases, false);
+
 describe("cases whose order is not Flink's", () => {
-  const [tables, programs] = ["sql/tables.jsonl", "sql/program-cases.jsonl"];
+  const [tables, steps] = ["sql/tables.jsonl", "sql/steps.jsonl"];
   const caseOf = (file: string, id: string): GoldenCase =>
     goldenObjects<GoldenCase>(file).find((each) => each.id === id)!;
 
@@ -39,22 +44,32 @@ describe("cases whose order is not Flink's", () => {
     expect(sorted(runCase(each, inputFile).results[0]!.changelog!)).toEqual(sorted(each.changelog!));
   });
 
-  test.skipIf(missingGolden(programs))("join-duplicate-emission-bug leaves the same rows", () => {
-    const each = caseOf(programs, "join-duplicate-emission-bug");
-    expect(runCase(each, inputFile).results[0]!.sinks!.sink!.table).toEqual(each.results![0]!.sinks!.sink!.table);
+  const ids = ["steps-join-with-condition", "join-duplicate-emission-bug"];
+  const reordered = [...goldenObjects<GoldenCase>(steps), ...programCases].filter(({ id }) => ids.includes(id));
+  test.each(reordered)("$id leaves the same rows", (each) => {
+    const tablesOf = ({ sinks }: GoldenAnswer) => Object.values(sinks!).map(({ table }) => table);
+    expect(tablesOf(runCase(each, inputFile).results[0]!)).toEqual(tablesOf(each.results![0]!));
   });
 });
 
 describe("with a savepoint in the middle", () => {
-  const cases = new Map(goldenObjects<GoldenCase>("sql/program-cases.jsonl").map((each) => [each.id, each]));
-  const programs = goldenObjects<Program>("sql/programs.jsonl").filter(
+  const resumable = goldenObjects<GoldenCase>("sql/steps.jsonl").filter(
+    ({ error, id, sources }) => error === undefined && !ownAnswers.has(id) && Object.keys(sources).length > 0,
+  );
+  test.skipIf(missingGolden("sql/steps.jsonl")).each(resumable)("$id has Flink's answer", (each) => {
+    const { got, wanted } = compare(each, runCase({ ...each, restoreAt: 3 }, inputFile));
+    expect(got).toEqual(wanted);
+  });
+
+  const cases = new Map(programCases.map((each) => [each.id, each]));
+  const programs = flinkTestObjects<Program>("programs.jsonl").filter(
     (program) =>
       hasRestore(program) &&
       cases.has(program.id) &&
       ![earlyWatermarks, ownAnswers].some((without) => without.has(program.id)),
   );
 
-  test.skipIf(missingGolden("sql/programs.jsonl", "sql/program-cases.jsonl")).each(programs)("$id", (program) => {
+  test.each(programs)("$id", (program) => {
     expect(runProgram(program, cases.get(program.id)!)).toEqual(expectedResults(program));
   });
 });

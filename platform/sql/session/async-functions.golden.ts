@@ -1,7 +1,7 @@
-// Runs Flink's recorded programs with asynchronous functions. In Flink, timing decides after which input row a result comes, so that is not compared.
+// Runs recorded cases with asynchronous functions. In Flink, timing decides after which input row a result comes, so that is not compared.
 import { rowKinds } from "@blumfeld/flow/rows";
 import { expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
+import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { Connector } from "../connectors/connector.ts";
 import { print } from "../connectors/print.ts";
 import { asyncScalarFunction, asyncTableFunction, sql } from "../functions/user/index.ts";
@@ -9,10 +9,16 @@ import type { GoldenCase, InputItem } from "../plan/testing/golden-case.ts";
 import { fromPlainJson } from "../values/plain-json.ts";
 import { SqlEngine } from "./engine.ts";
 
-const file = "sql/program-cases.jsonl";
+const file = "sql/steps.jsonl";
 
-/** The Java functions of Flink's programs, written anew. */
+/** The Java functions of the cases, in TypeScript. */
 const functions = {
+  squared: asyncScalarFunction({ takes: [sql.int], returns: sql.int, call: async (number) => number * number }),
+  letters: asyncTableFunction({
+    takes: [sql.string, sql.int],
+    returns: sql.row({ letter: sql.string }),
+    call: async (word, count) => [...word.slice(0, count)].map((letter) => ({ letter })),
+  }),
   udf1: asyncScalarFunction({ takes: [sql.int], returns: sql.int, call: async (number) => number + 1 }),
   func1: asyncTableFunction({
     takes: [sql.string, sql.string],
@@ -47,8 +53,10 @@ const rowsConnector = ({ sources }: GoldenCase): Connector => ({
   sink: (table, host) => print.sink!({ ...table, table: { ...table.table, options: new Map() } }, host),
 });
 
-test.skipIf(missingGolden(file)).each(["async-calc-condition", "async-correlate-catalog-func"])("%s", async (id) => {
-  const each = goldenObjects<GoldenCase>(file).find((found) => found.id === id)!;
+const ids = ["steps-async-scalar", "steps-async-table", "async-calc-condition", "async-correlate-catalog-func"];
+const all = [...goldenObjects<GoldenCase>(file), ...flinkTestObjects<GoldenCase>("program-cases.jsonl")];
+
+test.skipIf(missingGolden(file)).each(all.filter(({ id }) => ids.includes(id)))("$id", async (each) => {
   const lines: string[] = [];
   const engine = new SqlEngine({ functions, print: (line) => lines.push(line) }, [rowsConnector(each)]);
   const runner = engine.openRunner(new Map([["table.dml-sync", "true"]]));

@@ -1,6 +1,6 @@
 // Parses all statements and expressions that Flink was given for the recording: each must be accepted or refused as by Flink, and refused at the same place.
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
+import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { SqlError } from "../errors.ts";
 import { parseScript } from "./index.ts";
 
@@ -43,26 +43,30 @@ function check(text: string, expected: Refusal | undefined): void {
   else expect(found, text).toEqual({ at: expected.at.slice(0, 2) });
 }
 
-describe.each(["tables", "nexmark", "program-cases", "grammar", "statements"])("Statements of %s", (name) => {
+function checkStatements({ setup = [], query, statements = [], results = [], error }: Line): void {
+  for (const text of setup) check(text, undefined);
+  if (query !== undefined) check(query, error);
+  statements.forEach((text, i) => {
+    check(text, error?.statement === i ? error : undefined);
+  });
+  for (const answer of results) if (answer.sql !== undefined) check(answer.sql, answer.error);
+}
+
+function checkExpressions({ results = [] }: Line): void {
+  // Flink was given each expression within a query, so the recorded places count from the start of the query.
+  const texts = results.map(({ expr, sql, error }) => ({ text: expr ?? sql, error }));
+  for (const { text, error } of texts) if (text !== undefined) check(`SELECT ${text} AS x FROM t`, error);
+}
+
+describe.each(["tables", "nexmark", "steps", "grammar", "statements"])("Statements of %s", (name) => {
   const file = `sql/${name}.jsonl`;
-  test.skipIf(missingGolden(file)).each(goldenObjects<Line>(file))(
-    "$id",
-    ({ setup = [], query, statements = [], results = [], error }) => {
-      for (const text of setup) check(text, undefined);
-      if (query !== undefined) check(query, error);
-      statements.forEach((text, i) => {
-        check(text, error?.statement === i ? error : undefined);
-      });
-      for (const answer of results) if (answer.sql !== undefined) check(answer.sql, answer.error);
-    },
-  );
+  test.skipIf(missingGolden(file)).each(goldenObjects<Line>(file))("$id", checkStatements);
 });
 
-describe.each(["scalars", "functions"])("Expressions of %s", (name) => {
+describe.each(["scalars", "calls"])("Expressions of %s", (name) => {
   const file = `sql/${name}.jsonl`;
-  test.skipIf(missingGolden(file)).each(goldenObjects<Line>(file))("$id", ({ results = [] }) => {
-    // Flink was given each expression within a query, so the recorded places count from the start of the query.
-    const texts = results.map(({ expr, sql, error }) => ({ text: expr ?? sql, error }));
-    for (const { text, error } of texts) if (text !== undefined) check(`SELECT ${text} AS x FROM t`, error);
-  });
+  test.skipIf(missingGolden(file)).each(goldenObjects<Line>(file))("$id", checkExpressions);
 });
+
+test.each(flinkTestObjects<Line>("program-cases.jsonl"))("Flink's own program $id", checkStatements);
+test.each(flinkTestObjects<Line>("functions.jsonl"))("Flink's own check $id", checkExpressions);

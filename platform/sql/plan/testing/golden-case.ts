@@ -1,4 +1,4 @@
-// The test cases in `tables.jsonl`, `nexmark.jsonl` and `program-cases.jsonl`, with the answers that were recorded from Flink.
+// The test cases in `tables.jsonl`, `nexmark.jsonl` and `steps.jsonl`, with the answers that were recorded from Flink.
 import type { PlainJson } from "../../values/plain-json.ts";
 
 /**

@@ -8,8 +8,12 @@ export const ownAnswers: ReadonlySet<string> = new Set([
   // Flink refuses PATTERN (A | B), and Blumfeld supports it.
   "M2-016",
   // Cases with asynchronous functions, whose results come later and from other threads.
+  "steps-async-scalar",
+  "steps-async-table",
   "async-calc-condition",
   "async-correlate-catalog-func",
+  // Blumfeld deletes the old row of a left join before it inserts the new one. Flink lets the sink replace it by its key.
+  "steps-join-with-condition",
   // A query has constant rows and reads a table. Blumfeld sends the constant rows first, and Flink sends them between the table's rows.
   "join-duplicate-emission-bug",
 ]);

@@ -1,11 +1,11 @@
-// The functions that Flink's test programs call, written anew so that they return the same.
+// The functions that recorded cases call: those of the oracle's Functions.java, and those of Flink's own test programs.
 import type { ProcessCall, ProcessFunction, RowKind } from "@blumfeld/flow/rows";
 import { compile, type TypedExpression, typeExpression, type UserFunction } from "../../expressions/index.ts";
 import type { PlacedCall } from "../../syntax/tree.ts";
 import { bigintType, notNull, type SqlType, stringType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
-import { noFunctions, type UserFunctions } from "../base/context.ts";
+import { noFunctions, type TableFunction, type UserFunctions } from "../base/context.ts";
 
 const numberOf = (value: Value): number => Number(value ?? 0);
 
@@ -27,6 +27,7 @@ const aggregates: Readonly<Record<string, TestAggregate>> = {
     add: ([value, limit]) => [numberOf(value!) > numberOf(limit!) ? 1 : 0, 0],
     result: (count) => count,
   },
+  Turnover: { add: ([price, count]) => [numberOf(price!) * numberOf(count!), 0], result: (sum) => sum },
   VarSum1AggFunction: {
     add: (args) => [args.reduce<number>((sum, arg) => sum + numberOf(arg), 0), 0],
     result: (sum) => sum,
@@ -93,6 +94,32 @@ const stateless = (send: (call: ProcessCall, row: Row, input: number) => string)
 });
 
 const tablesFunctions: Readonly<Record<string, (tables: Tables, args: Row) => ProcessFunction>> = {
+  Echo: (_tables, [times]) => ({
+    createState: () => [],
+    onRow({ send }, _input, _kind, row) {
+      for (let count = 1; count <= (times as number); count++) send([`${row[0]} ${count}`]);
+    },
+  }),
+  Balance: () => ({
+    createState: () => [0],
+    onRow({ send, state }, input, _kind, row) {
+      state[0] = (state[0] as number) + (input === 0 ? 1 : -1) * (row[1] as number);
+      send([`balance ${state[0]}`]);
+    },
+  }),
+  Alarm: () => ({
+    createState: () => [0],
+    onRow(call, _input, _kind, [, signal]) {
+      const next = (Math.floor(call.time! / 5000) + 1) * 5000;
+      call.state[0] = (call.state[0] as number) + 1;
+      if (signal === "move") call.setTimer(call.time! + 3000, "quiet");
+      else if (signal === "ring") call.setTimer(next);
+      else if (signal === "off") call.clearTimers();
+      else call.clearTimer(signal === "hush" ? next : "quiet");
+      call.send([`row ${call.state[0]} at ${call.time} after ${call.watermark}`]);
+    },
+    onTimer: ({ send, state, time }, name) => send([`timer ${name} at ${time} with ${state[0]}`]),
+  }),
   RowSemanticTableFunction: ([columns], [number]) => stateless((_, row) => `{${rowText(row, columns!)}, ${number}}`),
   MultiInputFunction: (tables) =>
     stateless(
@@ -149,8 +176,13 @@ const tablesFunctions: Readonly<Record<string, (tables: Tables, args: Row) => Pr
   ),
 };
 
+const withoutArguments: Readonly<Record<string, TableFunction>> = {
+  Hello: { columns: [plainColumn("EXPR$0", stringType)], args: [], rowsOf: () => [["hello"]] },
+  EmptyArgFunction: { columns: [plainColumn("out", notNull(stringType))], args: [], rowsOf: () => [["{empty}"]] },
+};
+
 /**
- * Returns the functions that replace the Java functions of Flink's tests. `classes` has the Java class of each function that the session has created, by the
+ * Returns the functions that replace the Java functions of the cases. `classes` has the Java class of each function that the session has created, by the
  * function's name.
  */
 export function testFunctions(classes: ReadonlyMap<string, string>): UserFunctions {
@@ -193,15 +225,12 @@ export function testFunctions(classes: ReadonlyMap<string, string>): UserFunctio
         },
       };
     },
-    table: (call) =>
-      classOf(call) === "EmptyArgFunction"
-        ? { columns: [plainColumn("out", notNull(stringType))], args: [], rowsOf: () => [["{empty}"]] }
-        : null,
+    table: (call) => withoutArguments[classOf(call)] ?? null,
     tables(call, tables, args) {
       const found = tablesFunctions[classOf(call)];
       return found === undefined
         ? null
-        : { columns: [plainColumn("out", stringType)], create: () => found(tables, constants(args)) };
+        : { columns: [plainColumn("EXPR$0", stringType)], create: () => found(tables, constants(args)) };
     },
   };
 }
