@@ -53,7 +53,11 @@ class AvroReader {
   reading(type: AvroType, outer: readonly AvroType[]): AvroReading {
     if (type.kind === "union") return this.#union(type, outer);
     const { read, schema } = this.#plain(type, outer);
-    return { schema: { ...schema, ...metaData(type.attributes, schema) }, read };
+    const full = { ...schema, ...metaData(type.attributes, schema) };
+    if (full.name !== logicalNames.decimal || schema.name === full.name) return { schema: full, read };
+    // Avro has no decimal whose scale is negative or above its precision, so only Connect's attributes describe it.
+    const scale = Number(full.parameters?.scale ?? 0);
+    return { schema: full, read: (value) => Decimal.fromBytes(value as Uint8Array, scale) };
   }
 
   #plain(type: Exclude<AvroType, { readonly kind: "union" }>, outer: readonly AvroType[]): AvroReading {
