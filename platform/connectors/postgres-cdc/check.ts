@@ -1,6 +1,7 @@
 // Checks whether a PostgreSQL database is ready for a connector: settings, privileges, keys of tables, replication slots. Changes nothing.
 import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../cdc/finding.ts";
 import { TableChoice } from "../cdc/index.ts";
+import { placeholderOf } from "../cdc/types/stand-ins.ts";
 import { Database, type Session } from "./base/database.ts";
 import { valueModes } from "./base/settings.ts";
 import { literal, quoted } from "./base/sql.ts";
@@ -29,6 +30,7 @@ export const checkPostgres: DatabaseCheck = async (url, { tables: included }) =>
       ...(await checkServer(session)),
       ...(await checkUser(session, tables)),
       ...checkTables(tables),
+      ...(await checkOldRows(catalog, tables)),
       ...(await checkSlots(session)),
     ];
   } finally {
@@ -130,11 +132,12 @@ async function checkUser(session: Session, tables: readonly TableFacts[]): Promi
   return findings;
 }
 
+const fullIdentity = (table: TableFacts): string =>
+  `ALTER TABLE ${quoted(table.namespace)}.${quoted(table.name)} REPLICA IDENTITY FULL;`;
+
 function checkTables(tables: readonly TableFacts[]): DatabaseFinding[] {
   if (tables.length === 0)
     return [lacking("warning", "tables", "no table is chosen", { nextStep: "Check the names given with --tables" })];
-  const full = (table: TableFacts): string =>
-    `ALTER TABLE ${quoted(table.namespace)}.${quoted(table.name)} REPLICA IDENTITY FULL;`;
   const keyless = tables.filter(
     ({ hasPrimaryKey, identity }) => identity === "n" || (identity === "d" && !hasPrimaryKey),
   );
@@ -145,11 +148,39 @@ function checkTables(tables: readonly TableFacts[]): DatabaseFinding[] {
       "keys",
       `updates and deletes would be refused for ${namesOf(keyless)}, which have no primary key`,
       {
-        sql: keyless.map(full),
+        sql: keyless.map(fullIdentity),
         nextStep: "A primary key is better still: it also becomes the records' key",
       },
     ),
   ];
+}
+
+/** Finds the tables whose rows cannot be rebuilt from their changes by key, as SQL jobs do, unless the log has old rows. */
+async function checkOldRows(catalog: TableCatalog, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+  const findings: DatabaseFinding[] = [];
+  const keyed = tables.filter(({ hasPrimaryKey, identity }) => hasPrimaryKey && (identity === "d" || identity === "i"));
+  for (const table of keyed) {
+    // PostgreSQL may store arrays and shapes out of line (TOAST), and leaves them out of updates that do not touch them.
+    const unmarked = (await catalog.describe(table)).columns.filter(
+      ({ type: { schema } }) =>
+        (schema.type === "array" || /\.Geo(metry|graphy)$/.test(schema.name ?? "")) &&
+        placeholderOf(schema, Buffer.from("?")) === null,
+    );
+    const reason =
+      table.identity === "i"
+        ? "its deletes have the columns of an index, which may not be those of the primary key"
+        : `a large value in ${unmarked.map(({ name }) => name).join(", ")} looks like NULL in an update that does not touch it`;
+    if (table.identity === "i" || unmarked.length > 0)
+      findings.push(
+        lacking("warning", "old rows", `SQL needs REPLICA IDENTITY FULL for ${TableCatalog.nameOf(table)}: ${reason}`, {
+          sql: [fullIdentity(table)],
+        }),
+      );
+  }
+  if (findings.length > 0 || keyed.length === 0) return findings;
+  const text =
+    "SQL reads these tables by their primary keys, and needs REPLICA IDENTITY FULL only if a row with a large value changes its key, or a job starts after the snapshot";
+  return [fine("old rows", text)];
 }
 
 async function checkSlots(session: Session): Promise<DatabaseFinding[]> {
