@@ -63,6 +63,8 @@ export class Site {
   static async prepare(root: string): Promise<Site> {
     const nodes = await ReleasedNodes.prepare(root, 1, {
       "remote.log.storage.system.enable": false,
+      // Streams restores a store from its changelog if the folder is older than this, as the sample's will be.
+      "log.cleaner.delete.retention.ms": 100 * 365 * 86_400_000,
       "group.streams.initial.rebalance.delay.ms": 0,
       "group.streams.min.heartbeat.interval.ms": 200,
       "group.streams.heartbeat.interval.ms": 200,
