@@ -1,6 +1,9 @@
-// Counts the work that code does, for tests of its complexity. Unlike elapsed time, a count is the same on every machine.
+// Counts the work that code does, for tests of its complexity. Unlike elapsed time, a count is the same on every
+// machine.
 
-/** Runs `work`, which must be synchronous, and returns the sum of `cost` over all calls of a built-in method meanwhile. */
+/**
+ * Runs `work`, which must be synchronous, and returns the sum of `cost` over all calls of a built-in method meanwhile.
+ */
 export function costOfCalls<Owner, Name extends keyof Owner>(
   prototype: Owner,
   name: Name,

@@ -1,5 +1,5 @@
-// npm run surface: prints everything that users can rely on. With --check it fails if something that a release offered is
-// missing or has changed.
+// npm run surface: prints everything that users can rely on. With --check it fails if something that a release offered
+// is missing or has changed.
 import { fileURLToPath } from "node:url";
 import { brokenPromises } from "./releases.ts";
 import { surfaceOf } from "./surface.ts";

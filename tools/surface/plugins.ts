@@ -1,4 +1,5 @@
-// Lists Kafka Connect's built-in connectors, transforms, predicates and converters, with every name that selects them and every option.
+// Lists Kafka Connect's built-in connectors, transforms, predicates and converters, with every name that selects them
+// and every option.
 import { connectors } from "@blumfeld/connectors";
 import { builtInPlugins } from "../../platform/connect/plugins/index.ts";
 import {

@@ -1,5 +1,5 @@
-// Compares what is offered now with the lists of the releases in `released/`. `wider.txt` lists the changes that are allowed:
-// an option or function may change if everything that users could write before still works.
+// Compares what is offered now with the lists of the releases in `released/`. `wider.txt` lists the changes that are
+// allowed: an option or function may change if everything that users could write before still works.
 import { readdirSync, readFileSync } from "node:fs";
 
 const linesOf = (path: string): string[] =>

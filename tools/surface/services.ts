@@ -1,4 +1,5 @@
-// Lists what each service offers: its settings from its table, and its routes and metrics from an instance that runs beside a temporary broker.
+// Lists what each service offers: its settings from its table, and its routes and metrics from an instance that runs
+// beside a temporary broker.
 import { httpSettings, type Service, type ServiceContext, startService } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
 import { serviceTable } from "../../apps/cli/services/service-table.ts";

@@ -1,5 +1,5 @@
-// Lists the settings of an SQL session, with their choices and defaults. They have no table, so this records which settings
-// a session looks up, and tries values on the functions that read them.
+// Lists the settings of an SQL session, with their choices and defaults. They have no table, so this records which
+// settings a session looks up, and tries values on the functions that read them.
 import { isDeepStrictEqual } from "node:util";
 import { SqlError } from "../../platform/sql/errors.ts";
 import { readJobSettings } from "../../platform/sql/jobs/job-settings.ts";

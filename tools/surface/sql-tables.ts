@@ -1,5 +1,5 @@
-// Lists the connectors and formats of SQL with their options. They have no tables of options: each asks a reader for the
-// options that it knows. So this lets each one check a table, and records what it asks for.
+// Lists the connectors and formats of SQL with their options. They have no tables of options: each asks a reader for
+// the options that it knows. So this lets each one check a table, and records what it asks for.
 import { connectors } from "@blumfeld/connectors";
 import type { ConnectedTable } from "../../platform/sql/connectors/connector.ts";
 import { builtInConnectors } from "../../platform/sql/connectors/index.ts";
@@ -49,7 +49,10 @@ export function sqlTableLines(): string[] {
   return [...ofConnectors, ...ofFormats];
 }
 
-/** Calls `check` with `start`, and again with each value of each option that offers a choice, because a choice may bring further options. */
+/**
+ * Calls `check` with `start`, and again with each value of each option that offers a choice, because a choice may bring
+ * further options.
+ */
 function explore(
   reader: typeof TableOptions | typeof FormatOptions,
   start: Options,

@@ -70,7 +70,10 @@ export async function fillBrokerSample(build: string, root: string): Promise<str
   }
 }
 
-/** Tests the comparison itself: deletes the records of a partition, which the comparison must notice. If it did not, its other results would mean nothing. */
+/**
+ * Tests the comparison itself: deletes the records of a partition, which the comparison must notice. If it did not, its
+ * other results would mean nothing.
+ */
 async function noticesDamage(nodes: ReleasedNodes, before: readonly string[]): Promise<string[]> {
   const { bootstrapServers, loginServers } = nodes;
   rmSync(join(nodes.nodes[0]!.dataDirectory, "codec-zstd-1"), { recursive: true });

@@ -128,7 +128,9 @@ export class ReleasedNodes {
   }
 }
 
-/** Stops a process, by SIGTERM or by SIGKILL. Returns a complaint if it did not stop cleanly after SIGTERM, else null. */
+/**
+ * Stops a process, by SIGTERM or by SIGKILL. Returns a complaint if it did not stop cleanly after SIGTERM, else null.
+ */
 export async function stopProcess(service: Service, how: Ending, name: string): Promise<string | null> {
   if (how === "by kill -9") return service.kill().then(() => null);
   const { code, killed } = await service.stop();

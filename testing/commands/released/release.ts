@@ -3,7 +3,10 @@ import { join } from "node:path";
 import { cached, projectDir } from "../compat/runner/cache.ts";
 import { mustRun, run } from "../compat/runner/process.ts";
 
-/** The commits of the releases, by the format that they store. A current build must be able to read everything that they stored. */
+/**
+ * The commits of the releases, by the format that they store. A current build must be able to read everything that they
+ * stored.
+ */
 export const releasedCommits = {
   1: "dd7bdae6be93b41b52979f1691ca5e186815ae90",
   2: "90a4e0ac2e75162e8140ce636b176918076f4261",

@@ -1,5 +1,6 @@
 // Closes a broker, in a process of its own, while a share group's state is being initialized. With `blocked` the initialization fails again and again, because
-// the state topic needs more replicas than there are brokers. It must then end by itself, and prints how long it has waited for timers.
+// the state topic needs more replicas than there are brokers. It must then end by itself, and prints how long it has
+// waited for timers.
 import { randomUUID } from "node:crypto";
 import { writeSync } from "node:fs";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
@@ -8,8 +9,8 @@ import { WireConnection } from "../../support/wire/index.ts";
 import { createTopic } from "../hostile/victim.ts";
 import { shareProperties } from "./share-member.ts";
 
-// The wait is counted in the timers' delays, so it does not depend on the machine's speed. It leaves out timers that were
-// set earlier and fire during `close`, but a long timer does nothing then: `close` never ends if it needs one.
+// The wait is counted in the timers' delays, so it does not depend on the machine's speed. It leaves out timers that
+// were set earlier and fire during `close`, but a long timer does nothing then: `close` never ends if it needs one.
 const longMs = Number(process.argv[3]);
 let phase: "running" | "closing" | "closed" = "running";
 let waitedMs = 0;

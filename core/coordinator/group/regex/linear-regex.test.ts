@@ -1,5 +1,5 @@
-// Compares the results of LinearRegex with those of JavaScript's RegExp, for the syntax that both support. Also counts the work of LinearRegex for hostile
-// patterns.
+// Compares the results of LinearRegex with those of JavaScript's RegExp, for the syntax that both support. Also counts
+// the work of LinearRegex for hostile patterns.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { LinearRegex } from "./linear-regex.ts";

@@ -1,4 +1,5 @@
-// What the MQTT gateway stores: sessions with their subscriptions, the messages that wait for them, and retained messages.
+// What the MQTT gateway stores: sessions with their subscriptions, the messages that wait for them, and retained
+// messages.
 import { packetType, type Version } from "../../../../platform/mqtt/packets/packet.ts";
 import {
   ack,

@@ -15,7 +15,10 @@ const kinds: readonly Stored[] = [storedSchemas, storedConnectors, storedSession
 /** The file with the lines that describe each kind of stored data. */
 export const linesFile = "lines.json";
 
-/** Calls `work` for all kinds side by side. Waits for all even if one fails, so that none starts a process after the stop. */
+/**
+ * Calls `work` for all kinds side by side. Waits for all even if one fails, so that none starts a process after the
+ * stop.
+ */
 async function forEachKind<Result>(work: (kind: Stored) => Promise<Result>): Promise<Result[]> {
   const working = kinds.map(work);
   await Promise.allSettled(working);
@@ -54,8 +57,8 @@ export async function resumePlatform(site: Site): Promise<string[]> {
 }
 
 /**
- * Resumes a filled site. Then tests the comparison itself: damages each kind of data in a copy of what the release left,
- * which must be noticed. If it were not, the first result would mean nothing.
+ * Resumes a filled site. Then tests the comparison itself: damages each kind of data in a copy of what the release
+ * left, which must be noticed. If it were not, the first result would mean nothing.
  */
 export async function resumeAndDamage(site: Site): Promise<string[]> {
   const copy = `${site.root}-copy`;

@@ -1,4 +1,5 @@
-// What the Schema Registry stores in `_schemas`: schemas of each type, references, deleted subjects, settings and modes.
+// What the Schema Registry stores in `_schemas`: schemas of each type, references, deleted subjects, settings and
+// modes.
 import { differencesOf } from "../differences.ts";
 import type { Site, Stored } from "./site.ts";
 

@@ -150,7 +150,9 @@ export class Site {
     }
   }
 
-  /** Sends a request, and repeats it while the service says that it is not ready, as during an election or a rebalance. */
+  /**
+   * Sends a request, and repeats it while the service says that it is not ready, as during an election or a rebalance.
+   */
   ask(name: ServiceName | "streams", method: string, path: string, body?: unknown) {
     const sent =
       body === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };

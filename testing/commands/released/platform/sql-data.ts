@@ -1,5 +1,5 @@
-// The input of the stored SQL jobs in two rounds, their queries, and each query's result, computed without SQL. The second
-// round updates and deletes rows of the first, so only a job that has kept its state gets the right result.
+// The input of the stored SQL jobs in two rounds, their queries, and each query's result, computed without SQL. The
+// second round updates and deletes rows of the first, so only a job that has kept its state gets the right result.
 export interface Order {
   readonly id: number;
   readonly customer: string;

@@ -1,5 +1,6 @@
-// What SQL jobs store: checkpoints with the job's script, and savepoints. Each query runs with its state in memory, with
-// its state on disk, and up to a savepoint. The input of the first round is deleted, so no job can compute it again.
+// What SQL jobs store: checkpoints with the job's script, and savepoints. Each query runs with its state in memory,
+// with its state on disk, and up to a savepoint. The input of the first round is deleted, so no job can compute it
+// again.
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import avro from "avsc";

@@ -1,5 +1,5 @@
-// A Kafka Streams application that runs on the library of any build: `node --import tsx streams-program.ts BUILD BROKERS PORT`.
-// It serves the content of its stores on that port.
+// A Kafka Streams application that runs on the library of any build: `node --import tsx streams-program.ts BUILD
+// BROKERS PORT`. It serves the content of its stores on that port.
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -1,5 +1,5 @@
-// What Kafka Streams stores: state folders with their checkpoints. A store without a changelog shows that the folder was
-// opened, and the count of restored records shows that the checkpoints were.
+// What Kafka Streams stores: state folders with their checkpoints. A store without a changelog shows that the folder
+// was opened, and the count of restored records shows that the checkpoints were.
 import { rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -21,7 +21,9 @@ const second: readonly Click[] = [
   ["a", 5000],
   ["b", 1400],
 ];
-/** The stores after both lists of clicks. Windows have one second, and a session ends after one second without a click. */
+/**
+ * The stores after both lists of clicks. Windows have one second, and a session ends after one second without a click.
+ */
 const afterBoth = [
   "records restored from changelogs: 0",
   ...["counts", "unlogged"].map((store) => `${store}: a 4, b 2, c 1`),
