@@ -45,6 +45,11 @@ export class Child {
     return this.process.pid;
   }
 
+  /** Writes a line to the program's standard input. */
+  send(line: string): void {
+    this.process.stdin!.write(`${line}\n`);
+  }
+
   terminate(): void {
     this.process.kill("SIGTERM");
   }

@@ -104,8 +104,15 @@ export async function startService<D extends ServiceDefinitions>(
   const listeners = listenersFrom(http, place, ports, service.protocol);
   const metrics = options.metrics ?? new MetricRegistry();
   const closers: (() => Promise<unknown> | unknown)[] = [];
-  const close = closeOnce(closers, logger);
+  const closeAll = closeOnce(closers, logger);
+  let isClosing = false;
+  const close = (): Promise<void> => {
+    isClosing = true;
+    return closeAll();
+  };
   const fail = (error: unknown): void => {
+    // A part that is closed while it still starts, such as the member of a group, reports that as an error.
+    if (isClosing) return logger.debug({ err: error }, "a part has failed during the stop");
     logger.error({ err: error }, `${service.title} stops`);
     options.onFailure?.(error);
     void close();

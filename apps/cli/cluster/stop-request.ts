@@ -2,15 +2,22 @@
 import type { CliIo } from "../base/io.ts";
 import { supervisedVariable } from "./supervised.ts";
 
+/** How long after the terminal's signal its copy from npm may arrive. */
+const echoMsMax = 1_000;
+
 /**
  * Calls `callback` at each request to stop, with the number of requests so far. The second one, such as a second Ctrl+C, means that the process should stop at
  * once.
  */
 export function onStopRequest(io: CliIo, callback: (count: number) => void): void {
   let count = 0;
+  let firstMs = 0;
   const onStop = (signal: "SIGINT" | "SIGTERM"): void => {
     // Process supervisors may send SIGTERM several times. Such a repeated SIGTERM does not mean "stop at once", as a second Ctrl+C does, so ignore it.
     if (count > 0 && signal === "SIGTERM") return;
+    // Under `npm start` or `npx`, one Ctrl+C can arrive twice: from the terminal, and passed on by npm.
+    if (count > 0 && io.environment.npm_execpath !== undefined && performance.now() - firstMs < echoMsMax) return;
+    if (count === 0) firstMs = performance.now();
     count += 1;
     callback(count);
   };

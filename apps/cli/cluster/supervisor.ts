@@ -4,7 +4,7 @@ import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from 
 import { controllerCountOf } from "blumfeld";
 import type { CliIo } from "../base/io.ts";
 import type { LocalNode } from "./local-nodes.ts";
-import { supervisedVariable } from "./supervised.ts";
+import { registryBesideVariable, supervisedVariable } from "./supervised.ts";
 
 /** A line of a node's log is a warning if it contains this text. The log's lines are JSON. */
 const warningLevel = '"level":40,';
@@ -12,6 +12,8 @@ const warningLevel = '"level":40,';
 export interface SupervisorOptions {
   readonly io: CliIo;
   readonly logLevel: string;
+  /** Tells the address of the Schema Registry beside the nodes, or null until it is ready. Undefined: there is none. */
+  readonly registryUrl?: (() => string | null) | undefined;
 }
 
 export class Supervisor {
@@ -41,6 +43,11 @@ export class Supervisor {
   /** The cluster's id, once the nodes are ready. */
   get clusterId(): string {
     return this.children[0]!.clusterId;
+  }
+
+  /** Call this when the Schema Registry may have a new address. */
+  tellRegistry(): void {
+    for (const child of this.children) child.tellRegistry();
   }
 
   killAll(): void {
@@ -99,12 +106,20 @@ class Node {
     this.restarter.kill();
   }
 
+  tellRegistry(): void {
+    const url = this.options.registryUrl?.();
+    if (url != null) this.child?.send(url);
+  }
+
   private run(events: RunEvents): Run {
     const { args, command } = ownCommand();
     const child = new Child({
       command,
       args: [...args, "start", "--config", this.node.propertiesFile, "--json", "--log-level", this.options.logLevel],
-      environment: { [supervisedVariable]: "1" },
+      environment: {
+        [supervisedVariable]: "1",
+        [registryBesideVariable]: this.options.registryUrl === undefined ? "" : "1",
+      },
       onOutput: (line) => {
         if (!line.includes('"ready":true')) return this.say(line);
         this.clusterId = (JSON.parse(line) as { clusterId: string }).clusterId;
@@ -120,6 +135,7 @@ class Node {
       },
     });
     this.child = child;
+    this.tellRegistry();
     return child;
   }
 

@@ -10,6 +10,7 @@ import { loadServer, type Server } from "../base/load-server.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
 import { version } from "../base/version.ts";
 import { onParentGone, onStopRequest, orphanMsMax } from "../cluster/stop-request.ts";
+import { registryOfSupervisor } from "../cluster/supervisor-registry.ts";
 import { collect, parsePairs } from "../connection/flags.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
 import { howToConnect } from "../secure/how-to-connect.ts";
@@ -138,7 +139,11 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
   const onMoved = (line: string): void => io.error(`${line}\n`);
   const nodes = await localNodes({ brokerCount, dataDirectory, host, port, properties, onMoved });
   await awaitOrphans(nodes, onMoved);
-  const supervisor = new Supervisor(nodes, { io, logLevel: flags.logLevel });
+  const supervisor = new Supervisor(nodes, {
+    io,
+    logLevel: flags.logLevel,
+    registryUrl: services?.addressOf("registry"),
+  });
   let door: ConsoleDoor | null = null;
   const stop = async (): Promise<void> => {
     await Promise.all([services?.stop(), door?.stop()]);
@@ -186,7 +191,7 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
     showConsole(io, door);
   }
   try {
-    await services?.start(surroundings);
+    await services?.start(surroundings, () => supervisor.tellRegistry());
   } catch (error) {
     await stop();
     throw error;
@@ -198,14 +203,14 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
   const server = await loadServer();
   const { createProcessLogger, startBroker } = server;
   const logger = createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
-  const plain = await withVariables(io, flags, optionsOf(flags, server));
+  const plain = withAdvertised(flags, await withVariables(io, flags, optionsOf(flags, server)));
   const place = flags.secure === true ? securePlaceOf(flags, server) : null;
   const secure = place === null ? null : await secureFolderOf(flags, plain, place, server);
   const options: StartOptions = {
     ...(secure === null || place === null ? plain : securedBy(secure, { ...plain, dataDirectory: place.data })),
     logger,
     loggers: logger.loggers,
-    schemaRegistryUrl: services?.addressOf("registry"),
+    schemaRegistryUrl: services?.addressOf("registry") ?? registryOfSupervisor(io),
   };
   // The nodes of `--brokers` all notice at the same time that their supervisor is gone, so none of them can hand its
   // partitions over to another.
@@ -268,6 +273,17 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
 
 async function withVariables(io: CliIo, flags: StartFlags, options: StartOptions): Promise<StartOptions> {
   return flags.env === true ? (await import("../cluster/image-start.ts")).withImageVariables(io, options) : options;
+}
+
+/**
+ * No client can connect to 0.0.0.0. Unless the user says otherwise, such a node advertises to each client the address
+ * that it has connected to.
+ */
+function withAdvertised({ secure }: StartFlags, options: StartOptions): StartOptions {
+  const { host, port, properties, propertiesFile } = options;
+  if (host !== "0.0.0.0" || propertiesFile !== undefined || properties?.listeners !== undefined) return options;
+  const advertised = `${secure === true ? "SASL_SSL" : "PLAINTEXT"}://auto:${port}`;
+  return { ...options, properties: { "advertised.listeners": advertised, ...properties } };
 }
 
 function surroundingsOf(broker: RunningBroker, { port }: StartOptions, secure: SecureFolder | null): Surroundings {

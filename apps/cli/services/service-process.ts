@@ -40,8 +40,8 @@ export interface ProcessParts {
   readonly flags: ServiceFlags;
   /** Returns the settings by which the service finds the other services now. */
   neighbours(): Readonly<Record<string, string>>;
-  /** Called when the service has another address after a restart. */
-  onMoved?(): void;
+  /** Called when the service has its first address, or another one after a restart. */
+  onAddress?(): void;
   /** Called when the service has ended by itself because nobody needs it any more. */
   onFinished?(): void;
 }
@@ -93,10 +93,9 @@ export class ServiceProcess {
     try {
       await this.#restarter.start();
     } catch (error) {
-      throw new CliFailure(
-        `${title} could not start: ${this.#lastWords?.join("\n").replace(/^blum: /, "") || (error as Error).message}`,
-        `give its settings as --set ${name}.NAME=VALUE`,
-      );
+      const said =
+        this.#lastWords?.map((line) => line.replace(/^(blum: | {6})/, "")).join("\n") || (error as Error).message;
+      throw new CliFailure(`${title} could not start: ${said}`, `its settings are given as --set ${name}.NAME=VALUE`);
     }
   }
 
@@ -214,11 +213,11 @@ export class ServiceProcess {
     const { name, title } = this.row;
     const ready = JSON.parse(line) as ReadyService & { readonly takenPort?: number };
     const { takenPort, url } = ready;
-    const hasMoved = this.ready !== null && this.ready.url !== url;
+    const isNew = this.ready?.url !== url;
     this.ready = ready;
     const instead = takenPort === undefined ? "" : ` (port ${takenPort} is taken)`;
     io.out(flags.json === true ? `${line}\n` : `${colors.bold(title)} ready on ${colors.green(url)}${instead}\n`);
-    if (hasMoved) this.#parts.onMoved?.();
+    if (isNew) this.#parts.onAddress?.();
     try {
       if (folder !== null) notePort(folder, name, portOf(url));
     } catch (error) {

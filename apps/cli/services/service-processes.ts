@@ -17,6 +17,7 @@ export class ServiceProcesses {
   readonly #services: readonly ServiceProcess[];
   #started: Promise<unknown> = Promise.resolve();
   #isStopping = false;
+  #onAddress = (): void => {};
 
   /** Creates the services that `--with` names. Throws CliFailure for a name that is not a service. */
   constructor(io: CliIo, flags: ServiceFlags & { readonly with: string }, table: readonly ServiceRow[]) {
@@ -37,7 +38,9 @@ export class ServiceProcesses {
           io,
           flags,
           neighbours: () => this.neighboursOf(row),
-          onMoved: () => {
+          onAddress: () => {
+            this.#onAddress();
+            // At its first address, the service's users have no process yet.
             for (const user of this.#usersOf(row)) user.restart();
           },
         }),
@@ -47,8 +50,10 @@ export class ServiceProcesses {
 
   /**
    * Resolves when every service is ready. Rejects if one cannot start at all, for example because a setting is wrong.
+   * `onAddress` is called whenever a service has a new address.
    */
-  async start(surroundings: Surroundings): Promise<void> {
+  async start(surroundings: Surroundings, onAddress = (): void => {}): Promise<void> {
+    this.#onAddress = onAddress;
     const folder = this.#folderFor(surroundings);
     const starts = new Map<string, Promise<void>>();
     // The table lists each service after those that it needs.

@@ -5,7 +5,7 @@ export interface Surroundings {
   readonly clusterId: string;
   readonly nodeId: number;
   /**
-   * The host on which the services listen unless `--services-host` names another: the broker's, or loopback if a single
+   * The host on which the services listen unless `--services-host` names another: the broker's, or loopback if the
    * broker listens on all addresses.
    */
   readonly host: string;

@@ -93,6 +93,7 @@ test("the service dies and comes back, the broker lives on, and one signal ends 
   });
   process.kill(await processOf(first.url!), "SIGKILL");
   const second = await next();
+  expect(second.url).toBe(first.url);
   expect(errors.join("\n")).toContain("Echo ended by SIGKILL and starts again in 1000 ms");
   await using admin = new Admin({ bootstrapServers: bootstrap! });
   expect((await admin.describeCluster()).nodes).toHaveLength(1);
@@ -108,6 +109,27 @@ test("the service ends when the broker is killed", { timeout: 60_000 }, async ()
   const service = await processOf((await next()).url!);
   blum!.kill("SIGKILL");
   await expect.poll(() => isAlive(service), { timeout: 20_000 }).toBe(false);
+});
+
+test("a service that does not stop is killed after its shutdown.graceful.ms", async () => {
+  const { ended, errors, next } = start("--memory", "--with", "echo", "--set", "echo.shutdown.graceful.ms=200");
+  await next();
+  const service = await processOf((await next()).url!);
+  process.kill(service, "SIGSTOP");
+  blum!.kill("SIGINT");
+  expect(await ended).toBe(0);
+  expect(isAlive(service)).toBe(false);
+  await expect.poll(() => errors.join("\n")).toContain("has not stopped within echo.shutdown.graceful.ms=200");
+});
+
+test.each([
+  [[], /Listening on this machine only: Echo.*--services-host 0\.0\.0\.0/],
+  [["--services-host", "0.0.0.0"], /Open to other hosts, without a login: Echo/],
+])("beside a broker on all addresses, with %j, the output says who can reach it", async (flags, said) => {
+  const { errors, next } = start("--memory", "--listen", "0.0.0.0:0", "--with", "echo", ...flags);
+  await next();
+  await next();
+  await expect.poll(() => errors.join("\n")).toMatch(said);
 });
 
 test("with --secure it is encrypted, and the cluster's users log in", { timeout: 120_000 }, async () => {
