@@ -1,0 +1,18 @@
+// Reads the files and the commands of docs/pipeline.md, so that the test runs exactly what the manual tells a user.
+import { readFileSync } from "node:fs";
+
+const page = readFileSync(new URL("../../../docs/pipeline.md", import.meta.url), "utf8");
+
+/** The text of the code block that has this file name after its language. */
+export function fileOfPage(name: string): string {
+  const found = [...page.matchAll(/^```\w+ (\S+)\n(.*?)^```/gms)].find((block) => block[1] === name);
+  if (found === undefined) throw new Error(`docs/pipeline.md has no block for ${name}`);
+  return found[2]!;
+}
+
+/** The arguments of the page's `blum` command that begins with these words. */
+export function commandOfPage(start: string): string[] {
+  const found = page.split("\n").find((line) => line.startsWith(`npx blum ${start}`));
+  if (found === undefined) throw new Error(`docs/pipeline.md has no command blum ${start}`);
+  return found.split(" ").slice(2);
+}
