@@ -1,14 +1,11 @@
 // Implements the Disk interface (core/base/ports.ts) with node:fs. Keeps a limited number of descriptors open, and no file contents in memory.
 import {
   chmodSync,
-  close,
   closeSync,
   type Dirent,
   fstatSync,
-  fsync,
   fsyncSync,
   mkdirSync,
-  open,
   openSync,
   readdir,
   readdirSync,
@@ -32,7 +29,7 @@ import {
 import { Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
-import { syncDirectory } from "./sync-directory.ts";
+import { syncDirectory, syncDirectoryLater } from "./sync-directory.ts";
 import { type OpenMode, SystemFile } from "./system-file.ts";
 import { removeTree, Unlinker } from "./unlink.ts";
 
@@ -43,9 +40,6 @@ export const descriptorCountMaxDefault = 512;
 const smallFileBytes = 4096;
 const smallFile = Buffer.allocUnsafeSlow(smallFileBytes);
 
-const closeLater = promisify(close);
-const fsyncLater = promisify(fsync);
-const openLater = promisify(open);
 const readdirLater = promisify(readdir);
 
 export interface FileDiskOptions {
@@ -126,12 +120,7 @@ export class FileDisk implements Disk {
 
   async syncDirectoryLater(path: string): Promise<void> {
     try {
-      const descriptor = await openLater(path, "r");
-      try {
-        await fsyncLater(descriptor);
-      } finally {
-        await closeLater(descriptor);
-      }
+      await syncDirectoryLater(path);
     } catch (error) {
       throw diskFailure(error, path, "sync directory");
     }

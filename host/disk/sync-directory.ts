@@ -1,12 +1,28 @@
-// Syncs a directory, so that a new name in it survives a power failure. Used by the files of a FileDisk and by the disk itself.
-import { closeSync, fsyncSync, openSync } from "node:fs";
+// Syncs a directory, so that a new name in it survives a power failure. Every directory sync of the project goes through
+// this file. Where the system cannot sync directories, names are as durable as the file system makes them by itself.
+import { syncPath, syncPathLater } from "./sync-path.ts";
 
 /** Returns when the names in the directory are on the device. Throws the system's error. */
 export function syncDirectory(path: string): void {
-  const descriptor = openSync(path, "r");
   try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
+    syncPath(path, "r");
+  } catch (error) {
+    throwUnlessUnsupported(error);
   }
+}
+
+/** Like `syncDirectory`, but runs on the thread pool. */
+export function syncDirectoryLater(path: string): Promise<void> {
+  return syncPathLater(path, "r").catch(throwUnlessUnsupported);
+}
+
+/** What file systems without a sync for directories answer: some network, FUSE and virtual machines' shared folders. */
+const unsupported = ["EINVAL", "ENOTSUP", "ENOSYS"];
+/** Windows syncs only what is open for writing (EPERM), and its network drives refuse directories (EISDIR). */
+const unsupportedOnWindows = [...unsupported, "EPERM", "EISDIR"];
+
+function throwUnlessUnsupported(error: unknown): void {
+  const { code = "", syscall } = error as NodeJS.ErrnoException;
+  const codes = process.platform === "win32" ? unsupportedOnWindows : unsupported;
+  if (syscall !== "fsync" || !codes.includes(code)) throw error;
 }

@@ -18,6 +18,7 @@ import type { Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { OpenFile } from "./open-file.ts";
 import { syncDirectory } from "./sync-directory.ts";
+import { syncPath, syncPathLater } from "./sync-path.ts";
 
 export type OpenMode = "read" | "append" | "create";
 
@@ -104,11 +105,20 @@ export class SystemFile implements DiskFile {
   }
 
   sync(): void {
-    this.attempt("sync", fsyncSync);
+    this.attempt("sync", this.needsWritableDescriptor() ? () => syncPath(this.path, "r+") : fsyncSync);
   }
 
   syncLater(): Promise<void> {
-    return this.later<void>("sync", ({ descriptor }, settle) => fsync(descriptor, (error) => settle(error, undefined)));
+    return this.later<void>("sync", ({ descriptor }, settle) => {
+      const done = (error: Error | null): void => settle(error, undefined);
+      if (this.needsWritableDescriptor()) syncPathLater(this.path, "r+").then(() => done(null), done);
+      else fsync(descriptor, done);
+    });
+  }
+
+  /** Windows syncs a file only through a descriptor that may write. */
+  private needsWritableDescriptor(): boolean {
+    return this.flagsAgain === constants.O_RDONLY && process.platform === "win32";
   }
 
   truncate(sizeBytes: number): void {
