@@ -1,7 +1,7 @@
-// Runs the README's commands and programs as they are written and compares their output with what the README shows. Ports and times differ between machines and
-// are masked.
+// Runs the README's commands as they are written and compares their output with what the README shows. Ports and times differ between machines and
+// are masked. Its programs run in testing/commands/examples/manual.system.test.ts.
 import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -82,18 +82,4 @@ describe.skipIf(!existsSync(join(root, "dist", "blum.mjs")))("commands", () => {
     const ports = ["9092", "8080"];
     expect(plain(said).replace(/127\.0\.0\.1:\d+/g, () => `127.0.0.1:${ports.shift()}`)).toBe(plain(ready));
   });
-});
-
-test("programs", async () => {
-  const programs = blocks("ts");
-  const outputs = blocks("text").slice(1);
-  expect(programs).toHaveLength(outputs.length);
-  // The programs run inside the project, so that they find its packages.
-  const place = join(root, "node_modules", ".cache", "readme");
-  mkdirSync(place, { recursive: true });
-  for (const [index, program] of programs.entries()) {
-    const file = join(place, `program-${index}.mts`);
-    writeFileSync(file, program);
-    expect(await runShell(`node --import tsx ${file}`, { cwd: root })).toBe(outputs[index]);
-  }
 });

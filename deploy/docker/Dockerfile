@@ -7,6 +7,7 @@ RUN npm ci && npm run executable -- /out/blum
 
 FROM debian:bookworm-slim
 COPY --from=build /out/blum /usr/local/bin/blum
+COPY --from=build /out/blum.LICENSES.txt /usr/local/share/doc/blumfeld/LICENSES.txt
 RUN useradd --uid 10001 --home-dir /var/lib/blumfeld --create-home blumfeld
 USER 10001
 VOLUME /var/lib/blumfeld

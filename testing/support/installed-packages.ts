@@ -45,13 +45,14 @@ export async function developerProject(): Promise<string> {
   const made = await cached("installed-packages-and-tools", hash, async (folder) => {
     copyTree(base, folder);
     const kafkajs = readdirSync(join(folder, tarballsFolder)).find((name) => name.startsWith("blumfeld-kafkajs-"));
-    await npmInstall(folder, [`kafkajs@file:${tarballsFolder}/${kafkajs}`, ...developerTools.map(withLockedVersion)]);
+    const others = [...developerTools.map(withLockedVersion), "@opentelemetry/api@1.9.0"];
+    await npmInstall(folder, [`kafkajs@file:${tarballsFolder}/${kafkajs}`, ...others]);
   });
   return copyOf(made);
 }
 
 const developerTools = [
-  ...["typescript", "tsx", "vitest", "@types/node", "libsql"],
+  ...["typescript", "tsx", "vitest", "@types/node", "libsql", "pg", "@types/pg", "@aws-sdk/client-s3", "hyparquet"],
   ...["@nestjs/common", "@nestjs/core", "@nestjs/microservices", "reflect-metadata", "rxjs"],
 ];
 

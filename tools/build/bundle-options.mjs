@@ -3,7 +3,11 @@ import { fileURLToPath } from "node:url";
 
 const nothing = fileURLToPath(new URL("nothing.cjs", import.meta.url));
 
-/** fastify loads Node.js's HTTP/2, which takes more than a megabyte. platform/service/http gives fastify a server of its own, so fastify never uses it. */
+/**
+ * fastify loads Node.js's HTTP/2, which takes more than a megabyte. platform/service/http gives fastify a server of its
+ * own, so fastify never uses it.
+ * @type {import("esbuild").Plugin}
+ */
 const fastifyWithoutHttp2 = {
   name: "fastify-without-http2",
   setup(build) {
@@ -13,6 +17,10 @@ const fastifyWithoutHttp2 = {
   },
 };
 
+/** Packages that the code loads by name at run time, where a bundler cannot find them. */
+export const loadedByName = ["@node-rs/crc32", "@toondepauw/node-zstd", "lz4-napi", "snappy", "pino"];
+
+/** @satisfies {import("esbuild").BuildOptions} */
 export const bundleOptions = {
   outExtension: { ".js": ".mjs" },
   bundle: true,
@@ -25,15 +33,7 @@ export const bundleOptions = {
   minifyWhitespace: true,
   lineLimit: 160,
   // Native parts and libraries with their own workers stay outside: they resolve their files beside themselves.
-  external: [
-    "@node-rs/crc32",
-    "@toondepauw/node-zstd",
-    "lz4-napi",
-    "snappy",
-    "pino",
-    "vega-datasets",
-    "vega-datasets/*",
-  ],
+  external: [...loadedByName, "vega-datasets", "vega-datasets/*"],
   // platform/service/http tells fastify not to use its compilers for schemas. Without them, a service's bundle is a sixth smaller, and starts sooner.
   plugins: [fastifyWithoutHttp2],
   alias: { "@fastify/ajv-compiler": nothing, "@fastify/fast-json-stringify-compiler": nothing },
@@ -42,7 +42,11 @@ export const bundleOptions = {
   },
 };
 
-/** How the broker and `blum sql` are bundled for a quick start: as CommonJS, because V8's compiled code cannot be stored for ES modules. */
+/**
+ * How the broker and `blum sql` are bundled for a quick start: as CommonJS, because V8's compiled code cannot be stored
+ * for ES modules.
+ * @satisfies {import("esbuild").BuildOptions}
+ */
 export const commonJsOptions = {
   ...bundleOptions,
   outExtension: { ".js": ".cjs" },
@@ -58,6 +62,7 @@ export const commonJsOptions = {
 /** Large libraries that few runs of the broker or of `blum sql` need: the names of their bundles, and their packages. They would be a third of each bundle. */
 export const libraryEntries = { "library-mysql": "mysql2", "library-s3": "@aws-sdk/client-s3" };
 
+/** @type {import("esbuild").Plugin} */
 const librariesApart = {
   name: "libraries-apart",
   setup(build) {
@@ -74,6 +79,7 @@ export const threadEntries = {
   "schema-validation": "apps/server/schema-validation/thread.ts",
   "sql-subtask": "platform/sql/session/subtask-entry.ts",
 };
+/** @satisfies {import("esbuild").BuildOptions} */
 export const threadOptions = {
   outExtension: { ".js": ".cjs" },
   bundle: true,

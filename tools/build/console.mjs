@@ -1,14 +1,16 @@
 // Builds the page of the web console into dist/console: files whose names hold a hash of their content, packed once here, and a list that names the first ones.
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { build } from "esbuild";
 
 const source = "apps/console/page/main.tsx";
 
-/** Returns the names of the files. Does nothing in a package, which has the built page and not its source. */
+/**
+ * Writes the page into `folder`. Returns the names of the files, and what esbuild has put into them.
+ * @param {string} root
+ */
 export async function buildConsole(root, folder = join(root, "dist", "console")) {
-  if (!existsSync(join(root, source))) return [];
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: { main: source },
@@ -39,8 +41,10 @@ export async function buildConsole(root, folder = join(root, "dist", "console"))
     };
     writeFileSync(join(folder, `${basename(path)}.br`), brotliCompressSync(contents, options));
   }
-  const [script, { cssBundle }] = Object.entries(metafile.outputs).find(([, { entryPoint }]) => entryPoint === source);
+  const main = Object.entries(metafile.outputs).find(([, { entryPoint }]) => entryPoint === source);
+  if (main === undefined) throw new Error(`esbuild made no script of ${source}`);
+  const [script, { cssBundle }] = main;
   const styles = cssBundle === undefined ? [] : [basename(cssBundle)];
   writeFileSync(join(folder, "manifest.json"), `${JSON.stringify({ script: basename(script), styles })}\n`);
-  return names;
+  return { names, metafile };
 }

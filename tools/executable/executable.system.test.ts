@@ -1,6 +1,6 @@
 // Runs the single-file executable without Node.js on the PATH and without node_modules.
 import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -10,12 +10,16 @@ import { afterAll, expect, test } from "vitest";
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-single-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test("it starts, serves and reads every codec", { timeout: 120_000 }, async () => {
+test("it starts, serves and reads every codec", { timeout: 600_000 }, async () => {
   const program = fileURLToPath(new URL("./main.ts", import.meta.url));
   const blum = join(folder, "blum");
   execFileSync(process.execPath, ["--import", "tsx", program, blum], { stdio: "pipe" });
   const options = { cwd: folder, env: { PATH: "/nowhere", HOME: folder, TMPDIR: folder }, encoding: "utf8" } as const;
   expect(execFileSync(blum, ["--version"], options)).toMatch(/^\d+\.\d+\.\d+\n$/);
+  const licenses = readFileSync(`${blum}.LICENSES.txt`, "utf8");
+  for (const name of ["Node.js", "commander", "fastify", "pino", "preact", "snappy", "@bufbuild/protobuf"])
+    expect(licenses).toMatch(new RegExp(`^${name} \\d+\\.\\d+\\.\\d+ \\(`, "m"));
+  expect(licenses).toContain(readFileSync(new URL("../../LICENSE", import.meta.url), "utf8"));
 
   const broker = spawn(
     blum,

@@ -2,9 +2,7 @@
 // file is loaded that another user could have put there.
 import { basename } from "node:path";
 import type { Plugin } from "esbuild";
-
-/** Packages that the code requires by name at run time, where the bundler cannot find them. */
-const askedByName = ["@node-rs/crc32", "@toondepauw/node-zstd", "lz4-napi", "pino", "snappy"];
+import { loadedByName } from "../build/bundle-options.mjs";
 
 const loader = `
 const { dlopen } = process;
@@ -30,7 +28,7 @@ const lookedUp = Symbol("a path that was looked up already");
 
 const requirer = `
 const known = {
-${askedByName.map((name) => `  ${JSON.stringify(name)}: () => require(${JSON.stringify(name)}),`).join("\n")}
+${loadedByName.map((name) => `  ${JSON.stringify(name)}: () => require(${JSON.stringify(name)}),`).join("\n")}
 };
 exports.createRequire = () => (name) => {
   const found = known[name];

@@ -1,83 +1,12 @@
-// Assembles one npm package in a directory: bundle, type declarations, package.json and licence.
-import { chmodSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+// Assembles one npm package in a directory: bundles, type declarations, package.json, README and licences.
+import { chmodSync, copyFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build } from "esbuild";
-import { threadEntries, threadOptions } from "../build/bundle-options.mjs";
-import { buildConsole } from "../build/console.mjs";
-import { clientHalf } from "./client-half.ts";
-import { declarationsOf, type Emission, textOf, workspaces, writeFiles } from "./declarations.ts";
-import type { PublishedPackage } from "./packages.ts";
-
-const manifestText = (root: string, workspace: string) =>
-  JSON.parse(textOf(root, `${workspace}/package.json`)) as {
-    readonly version: string;
-    readonly engines: Readonly<Record<string, string>>;
-    readonly dependencies?: Readonly<Record<string, string>>;
-  };
-
-/** The npm packages from outside the project that the workspaces in `used` depend on, with their version ranges. */
-function outsideDependencies(root: string, used: readonly string[]): Record<string, string> {
-  const all: Record<string, string> = {};
-  for (const workspace of used) {
-    for (const [name, version] of Object.entries(manifestText(root, workspace).dependencies ?? {}))
-      if (!name.startsWith("@blumfeld/") && name !== "blumfeld") all[name] = version;
-  }
-  return all;
-}
-
-type Format = "esm" | "cjs";
-const extensions: Readonly<Record<Format, string>> = { esm: ".mjs", cjs: ".cjs" };
-
-/** Bundles the package's code into `directory`/lib, as ES modules and as CommonJS. Returns the source files in the bundles. */
-export async function bundle(root: string, wanted: PublishedPackage, directory: string): Promise<string[]> {
-  const inputs = await Promise.all(
-    (["esm", "cjs"] as const).map((format) => bundleAs(format, root, wanted, directory)),
-  );
-  if (wanted.threads !== undefined) {
-    const entryPoints = Object.fromEntries(wanted.threads.map((name) => [name, threadEntries[name]!]));
-    await build({ ...threadOptions, absWorkingDir: root, entryPoints, outdir: join(directory, "lib") });
-  }
-  if (wanted.hasConsolePage === true) await buildConsole(root, join(directory, "lib", "console"));
-  return [...new Set(inputs.flat())];
-}
-
-async function bundleAs(format: Format, root: string, wanted: PublishedPackage, directory: string): Promise<string[]> {
-  const { bundlersEntry, commands, entries, importedOnly = [], isCommonJsOnly } = wanted;
-  const { optional = {}, peers = {}, uses = [] } = wanted;
-  const isCommonJs = format === "cjs";
-  const given = isCommonJs || bundlersEntry === undefined ? entries : { ".": bundlersEntry };
-  const named = Object.entries(given).filter(([as]) => !isCommonJs || !importedOnly.includes(as));
-  const files = [
-    ...named.map(([as, file]) => [entryName(as), file] as const),
-    ...(isCommonJs ? [] : Object.entries(commands)),
-  ];
-  const { metafile } = await build({
-    absWorkingDir: root,
-    entryPoints: Object.fromEntries(files.map(([name, file]) => [name, join(root, file)])),
-    outdir: join(directory, "lib"),
-    outExtension: { ".js": extensions[format] },
-    format,
-    // The entry points of a package share chunks of code, so that all of them use the same classes.
-    splitting: !isCommonJs,
-    bundle: true,
-    platform: "node",
-    target: "node20",
-    logLevel: "warning",
-    // CommonJS has no import.meta. core/base/installed.ts reads it only in ES modules, so esbuild's warning is turned off.
-    logOverride: { "empty-import-meta": "silent" },
-    metafile: true,
-    external: [
-      ...Object.keys(outsideDependencies(root, workspaces)),
-      ...uses,
-      ...Object.keys({ ...peers, ...optional }),
-    ],
-    plugins: wanted.isClient ? [clientHalf] : [],
-    // Bundled CommonJS libraries load Node.js modules with `require`. ES modules have no `require`, so this banner creates one.
-    banner: isCommonJs || (wanted.isClient && wanted.needsRequire !== true) ? {} : { js: bannerRequire },
-    footer: isCommonJs && isCommonJsOnly === true ? { js: footerPlain } : {},
-  });
-  return Object.keys(metafile!.inputs);
-}
+import type { Metafile } from "esbuild";
+import { loadedByName } from "../build/bundle-options.mjs";
+import { bundledFiles, writeLegalFiles } from "../build/third-party.mjs";
+import { bundle, entryName, installedDependencies, internalName } from "./bundle.ts";
+import { declarationsOf, type Emission, packageOf, textOf, workspacesOf, writeFiles } from "./declarations.ts";
+import { type PublishedPackage, version } from "./packages.ts";
 
 /** Empties `directory` and writes the package there. `emission`: the type declarations of all packages. */
 export async function assemble(
@@ -88,45 +17,48 @@ export async function assemble(
 ): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
-  const { peers = {}, uses = [] } = wanted;
-  const inputs = await bundle(root, wanted, directory);
+  const { uses = [] } = wanted;
+  const peers = peersOf(wanted);
+  const ownPeers = Object.keys(peers).filter((name) => name.startsWith("@blumfeld/"));
+  const metafiles = await bundle(root, wanted, directory);
   const { files, dependencies: typed } = declarationsOf(root, emission, {
     entries: Object.values(wanted.entries),
-    uses,
+    uses: [...uses, ...ownPeers],
   });
-  writeFiles(directory, files);
+  writeFiles(directory, new Map(Array.from(files, ([path, text]) => [path, allowingAbsence(text, ownPeers)])));
   writeImportedTypes(wanted, directory);
-  // Take all dependencies of each workspace whose code is in the bundle, not only those that the bundler has found. Codecs are loaded at run time, where the
-  // bundler cannot find them.
-  const used = workspaces.filter((workspace) => inputs.some((path) => path.startsWith(`${workspace}/`)));
-  const { version } = manifestText(root, "apps/server");
   const dependencies = {
-    ...(wanted.isComplete === true ? {} : outsideDependencies(root, used)),
+    ...(wanted.isComplete === true ? {} : librariesUsed(root, metafiles, typed)),
     ...Object.fromEntries(uses.map((name) => [name, version])),
   };
   const unnamed = [...typed].filter((name) => !(name in dependencies || name in peers));
   if (unnamed.length > 0)
     throw new Error(`the types of ${wanted.name} name packages that it does not depend on: ${unnamed}`);
+  writeLegalFiles(root, metafiles, directory);
+  copyFileSync(join(root, wanted.folder, "README.md"), join(directory, "README.md"));
   writeManifest(root, wanted, directory, dependencies);
   writeCommands(wanted, directory);
-  writeFileSync(join(directory, "LICENSE"), textOf(root, "LICENSE"));
 }
 
-/**
- * The code at the beginning of an ES module bundle, which creates `require`. Normally it uses `import.meta.url` for this. But a user may bundle the ES module
- * again as CommonJS, where only `__filename` exists. So `__filename` is used if it exists, as in core/base/installed.ts.
- */
-const bannerRequire =
-  'import __module from "node:module"; import { isAbsolute as __isAbsolute } from "node:path"; const require = __module.createRequire(typeof __filename === "string" && __isAbsolute(__filename) ? __filename : import.meta.url);';
-/**
- * The code at the end of a CommonJS bundle. It copies the exports without the mark of a transpiled module (`__esModule`). Then a default import, such as
- * `import kafkajs from "@blumfeld/kafkajs"`, gives all exports, whichever compiler built the program.
- */
-const footerPlain = "module.exports = { ...module.exports };";
+function peersOf({ peers, typePeers = [] }: PublishedPackage): Record<string, string> {
+  return { ...peers, ...Object.fromEntries(typePeers.map((name) => [name, version])) };
+}
 
-/** The name of an entry's file: "." becomes "index", "./assert" becomes "assert". */
-function entryName(as: string): string {
-  return as === "." ? "index" : as.replace(/^\.\//, "");
+/** Lets declarations compile where these optional peers are not installed. Their types are then `any`. */
+function allowingAbsence(declarations: string, peers: readonly string[]): string {
+  const namesPeer = (line: string): boolean => peers.some((name) => line.includes(`"${name}"`));
+  return declarations.replace(/^.*$/gm, (line) =>
+    namesPeer(line) ? `// @ts-ignore: an optional peer\n${line}` : line,
+  );
+}
+
+/** The dependencies of the bundled workspaces that the bundles import or load by name, or that the types name. */
+function librariesUsed(root: string, metafiles: readonly Metafile[], typed: Iterable<string>): Record<string, string> {
+  const inputs = bundledFiles(metafiles);
+  const workspaces = workspacesOf(root).filter((workspace) => inputs.some((path) => path.startsWith(`${workspace}/`)));
+  const imports = metafiles.flatMap(({ outputs }) => Object.values(outputs).flatMap((output) => output.imports));
+  const used = new Set([...loadedByName, ...typed, ...imports.map(({ path }) => packageOf(path))]);
+  return Object.fromEntries(Object.entries(installedDependencies(root, workspaces)).filter(([name]) => used.has(name)));
 }
 
 /** Returns what the `exports` of package.json say about one entry point: the paths of its types and of its code. */
@@ -143,13 +75,18 @@ function targetsOf(wanted: PublishedPackage, as: string, file: string) {
   return { "module-sync": imported, import: imported, require: required };
 }
 
+function internalTargetsOf(as: string) {
+  const code = `./lib/${internalName(as)}`;
+  return { "module-sync": `${code}.mjs`, import: `${code}.mjs`, require: `${code}.cjs` };
+}
+
 function writeManifest(
   root: string,
   wanted: PublishedPackage,
   directory: string,
   dependencies: Readonly<Record<string, string>>,
 ): void {
-  const { engines, version } = manifestText(root, "apps/server");
+  const { engines } = JSON.parse(textOf(root, "apps/server/package.json"));
   const entries = Object.entries(wanted.entries);
   const typesOf = (as: string, file: string): string =>
     `./types/${file.replace(/\.ts$/, wanted.importedOnly?.includes(as) ? ".d.mts" : ".d.ts")}`;
@@ -163,7 +100,10 @@ function writeManifest(
     license: "Apache-2.0",
     type: "commonjs",
     engines,
-    exports: Object.fromEntries(entries.map(([as, file]) => [as, targetsOf(wanted, as, file)])),
+    exports: Object.fromEntries([
+      ...entries.map(([as, file]) => [as, targetsOf(wanted, as, file)]),
+      ...Object.keys(wanted.internalEntries ?? {}).map((as) => [`./internal/${entryName(as)}`, internalTargetsOf(as)]),
+    ]),
     // This entry is for resolvers that ignore `exports`, such as TypeScript's `node10`.
     main: "./lib/index.cjs",
     types: typesOf(".", wanted.entries["."]!),
@@ -175,9 +115,9 @@ function writeManifest(
     dependencies,
     ...(wanted.optional === undefined ? {} : { optionalDependencies: wanted.optional }),
     // The public types use Buffer. A TypeScript program knows Buffer only if it has the package @types/node.
-    peerDependencies: { "@types/node": ">=20.19", ...wanted.peers },
+    peerDependencies: { "@types/node": ">=20.19", ...peersOf(wanted) },
     peerDependenciesMeta: Object.fromEntries(
-      ["@types/node", ...Object.keys(wanted.peers ?? {})].map((name) => [name, { optional: true }]),
+      ["@types/node", ...Object.keys(peersOf(wanted))].map((name) => [name, { optional: true }]),
     ),
   };
   writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);

@@ -1,11 +1,14 @@
 // npm run package:check: installs the packages as users do, in a project of its own, and uses them under Jest and in bundles of webpack and vite. publint and
-// attw check them. Then installs the project from a git URL and starts a broker. Fetches these tools from the registry. package.test.ts covers esbuild and the
-// types.
+// attw check them, and the installed command must serve the console's page. Then installs the project from a git URL and
+// starts a broker. Fetches these tools from the registry. package.system.test.ts covers esbuild and the types.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { startCommand } from "../../testing/support/service/started-command.ts";
+import { consolePageFiles } from "./console-page.ts";
+import { publishedPackages } from "./packages.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-package-check-"));
@@ -56,8 +59,21 @@ function run(name: string, command: string, args: readonly string[], wanted = ""
   process.stdout.write(`ok ${name}\n`);
 }
 
+/** Starts the command that is installed in `project`, and loads the console's page with its script and styles. */
+async function openConsole(name: string, project: string): Promise<void> {
+  const blum = join(project, "node_modules", ".bin", "blum");
+  const { end, urls } = await startCommand(blum, project, ["--memory", "--listen", "0", "--with", "all"]);
+  try {
+    const types = await consolePageFiles(urls.console);
+    if (!types.includes("text/javascript")) throw new Error(`${name}: the page names no script`);
+    process.stdout.write(`ok ${name}\n`);
+  } finally {
+    await end("SIGTERM");
+  }
+}
+
 /** Installs the project from its git URL and starts a broker. This uses the last commit, not the working tree. */
-function installFromGit(): void {
+async function installFromGit(): Promise<void> {
   const project = join(folder, "from-git");
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "name": "user", "private": true }\n');
@@ -65,8 +81,7 @@ function installFromGit(): void {
   const start = "import { startBroker } from 'blumfeld'; const b = await startBroker({ storage: 'memory', port: 0 });";
   const module = ["--input-type=module", "-e", `${start} console.log('started'); await b.close();`];
   run("startBroker from the git URL", process.execPath, module, "started", project);
-  const command = "node_modules/.bin/blum start --memory --listen 127.0.0.1:0 & sleep 4; kill -TERM $!; wait $!";
-  run("blum start from the git URL", "bash", ["-c", command], "ready on 127.0.0.1:", project);
+  await openConsole("blum start and its console, from the git URL", project);
 }
 
 try {
@@ -75,6 +90,7 @@ try {
   const paths = tarballs.map((name) => join(folder, "packages", name));
   writeFileSync(join(folder, "package.json"), '{ "name": "user", "private": true }\n');
   run("npm install", "npm", ["install", "--no-audit", "--no-fund", ...paths, ...tools]);
+  await openConsole("blum start and its console", folder);
   writeFileSync(join(folder, "kafka.test.js"), jestTest);
   writeFileSync(join(folder, "program.mjs"), program);
   writeFileSync(join(folder, "webpack.config.js"), webpackConfig);
@@ -89,13 +105,22 @@ try {
   run("what webpack made", process.execPath, ["webpacked.cjs"], "bundled function");
   run("vite", "npx", ["vite", "build"]);
   run("what vite made", process.execPath, ["vite/program.mjs"], "bundled function");
+  // Internal entries have no types, because only this project's bundles import them.
+  const internal = publishedPackages.flatMap(({ internalEntries = {} }) => Object.keys(internalEntries));
+  const untyped = ["--exclude-entrypoints", ...internal.map((as) => `./internal/${as.slice(2)}`)];
   for (const path of paths) {
     run(`publint ${path.slice(folder.length)}`, "npx", ["publint", path, "--strict"]);
     // The ignored rule refuses entry points that exist only as ES modules. Those that extend Vitest have to be like that, because Vitest itself can only be
     // loaded as an ES module.
-    run(`attw ${path.slice(folder.length)}`, "npx", ["attw", path, "--ignore-rules", "cjs-resolves-to-esm"]);
+    run(`attw ${path.slice(folder.length)}`, "npx", [
+      "attw",
+      path,
+      "--ignore-rules",
+      "cjs-resolves-to-esm",
+      ...untyped,
+    ]);
   }
-  installFromGit();
+  await installFromGit();
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

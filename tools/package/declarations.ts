@@ -12,24 +12,11 @@ export interface Declarations {
   readonly dependencies: ReadonlySet<string>;
 }
 
-export const workspaces = [
-  ...[
-    "core",
-    "host",
-    "broker",
-    "client",
-    "platform/kafkajs",
-    "platform/schemas",
-    "platform/state",
-    "platform/flow",
-    "platform/streams",
-    "platform/service",
-    "platform/registry",
-    "platform/connect",
-    "platform/sql",
-  ],
-  ...["apps/server", "apps/cli", "apps/testkit"],
-];
+/** The folders of the workspaces whose code may be published. */
+export function workspacesOf(root: string): string[] {
+  const { workspaces } = JSON.parse(textOf(root, "package.json")) as { readonly workspaces: readonly string[] };
+  return workspaces.filter((folder) => folder !== "testing");
+}
 
 const specifierPattern = /(\bfrom\s*|\bimport\s*\(\s*|\bimport\s+)"([^"]+)"/g;
 
@@ -52,6 +39,8 @@ export function emitDeclarations(root: string, entries: readonly string[]): Emis
     ...own,
     noEmit: false,
     noCheck: true,
+    allowJs: false,
+    checkJs: false,
     declaration: true,
     emitDeclarationOnly: true,
     incremental: false,
@@ -82,7 +71,7 @@ export function emitDeclarations(root: string, entries: readonly string[]): Emis
 
 function workspacePaths(root: string): Record<string, string[]> {
   const paths: Record<string, string[]> = {};
-  for (const workspace of workspaces) {
+  for (const workspace of workspacesOf(root)) {
     const { exports, name } = JSON.parse(textOf(root, `${workspace}/package.json`)) as {
       readonly name: string;
       readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
@@ -150,7 +139,8 @@ function isBuiltin(specifier: string): boolean {
   return specifier.startsWith("node:") || builtinModules.includes(specifier);
 }
 
-function packageOf(specifier: string): string {
+/** The name of the package that an import names: "pg/lib/utils" is in "pg". */
+export function packageOf(specifier: string): string {
   const [scope, name] = specifier.split("/");
   return specifier.startsWith("@") ? `${scope}/${name}` : scope!;
 }

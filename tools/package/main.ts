@@ -11,13 +11,14 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const target = resolve(process.argv[2] ?? join(root, "dist", "packages"));
 mkdirSync(target, { recursive: true });
 const emission = emitDeclarations(root, publishedEntries());
+// The folders are relative to `target`, so that the shell that runs npm.cmd on Windows needs no quotes.
+const folders: string[] = [];
 for (const wanted of publishedPackages) {
-  const directory = join(target, wanted.name.replace("@", "").replace("/", "-"));
-  await assemble(root, wanted, emission, directory);
-  const packed = spawnSync("npm", ["pack", "--silent", "--pack-destination", target], {
-    cwd: directory,
-    encoding: "utf8",
-  });
-  if (packed.status !== 0) throw new Error(`npm pack of ${wanted.name} failed: ${packed.stderr}`);
-  process.stdout.write(`${join(target, packed.stdout.trim())}\n`);
+  const folder = `./${wanted.name.replace("@", "").replace("/", "-")}`;
+  await assemble(root, wanted, emission, join(target, folder));
+  folders.push(folder);
 }
+const shell = process.platform === "win32";
+const packed = spawnSync("npm", ["pack", "--loglevel=error", ...folders], { cwd: target, encoding: "utf8", shell });
+if (packed.status !== 0) throw new Error(`npm pack failed: ${packed.error ?? packed.stderr}`);
+for (const name of packed.stdout.trim().split(/\r?\n/)) process.stdout.write(`${join(target, name)}\n`);

@@ -2,7 +2,7 @@
 // its own, because it only re-exports what the package's other files contain.
 import { posix } from "node:path";
 import ts from "typescript";
-import { type Finding, isGenerated, isTest, lineAt, type SourceFile } from "./finding.ts";
+import { type Finding, isGenerated, isTest, isTypeScript, lineAt, type SourceFile } from "./finding.ts";
 import { targetOf } from "./imports.ts";
 
 const layers = /^(core|host|broker|client|platform|apps)\//;
@@ -17,7 +17,7 @@ interface Import {
 
 export function circleFindings(files: readonly SourceFile[]): Finding[] {
   const sources = files.filter(
-    ({ path }) => path.endsWith(".ts") && layers.test(path) && !isTest(path) && !path.includes("/fixture/"),
+    ({ path }) => isTypeScript(path) && layers.test(path) && !isTest(path) && !path.includes("/fixture/"),
   );
   const paths = new Set(sources.map(({ path }) => path));
   const imports = sources.flatMap((file) => importsOf(file, paths));

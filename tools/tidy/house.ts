@@ -1,6 +1,6 @@
 // Lint rules for single files: length, file names, opening comment, markers of unfinished work, and what core may not use.
 import ts from "typescript";
-import { type Finding, isGenerated, isTest, lineAt, type SourceFile } from "./finding.ts";
+import { type Finding, isGenerated, isTest, isTypeScript, lineAt, type SourceFile } from "./finding.ts";
 
 export const fileLinesWarn = 400;
 export const fileLinesMax = 600;
@@ -29,7 +29,7 @@ export function houseFindings(file: SourceFile, machinePaths: readonly string[] 
     const at = text.indexOf(own);
     if (at >= 0) add("machine-path", at, `${own} is a path of this machine; the tree must work on any`);
   }
-  if (path.endsWith(".ts") && !isGenerated(path)) sourceFindings(file, add);
+  if (isTypeScript(path) && !isGenerated(path)) sourceFindings(file, add);
   return findings;
 }
 
@@ -42,7 +42,7 @@ function sourceFindings({ path, text }: SourceFile, add: Add): void {
   else if (lineCount > fileLinesWarn)
     add("file-length", -1, `${lineCount} lines: about ${fileLinesWarn} is one idea`, true);
   const name = path.slice(path.lastIndexOf("/") + 1);
-  if (!/^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z]+){0,2}\.ts$/.test(name))
+  if (!/^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z]+){0,2}\.tsx?$/.test(name))
     add("file-name", -1, "file names are kebab-case, so that they are the same on every file system");
   const speaksForItself = isTest(path) || name.endsWith(".config.ts") || isListOfExports(text);
   if (!speaksForItself && !/^(#![^\n]*\n)?(\/\/|\/\*)/.test(text))

@@ -1,7 +1,7 @@
 // Lint rules for imports: the layers of docs/architecture.md, the order of packages in core, and which Node.js modules a layer may use.
 import { posix } from "node:path";
 import ts from "typescript";
-import { type Finding, isGenerated, isTest, lineAt, type SourceFile } from "./finding.ts";
+import { type Finding, isGenerated, isTest, isTypeScript, lineAt, type SourceFile } from "./finding.ts";
 
 type Layer = "core" | "host" | "broker" | "client" | "platform" | "apps" | "testing" | "tools";
 
@@ -72,6 +72,9 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/flow", "platform/flow"],
   ["@blumfeld/service", "platform/service"],
   ["@blumfeld/registry", "platform/registry"],
+  // The names under which the registry is published, which `paths` in tsconfig.json gives to the examples.
+  ["@blumfeld/schema-registry/server", "platform/registry"],
+  ["@blumfeld/schema-registry", "platform/registry/serdes"],
   ["@blumfeld/connect", "platform/connect"],
   ["@blumfeld/connectors", "platform/connectors"],
   ["@blumfeld/streams", "platform/streams"],
@@ -101,16 +104,52 @@ const doingInCommands = /^node:(fs|fs\/promises)$/;
 /** Node.js modules that core may import. `module` is needed to load the codecs' native modules. */
 const pureInCore = /^node:(buffer|zlib|crypto|util|assert|module)$/;
 
-export function importFindings({ path, text }: SourceFile): Finding[] {
-  if (!path.endsWith(".ts") || isGenerated(path)) return [];
+interface Import {
+  readonly name: string;
+  readonly position: number;
+}
+
+const importsByFile = new WeakMap<SourceFile, Import[]>();
+
+/** Every module that a file names in `import`, `export … from`, `import()`, `require()` or `declare module`, types included. */
+export function importsIn(file: SourceFile): Import[] {
+  const known = importsByFile.get(file);
+  if (known !== undefined) return known;
+  const imports: Import[] = [];
+  const visit = (node: ts.Node): void => {
+    const specifier = specifierOf(node);
+    if (specifier !== undefined && ts.isStringLiteralLike(specifier))
+      imports.push({ name: specifier.text, position: specifier.end });
+    ts.forEachChild(node, visit);
+  };
+  visit(ts.createSourceFile(file.path, file.text, ts.ScriptTarget.Latest));
+  importsByFile.set(file, imports);
+  return imports;
+}
+
+function specifierOf(node: ts.Node): ts.Node | undefined {
+  if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) return node.moduleSpecifier;
+  if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument)) return node.argument.literal;
+  if (ts.isModuleDeclaration(node)) return node.name;
+  if (!ts.isCallExpression(node)) return undefined;
+  const callee = node.expression;
+  const isImport =
+    callee.kind === ts.SyntaxKind.ImportKeyword || (ts.isIdentifier(callee) && callee.text === "require");
+  return isImport ? node.arguments[0] : undefined;
+}
+
+export function importFindings(file: SourceFile): Finding[] {
+  const { path, text } = file;
+  if (!isTypeScript(path) || isGenerated(path)) return [];
   const layer = path.split("/", 1)[0] as Layer;
   if (!(layer in mayImport)) return [];
   const findings: Finding[] = [];
-  for (const { fileName, pos } of ts.preProcessFile(text, true, true).importedFiles) {
-    const complaint = fileName.startsWith("node:")
-      ? builtinComplaint(layer, path, fileName)
-      : layerComplaint(layer, path, fileName);
-    if (complaint !== null) findings.push({ file: path, line: lineAt(text, pos), rule: "imports", message: complaint });
+  for (const { name, position } of importsIn(file)) {
+    const complaint = name.startsWith("node:")
+      ? builtinComplaint(layer, path, name)
+      : layerComplaint(layer, path, name);
+    if (complaint !== null)
+      findings.push({ file: path, line: lineAt(text, position), rule: "imports", message: complaint });
   }
   return findings;
 }

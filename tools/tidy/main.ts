@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { brokerDefinitions, groupDefinitions, topicDefinitions } from "@blumfeld/core/model/settings";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { circleFindings } from "./circles.ts";
+import { dependencyFindings } from "./dependencies.ts";
 import type { Finding, SourceFile } from "./finding.ts";
 import { houseFindings } from "./house.ts";
 import { importFindings } from "./imports.ts";
@@ -20,7 +21,9 @@ function readTree(): SourceFile[] {
   return listed
     .toString()
     .split("\0")
-    .filter((path) => /\.(ts|mjs|json|md|sh|yml|java|toml)$|^\.ci\/|^bin\//.test(path) && existsSync(join(root, path)))
+    .filter(
+      (path) => /\.(tsx?|mjs|json|md|sh|yml|java|toml)$|^\.ci\/|^bin\//.test(path) && existsSync(join(root, path)),
+    )
     .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
 }
 
@@ -35,6 +38,7 @@ const findings: Finding[] = [
   }),
   ...referenceFindings(files),
   ...circleFindings(files),
+  ...dependencyFindings(files),
 ];
 for (const { file, line, rule, message, isWarning } of findings) {
   process.stdout.write(

@@ -1,6 +1,7 @@
 // Tests each lint rule with the smallest file that breaks it and with one that does not.
 import { expect, test } from "vitest";
 import { circleFindings } from "./circles.ts";
+import { dependencyFindings } from "./dependencies.ts";
 import { houseFindings } from "./house.ts";
 import { importFindings } from "./imports.ts";
 import { projectFindings } from "./project.ts";
@@ -155,4 +156,56 @@ export const inside = 2;`,
     "6 Admin.silent",
     "11 quiet",
   ]);
+});
+
+test("the rules read .tsx files, system tests and the registry's published name", () => {
+  expect(rulesOf("apps/console/page/parts/table.tsx", `${opening}export const table = <table />;`)).toEqual([]);
+  expect(rulesOf("apps/console/page/Table.tsx", "export default <table />;")).toEqual([
+    "file-name",
+    "opening",
+    "default-export",
+  ]);
+  expect(importsOf("apps/console/page/parts/table.tsx", "node:fs")).toHaveLength(1);
+  expect(rulesOf("tools/package/plug-in.system.test.ts", "const test = 1;")).toEqual([]);
+  expect(importsOf("client/index.ts", "@blumfeld/schema-registry", "@blumfeld/schema-registry/server")).toHaveLength(2);
+});
+
+function dependenciesOf(path: string, text: string, manifest: object): string[] {
+  const manifests = {
+    "package.json": { name: "root", workspaces: ["core", "host"], devDependencies: { vitest: "4" } },
+    "core/package.json": { name: "@blumfeld/core" },
+    "host/package.json": { name: "@blumfeld/host", ...manifest },
+  };
+  const files = Object.entries(manifests).map(([path, json]) => ({ path, text: JSON.stringify(json) }));
+  const findings = dependencyFindings([
+    ...files,
+    { path: "vitest.config.ts", text: 'import "vitest";' },
+    { path, text },
+  ]);
+  return findings.map(({ file, message }) => `${file} ${message.split(":")[0]}`);
+}
+
+test.each([
+  ["host/a.ts", 'import { WebSocket } from "ws";', "ws"],
+  ["host/a.tsx", 'export type { Thing } from "@scope/name/part";', "@scope/name"],
+  ["host/a.ts", 'const load = () => import("ws/lib");', "ws"],
+  ["host/a.ts", 'type Module = typeof import("ws");', "ws"],
+  ["host/a.ts", 'import "@blumfeld/core/base";', "@blumfeld/core"],
+  ["host/a.ts", 'import "../core/base/index.ts";', "@blumfeld/core"],
+  ["host/a.ts", 'import "vitest";', "vitest"],
+  ["host/a.test.ts", 'import "ws";', "ws"],
+])("%s with %s needs the dependency %s", (path, text, name) => {
+  expect(dependenciesOf(path, text, {})).toEqual([`${path} imports ${name}`]);
+  expect(dependenciesOf(path, text, { dependencies: { [name]: "1" } })).toEqual([]);
+});
+
+test("only tests may import development dependencies, also those of the root", () => {
+  const manifest = { devDependencies: { ws: "8" } };
+  expect(dependenciesOf("host/a.test.ts", 'import "ws"; import "vitest"; import "node:fs";', manifest)).toEqual([]);
+  expect(dependenciesOf("host/a.ts", 'import "ws";', manifest)).toEqual(["host/a.ts imports ws"]);
+});
+
+test("a dependency that nothing imports is refused", () => {
+  const findings = dependenciesOf("host/a.ts", 'const text = `import "ws"`;', { dependencies: { ws: "8" } });
+  expect(findings).toEqual(["host/package.json nothing here imports ws"]);
 });

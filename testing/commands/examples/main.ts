@@ -2,6 +2,7 @@
 // something unexpected. Some examples need other servers, such as PostgreSQL. If these are not installed, the example is left out. But if the command names the
 // example, the servers are downloaded.
 import { startBroker } from "blumfeld";
+import { removeExamplesProject } from "./examples-project.ts";
 import { exampleNames, exampleProperties, runExample } from "./run-example.ts";
 import { exampleServers } from "./servers.ts";
 
@@ -25,3 +26,4 @@ for (const name of wanted.length === 0 ? exampleNames : wanted) {
   process.stdout.write(`  ✗ it should have printed\n${expected.replaceAll(/^(?=.)/gm, "  ")}`);
 }
 await broker.close();
+await removeExamplesProject();

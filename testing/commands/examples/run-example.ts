@@ -1,10 +1,11 @@
-// Runs a program of examples/ as a user would, in a process of its own, and reads its expected output from the comment at its end. Scripts in SQL are run by
-// sql-examples.ts.
+// Runs a program of examples/ as a user would, in a project with the installed tarballs, and reads its expected output
+// from the comment at its end.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { run } from "../compat/runner/process.ts";
-import { bundleExamples } from "./bundle-examples.ts";
+import { installedBlum, printedBy, writeInto } from "../../support/user-programs.ts";
+import { mustRun } from "../compat/runner/process.ts";
+import { examplesProject } from "./examples-project.ts";
 import { SqlExample } from "./sql-examples.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
@@ -13,10 +14,9 @@ const folder = join(root, "examples");
 const namesWith = (extension: string): string[] =>
   readdirSync(folder).flatMap((file) => (file.endsWith(extension) ? [file.slice(0, -extension.length)] : []));
 
-const programNames = namesWith(".ts");
+export const programNames = namesWith(".ts");
 export const sqlExampleNames: readonly string[] = namesWith(".sql");
 export const exampleNames: readonly string[] = [...programNames, ...sqlExampleNames];
-let bundles: Promise<string> | null = null;
 
 export const readSqlExample = (name: string): SqlExample =>
   new SqlExample(readFileSync(join(folder, `${name}.sql`), "utf8"));
@@ -45,20 +45,17 @@ export async function runExample(
   bootstrapServers: string,
   env: Readonly<Record<string, string>> = {},
 ): Promise<ExampleOutcome> {
+  const project = await examplesProject();
   if (sqlExampleNames.includes(name)) {
     const example = readSqlExample(name);
     await example.fillTopics(bootstrapServers);
-    return { printed: await example.run(bootstrapServers), expected: example.expected };
+    writeInto(project, { "script.sql": example.scriptFor(bootstrapServers) });
+    const sql = [installedBlum(project), "sql", "--file", "script.sql", "--bootstrap", bootstrapServers];
+    await mustRun(process.execPath, sql, { cwd: project });
+    return { printed: await example.results(bootstrapServers), expected: example.expected };
   }
-  const [text, comment = ""] = readFileSync(join(folder, `${name}.ts`), "utf8").split("\n// prints\n");
-  bundles ??= bundleExamples(root, programNames);
-  // NestJS loads the package kafkajs itself. In this project that is platform/kafkajs, which is TypeScript.
-  const options = text!.includes("@nestjs/") ? ["--import", "tsx"] : [];
-  const { code, output, timedOut } = await run(process.execPath, [...options, join(await bundles, `${name}.mjs`)], {
-    cwd: root,
-    env: { BOOTSTRAP_SERVERS: bootstrapServers, ...env },
-    deadlineMs: 60_000,
-  });
-  const end = timedOut ? "did not end within a minute\n" : code === 0 ? "" : `ended with code ${code}\n`;
-  return { printed: output + end, expected: comment.replaceAll(/^\/\/ /gm, "") };
+  const [, comment = ""] = readFileSync(join(folder, `${name}.ts`), "utf8").split("\n// prints\n");
+  const args = ["--import", "tsx", `examples/${name}.ts`];
+  const printed = await printedBy(project, args, { BOOTSTRAP_SERVERS: bootstrapServers, ...env });
+  return { printed, expected: comment.replaceAll(/^\/\/ /gm, "") };
 }

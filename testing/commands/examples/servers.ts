@@ -15,7 +15,8 @@ export interface ExampleServers extends AsyncDisposable {
 interface ServersPlan {
   /** Whether the servers' programs are on this machine, so that nothing has to be fetched. */
   areHere(): Promise<boolean>;
-  start(): Promise<ExampleServers>;
+  /** `startSearch`: starts the search engine, if the example needs one. Default: OpenSearch. */
+  start(startSearch?: () => Promise<AsyncDisposable & { readonly url: string }>): Promise<ExampleServers>;
 }
 
 const isFetched = (name: string): boolean => existsSync(join(cacheDir, name, ".complete"));
@@ -24,8 +25,8 @@ const isFetched = (name: string): boolean => existsSync(join(cacheDir, name, ".c
 const databaseAndSearch = (settings: readonly string[]): ServersPlan => ({
   areHere: async () =>
     isFetched("opensearch-2.19.6") && (await run(postgresqlProgram("postgres"), ["--version"])).code === 0,
-  async start() {
-    const [database, search] = await Promise.all([startPostgresql(settings), startOpenSearch()]);
+  async start(startSearch = startOpenSearch) {
+    const [database, search] = await Promise.all([startPostgresql(settings), startSearch()]);
     const login = `postgres:${encodeURIComponent(databasePassword)}`;
     return {
       env: { DATABASE_URL: `postgresql://${login}@127.0.0.1:${database.port}/postgres`, SEARCH_URL: search.url },

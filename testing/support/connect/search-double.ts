@@ -25,6 +25,7 @@ export class SearchDouble {
   static async start(): Promise<SearchDouble> {
     const double = new SearchDouble();
     double.#server = await startHttpServer(async (request, response, body) => {
+      if (request.url!.includes("/_search?")) return void response.end(JSON.stringify(double.#search(request.url!)));
       if (!request.url!.startsWith("/_bulk")) return void response.end("{}");
       await new Promise((done) => setTimeout(done, 5));
       const fault = double.faults.shift();
@@ -41,6 +42,19 @@ export class SearchDouble {
 
   [Symbol.asyncDispose](): PromiseLike<void> {
     return this.#server[Symbol.asyncDispose]();
+  }
+
+  /** Answers `/INDEX/_search?q=FIELD:WORD&sort=NUMBER:desc`. */
+  #search(path: string): unknown {
+    const { pathname, searchParams } = new URL(path, this.url);
+    const [field = "", word = ""] = searchParams.get("q")!.split(":");
+    const [order = ""] = searchParams.get("sort")!.split(":");
+    const found = [...this.documents]
+      .filter(([name]) => name.startsWith(`${pathname.split("/")[1]}/`))
+      .map(([, document]) => document as Record<string, unknown>)
+      .filter((document) => String(document[field]).split(" ").includes(word))
+      .sort((one, other) => Number(other[order]) - Number(one[order]));
+    return { hits: { hits: found.map((_source) => ({ _source })) } };
   }
 
   #bulk(body: string, statuses: Readonly<Record<number, number>>): unknown {

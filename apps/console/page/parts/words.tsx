@@ -1,4 +1,7 @@
-/** Messages begin with a small letter, since commands print them too. The page shows them with a large one, unless they begin with a name, such as `orders-7: …`. */
+/**
+ * Messages begin with a small letter, since commands print them too. The page shows them with a large one, unless they
+ * begin with a name, such as `orders-7: …`.
+ */
 export const sentence = (message: string): string =>
   /^[a-z]+ /.test(message) ? message[0]!.toUpperCase() + message.slice(1) : message;
 

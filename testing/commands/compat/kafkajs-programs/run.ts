@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bundle } from "../../../../tools/package/assemble.ts";
+import { bundle } from "../../../../tools/package/bundle.ts";
 import { publishedPackages } from "../../../../tools/package/packages.ts";
 import { startTarget, type Target } from "../runner/broker.ts";
 import { compatDir, projectDir } from "../runner/cache.ts";

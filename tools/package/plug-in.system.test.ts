@@ -1,54 +1,55 @@
 // Tests every step that the author of a plug-in takes: `blum connector new`, build, test, pack, install, and run in a worker. The worker and the plug-in are
 // the published packages, so the plug-in has its own copy of @blumfeld/connect.
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
-import { startBroker } from "blumfeld";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { assemble, bundle } from "./assemble.ts";
-import { emitDeclarations } from "./declarations.ts";
-import { publishedPackages } from "./packages.ts";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { mustRun } from "../../testing/commands/compat/runner/process.ts";
+import { developerProject, installMsMax, tarballsFolder } from "../../testing/support/installed-packages.ts";
+import { installed, installedBlum, printedBy, typeErrors, writeInto } from "../../testing/support/user-programs.ts";
+import { version } from "./packages.ts";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
-const run = promisify(execFile);
-const published = (name: string) => publishedPackages.find((one) => one.name === name)!;
 let folder: string;
 let blum: string;
+let kit: string;
 
-/** Runs a command. If the command fails, the error contains its whole output. */
-async function command(cwd: string, file: string, ...args: string[]): Promise<string> {
-  try {
-    return (await run(file, args, { cwd })).stdout;
-  } catch (error) {
-    const { stderr, stdout } = error as { stdout: string; stderr: string };
-    throw new Error(`${file} ${args.join(" ")}:\n${stdout}${stderr}`);
-  }
-}
+const command = (cwd: string, file: string, ...args: string[]): Promise<string> => mustRun(file, args, { cwd });
 
-/** Packs the package in `from`, and puts it into the projects as npm install would. */
-async function packInto(from: string, name: string, ...projects: string[]): Promise<void> {
-  const packed = await command(from, "npm", "pack", "--silent", "--ignore-scripts");
-  for (const project of projects) {
-    const target = join(project, "node_modules", name);
-    mkdirSync(target, { recursive: true });
-    await command(target, "tar", "-xzf", join(from, packed.trim()), "--strip-components=1");
-  }
+/** Puts a tarball into a project, as npm install would. */
+async function unpackInto(project: string, name: string, tarball: string): Promise<void> {
+  const target = join(project, "node_modules", name);
+  mkdirSync(target, { recursive: true });
+  await command(target, "tar", "-xzf", tarball, "--strip-components=1");
 }
 
 beforeAll(async () => {
-  // Install the command below apps/cli, because Node.js looks for its dependencies in the folders above it.
-  const cache = join(root, "apps", "cli", "node_modules", ".cache");
-  mkdirSync(cache, { recursive: true });
-  folder = mkdtempSync(join(cache, "plug-in-"));
-  const kit = published("@blumfeld/connect");
-  await assemble(root, kit, emitDeclarations(root, Object.values(kit.entries)), join(folder, "connect"));
-  await bundle(root, published("blumfeld"), join(folder, "blumfeld"));
-  blum = join(folder, "blum.mjs");
-  writeFileSync(blum, 'import { main } from "./blumfeld/lib/blum.mjs";\nawait main();\n');
-}, 900_000);
+  folder = await developerProject();
+  blum = installedBlum(folder);
+  kit = join(folder, tarballsFolder, `blumfeld-connect-${version}.tgz`);
+}, installMsMax);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+test("the author of a plug-in installs one package, and startConnect names what else it needs", {
+  timeout: 300_000,
+}, async () => {
+  const project = mkdtempSync(join(tmpdir(), "blumfeld-plug-in-"));
+  onTestFinished(() => rmSync(project, { recursive: true, force: true }));
+  writeInto(project, {
+    "package.json": '{ "type": "module" }',
+    "start.js": `import { startConnect } from "@blumfeld/connect";
+      await startConnect({ bootstrapServers: "127.0.0.1:1", port: 0, plugins: [] }).catch((error) => console.log(error.message));`,
+    "types.ts": 'export * from "@blumfeld/connect";',
+  });
+  await command(project, "npm", "install", "--prefer-offline", "--no-audit", kit);
+  const { packages } = JSON.parse(readFileSync(join(project, "package-lock.json"), "utf8"));
+  expect(Object.keys(packages)).toEqual(["", "node_modules/@blumfeld/connect"]);
+  expect(await printedBy(project, ["start.js"])).toBe(
+    "startConnect needs the package @blumfeld/client: run `npm install @blumfeld/client`\n",
+  );
+  // The compiler is that of the other project, but it resolves the declarations' imports in this one.
+  expect(await typeErrors(folder, [join(project, "types.ts")])).toEqual([]);
+});
 
 test("new plug-ins of all kinds build, pass their tests, and run in a worker", { timeout: 600_000 }, async () => {
   const worker = join(folder, "worker");
@@ -58,14 +59,15 @@ test("new plug-ins of all kinds build, pass their tests, and run in a worker", {
     const name = names[at]!;
     expect(await command(folder, process.execPath, blum, "connector", "new", name, "--kind", kind)).toContain(kind);
     const project = join(folder, name.replace(/^.*\//, ""));
-    await packInto(join(folder, "connect"), "@blumfeld/connect", project);
-    await command(project, process.execPath, join(root, "node_modules", "typescript", "bin", "tsc"));
+    await unpackInto(project, "@blumfeld/connect", kit);
+    await command(project, process.execPath, join(folder, "node_modules", "typescript", "bin", "tsc"));
     expect(await command(project, process.execPath, "--test", "dist/index.test.js")).toMatch(/fail 0/);
-    await packInto(project, name, worker);
+    await command(project, "npm", "pack", "--silent", "--ignore-scripts");
+    await unpackInto(worker, name, join(project, readdirSync(project).find((file) => file.endsWith(".tgz"))!));
     // npm installs a package's own dependencies beside it or inside it. Here it is inside, so that each plug-in has a copy of its own.
-    await packInto(join(folder, "connect"), "@blumfeld/connect", join(worker, "node_modules", name));
+    await unpackInto(join(worker, "node_modules", name), "@blumfeld/connect", kit);
   }
-  await using broker = await startBroker({ storage: "memory", port: 0 });
+  await using broker = await installed(folder, "blumfeld").startBroker({ storage: "memory", port: 0 });
   const output = join(worker, "out.txt");
   const plain = { "key.converter": "org.apache.kafka.connect.storage.StringConverter", "errors.log.enable": "true" };
   const source = {

@@ -1,1 +1,0 @@
-export function buildConsole(root: string, folder?: string): Promise<string[]>;
