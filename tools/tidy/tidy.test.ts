@@ -166,7 +166,7 @@ test("the rules read .tsx files, system tests and the registry's published name"
     "default-export",
   ]);
   expect(importsOf("apps/console/page/parts/table.tsx", "node:fs")).toHaveLength(1);
-  expect(rulesOf("tools/package/plug-in.system.test.ts", "const test = 1;")).toEqual([]);
+  expect(rulesOf("broker/replication.property.system.test.ts", "const test = 1;")).toEqual([]);
   expect(importsOf("client/index.ts", "@blumfeld/schema-registry", "@blumfeld/schema-registry/server")).toHaveLength(2);
 });
 
