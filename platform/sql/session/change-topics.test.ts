@@ -154,6 +154,15 @@ test("in a compacted topic, an update stands for its insert and a tombstone for 
   expect(await rowsOf("SELECT id, city FROM compacted")).toEqual(["1 | Linz"]);
 });
 
+test("NULL stays NULL in a column with a default", async () => {
+  const columns = { id, rank: schemaOf("int32", { isOptional: true, defaultValue: 5 }) };
+  for (const converter of ["AvroConverter", "ProtobufConverter", "JsonSchemaConverter"]) {
+    const topic = `defaults_${converter}`;
+    await topics.write({ topic, columns, key: ["id"], converter }, [{ op: "c", after: { id: 1, rank: null } }]);
+    expect(await rowsOf(`SELECT * FROM ${topic}`)).toEqual(["1 | NULL"]);
+  }
+});
+
 test("a placeholder whose value was never read, and a truncate, fail the query", async () => {
   await topics.write({ ...orders, topic: "toast" }, [{ op: "c", after: { id: 7, city: placeholder, total: null } }]);
   await expect(rowsOf("SELECT * FROM toast")).rejects.toThrow(/id=7 has \w+ in the column city.*REPLICA IDENTITY FULL/);
@@ -223,6 +232,14 @@ describe("values", () => {
     ["rate STRING", "0.125"],
   ])("are converted for the declared column %s", async (column, expected) => {
     expect(await rowsOf(streaming, declared("types", column), "SELECT * FROM t")).toEqual([expected]);
+  });
+
+  test("keep their unit in the format avro-confluent too", async () => {
+    const table = declared("types", "`after` ROW<seen TIMESTAMP(3), born DATE>", "avro-confluent");
+    expect(await rowsOf(streaming, table, "SELECT `after`.seen, `after`.born FROM t")).toEqual([
+      "2020-01-01 00:00:01.234 | 1969-12-31",
+    ]);
+    expect(await rowsOf("SELECT `after`.seen FROM types")).toEqual(["1577836801234567"]);
   });
 
   test("are not read in another unit", async () => {

@@ -1,12 +1,14 @@
 // The format `avro-confluent`: each record begins with the id of the schema that it was written with, which is in a Schema Registry.
+import { registeredData } from "@blumfeld/connect/registered-data";
 import { rowKinds } from "@blumfeld/flow/rows";
 import { RegistryClient } from "@blumfeld/registry/client";
 import { payloadPrefix } from "@blumfeld/registry/framing";
 import { avro } from "@blumfeld/registry/serdes";
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
 import { SqlError } from "../../errors.ts";
-import type { Field } from "../../types/index.ts";
-import type { Format, FormatTable } from "../format.ts";
+import type { Field, SqlType } from "../../types/index.ts";
+import { countedIn, MessageReader } from "../debezium/debezium-confluent.ts";
+import type { Format, FormatTable, RowReader } from "../format.ts";
 import { contextOf, noHeaders, registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
 import { tableSchema } from "./schema-of.ts";
 import { rowFromStored, rowToStored } from "./values.ts";
@@ -26,7 +28,7 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
     const serde = avro<unknown>({ registry: connection, schema: text, logicalTypes: false });
     const context = contextOf(table);
     const toRow = rowFromStored(columns, table);
-    return {
+    const reader: RowReader = {
       prepare: (bytes) => serde.prepareRead!(bytes, context, noHeaders),
       read(bytes, take) {
         if (bytes === null) return;
@@ -39,6 +41,17 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
         take(rowKinds.insert, toRow(record));
       },
     };
+    if (!columns.some(({ type }) => hasTime(type))) return reader;
+    // Avro's rules take a number for the unit of the column, but Debezium names its own units in the schema.
+    return new MessageReader(table, wanted, {
+      format: name,
+      connection,
+      onMisfit: countedIn(table),
+      schemaId: null,
+      declared: schema === null ? null : () => registeredData("AVRO", schema, []).schemaOf(null),
+      isUnwrapped: true,
+      other: { takes: (written) => !written.includes('"io.debezium.time.'), reader },
+    });
   },
   writer(table: FormatTable) {
     const { connection, schema, subject } = registryOptions(name, table, session);
@@ -59,6 +72,12 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
     };
   },
 });
+
+function hasTime(type: SqlType): boolean {
+  if (type.kind === "ARRAY") return hasTime(type.element);
+  if ("fields" in type) return type.fields.some((field) => hasTime(field.type));
+  return type.kind === "DATE" || type.kind.startsWith("TIME");
+}
 
 /** The schema that the option `schema` gives, or else the one that follows from the columns. */
 function schemaOf(name: string, given: string | null, columns: readonly Field[]): AvroSchema {

@@ -5,8 +5,7 @@ import { rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import { type Field, stringType } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
-import { changeCounter } from "../base/changed-values.ts";
-import { MessageReader } from "../debezium/debezium-confluent.ts";
+import { countedIn, MessageReader } from "../debezium/debezium-confluent.ts";
 import type { Format, FormatTable, RowReader } from "../format.ts";
 import { debeziumChanges } from "../json/debezium-changes.ts";
 import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
@@ -68,9 +67,8 @@ export function debeziumAvroConfluent(session: SessionRegistry): Format {
         format: name,
         connection,
         schemaId: null,
-        declared: schema === null ? null : declaredRows(schema),
-        // As in Flink, a value that does not fit its declared column does not fail the job. It is counted.
-        onMisfit: (column, shown, substitute) => changeCounter(table, column.name, column.type, substitute)(shown),
+        declared: schema === null ? null : () => declaredRows(schema),
+        onMisfit: countedIn(table),
         other: { takes: (text) => !text.includes('"connect.name"'), reader: plainReader(messages, table, wanted) },
       });
     },

@@ -7,6 +7,7 @@ import { RegistryClient, type RegistryConnection } from "@blumfeld/registry/clie
 import { SqlError } from "../../errors.ts";
 import { type Field, typeText } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
+import { changeCounter } from "../base/changed-values.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
 import { debeziumChanges } from "../json/debezium-changes.ts";
 import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
@@ -35,8 +36,10 @@ export interface MessageOptions {
   readonly onMisfit: OnMisfit;
   /** The id of the schema that the table's columns were made from. Null: they were declared. */
   readonly schemaId: number | null;
-  /** The schema of the table's rows, whose defaults stand for the fields that a record lacks. */
-  readonly declared?: Schema | null;
+  /** Returns the schema of the table's rows, whose defaults stand for the fields that a record lacks. */
+  readonly declared?: (() => Schema | null) | null;
+  /** Whether each record is one inserted row, as the transform ExtractNewRecordState leaves it. Default: false. */
+  readonly isUnwrapped?: boolean;
   /** Another reader, for the messages whose schema has a text that `takes` accepts. */
   readonly other?: { takes(text: string): boolean; readonly reader: RowReader };
 }
@@ -124,11 +127,18 @@ export class MessageReader implements RowReader {
     for (const [kind, row] of changes) take(kind, row);
   }
 
-  #messageRead({ fields = [] }: Schema, id: number): Read {
+  #messageRead(message: Schema, id: number): Read {
+    const { isUnwrapped, onMisfit } = this.#options;
+    const converterFor = (schema: Schema) =>
+      rowConverter(schema, this.#columns, onMisfit, (each) => this.#missing(each, id));
+    if (isUnwrapped === true) {
+      const convert = converterFor(message);
+      return (struct, take) => take(rowKinds.insert, convert(struct));
+    }
     const rowOf = (field: string): ((struct: unknown) => Row | null) => {
-      const schema = fields.find((each) => each.name === field)?.schema;
+      const schema = message.fields?.find((each) => each.name === field)?.schema;
       if (schema === undefined) return () => null;
-      const convert = rowConverter(schema, this.#columns, this.#options.onMisfit, (each) => this.#missing(each, id));
+      const convert = converterFor(schema);
       return (struct) => (struct === null ? null : convert(struct));
     };
     const [toBefore, toAfter] = [rowOf("before"), rowOf("after")];
@@ -140,8 +150,8 @@ export class MessageReader implements RowReader {
 
   /** A column that was added to the database's table has its default in the rows that were there before. */
   #missing(column: Field, id: number): Value {
-    const { declared = null, onMisfit, schemaId } = this.#options;
-    const own = schemaId === null ? declared : rowSchemaOf(this.#schemas.get(schemaId)!.schemaOf(null));
+    const { declared, onMisfit, schemaId } = this.#options;
+    const own = schemaId === null ? declared?.() : rowSchemaOf(this.#schemas.get(schemaId)!.schemaOf(null));
     const field = own?.fields?.find((each) => each.name === column.name);
     if (schemaId !== null && id > schemaId && field !== undefined)
       throw new Error(
@@ -160,6 +170,12 @@ export class MessageReader implements RowReader {
     return (struct, take) => take(rowKinds.delete, asTombstone(convert(struct)));
   }
 }
+
+/** As in Flink, a value that does not fit its declared column does not fail the job. It is counted. */
+export const countedIn =
+  (table: FormatTable): OnMisfit =>
+  (column, shown, substitute) =>
+    changeCounter(table, column.name, column.type, substitute)(shown);
 
 const refuse: OnMisfit = ({ name: column, type }, shown) => {
   throw new Error(
