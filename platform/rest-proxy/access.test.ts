@@ -139,8 +139,8 @@ test("the cluster's quotas for a user slow down its writes and its reads", async
   const settings = { format: "json", "auto.offset.reset": "earliest", "fetch.min.bytes": 0 };
   const created = await ask("slow", "POST", "/consumers/slow", settings);
   const path = new URL((created.body as { base_uri: string }).base_uri).pathname;
-  await ask("slow", "POST", `${path}/assignments`, { partitions: [{ topic: "limited", partition: 0 }] });
   const readFromMs = performance.now();
+  await ask("slow", "POST", `${path}/assignments`, { partitions: [{ topic: "limited", partition: 0 }] });
   const seen: unknown[] = [];
   const readUntil = async (count: number): Promise<void> => {
     while (seen.length < count) seen.push(...((await ask("slow", "GET", `${path}/records`)).body as unknown[]));
