@@ -79,8 +79,8 @@ test.each(names)("%s declares every package that it imports", async (name) => {
   const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(textOf(folderOf(name), "package.json"));
   const declared = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
   const entryPoints = filesIn(join(folderOf(name), "lib"), /\.mjs$/);
-  const scan = { bundle: true, external: ["*"], format: "esm", outdir: "unused", write: false } as const;
-  const { metafile } = await build({ ...scan, entryPoints, metafile: true, logLevel: "error" });
+  const scan = { bundle: true, format: "esm", outdir: "unused", write: false } as const;
+  const { metafile } = await build({ ...scan, entryPoints, external: ["*"], metafile: true, logLevel: "error" });
   const paths = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
   const imported = paths.filter((path) => !path.startsWith("."));
   expect(imported).not.toEqual([]);
