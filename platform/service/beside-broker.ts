@@ -1,6 +1,6 @@
 // What a service does differently if `blum start` runs it beside a broker: it takes over from the process that had its
 // place before.
-import type { Admin } from "@blumfeld/client";
+import type { Admin, ClientOptions } from "@blumfeld/client";
 
 /**
  * What the command that starts a service beside a broker has decided for it. Every setting of the user overrides this.
@@ -24,15 +24,20 @@ export interface BesideBroker {
 /** What the client ids of a service's successive processes begin with. */
 export const clientIdPrefixOf = (service: string, { nodeId }: BesideBroker): string => `${service}-beside-${nodeId}-`;
 
+/** Whether these are the options of a service that `blum start` runs. */
+export const isBesideBroker = ({ clientId = "" }: ClientOptions): boolean => /^[\w-]+-beside-\d+-/.test(clientId);
+
 /**
  * Removes from a group the members that earlier processes of this service have left there when they were killed.
  * Without this, the group would wait for them until their sessions time out, and could give no work to this process.
  * Instances that run elsewhere have other client ids, and stay.
  */
-export async function removePredecessors(admin: Admin, groupId: string, prefix: string, own: string): Promise<void> {
+export async function removePredecessors(
+  admin: Admin,
+  groupId: string,
+  isOfPredecessor: (clientId: string) => boolean,
+): Promise<void> {
   const [group] = await admin.describeGroups([groupId]);
-  const memberIds = group!.members
-    .filter(({ clientId }) => clientId.startsWith(prefix) && clientId !== own)
-    .map(({ memberId }) => memberId);
+  const memberIds = group!.members.filter(({ clientId }) => isOfPredecessor(clientId)).map(({ memberId }) => memberId);
   if (memberIds.length > 0) await admin.removeMembers(groupId, [], { memberIds, reason: "its process has ended" });
 }

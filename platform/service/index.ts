@@ -1,5 +1,5 @@
 // What the services around a Kafka cluster share: settings, HTTP, logins, starting and stopping, leader election, and topics as tables.
-export type { BesideBroker } from "./beside-broker.ts";
+export { type BesideBroker, isBesideBroker, removePredecessors } from "./beside-broker.ts";
 export { holdLock } from "./hold-lock.ts";
 export { parseJson } from "./http/body.ts";
 export { ByteCollector } from "./http/byte-collector.ts";

@@ -168,7 +168,11 @@ export async function startService<D extends ServiceDefinitions>(
       setting: beside === undefined ? "listeners" : `${service.name}.listeners`,
     });
     if (prefix !== null && service.groupSetting !== undefined)
-      removePredecessors(admin, settings.textOf(service.groupSetting) ?? "", prefix, clientId).catch((err: unknown) =>
+      removePredecessors(
+        admin,
+        settings.textOf(service.groupSetting) ?? "",
+        (id) => id.startsWith(prefix) && id !== clientId,
+      ).catch((err: unknown) =>
         logger.info({ err }, "members that an earlier process has left in the group stay until their sessions end"),
       );
     state.started = await service.start({

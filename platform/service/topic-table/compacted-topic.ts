@@ -1,4 +1,5 @@
 // The compacted topic that stores a table: creates it if it is missing, and refuses one in which records could vanish or lose their order.
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Admin, KafkaError } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 
@@ -67,8 +68,20 @@ async function create(admin: Admin, wanted: CompactedTopic, logger: Logger | und
   throw created!.error;
 }
 
+/** How often, and at which intervals, a topic that exists is asked for until the broker that answers knows it too. */
+const unknownRetriesMax = 300;
+const unknownRetryMs = 100;
+
+async function describeCleanup(admin: Admin, topic: string): ReturnType<Admin["describeConfigs"]> {
+  for (let retries = 0; ; retries++) {
+    const described = await admin.describeConfigs([{ type: "topic", name: topic }], { keys: ["cleanup.policy"] });
+    if (described[0]!.error?.code !== "UNKNOWN_TOPIC_OR_PARTITION" || retries === unknownRetriesMax) return described;
+    await sleep(unknownRetryMs);
+  }
+}
+
 async function checkCleanup(admin: Admin, topic: string, logger: Logger | undefined): Promise<void> {
-  const [described] = await admin.describeConfigs([{ type: "topic", name: topic }], { keys: ["cleanup.policy"] });
+  const [described] = await describeCleanup(admin, topic);
   const { entries, error } = described!;
   if (error?.code === "TOPIC_AUTHORIZATION_FAILED" || error?.code === "CLUSTER_AUTHORIZATION_FAILED") {
     logger?.warn({ topic }, "this user may not see whether the topic is compacted: make sure that it is");

@@ -55,7 +55,9 @@ test("blum start --with all", { timeout: 300_000 }, async () => {
   );
   const sink = ["name=totals", "connector.class=FileStreamSink", "topics=totals", "file=totals.txt"];
   const converters = ["key.converter=StringConverter", "value.converter=AvroConverter"];
-  writeFileSync(join(folder, "sink.properties"), [...sink, ...converters].join("\n"));
+  // With this, the test would time out if the restarted connector waited for the killed one to leave its group.
+  const session = "consumer.override.session.timeout.ms=600000";
+  writeFileSync(join(folder, "sink.properties"), [...sink, ...converters, session].join("\n"));
   await first.blum("connector", "create", "sink.properties");
   await expect.poll(() => linesOf("totals.txt").at(-1), patiently).toBe('{"city":"Prague","total":5}');
 

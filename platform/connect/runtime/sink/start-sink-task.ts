@@ -1,6 +1,7 @@
 // Creates what one run of a sink task needs, such as its Kafka clients, runs the task, and closes everything again.
 import { Admin, Consumer, Producer, type Subscription } from "@blumfeld/client";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
+import { isBesideBroker, removePredecessors } from "@blumfeld/service";
 import type { SinkConnector, SinkTaskContext } from "../../api/connector.ts";
 import type { SettingsOf } from "../../api/settings.ts";
 import { javaRegExp } from "../../java/regular-expression.ts";
@@ -39,9 +40,16 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     const pipeline = await parts.pipelines.sink(config, connector);
     closers.add(() => pipeline.close?.());
     const deadLetters = await deadLettersOf(settings, start, control, closers);
-    const consumer = new Consumer(
-      sinkConsumerOptions(taskClient(parts, config, "consumer", id, logger), sinkGroupId(id.connector, config)),
-    );
+    const client = taskClient(parts, config, "consumer", id, logger);
+    const groupId = sinkGroupId(id.connector, config);
+    if (isBesideBroker(parts.cluster)) {
+      // A task runs only once. So a member with its client id is from a killed worker, and would keep its partitions.
+      await using admin = new Admin(parts.cluster);
+      await removePredecessors(admin, groupId, (clientId) => clientId === client.clientId).catch((err: unknown) =>
+        logger.info({ ...id, err }, "a member that a killed worker has left in the group stays until its session ends"),
+      );
+    }
+    const consumer = new Consumer(sinkConsumerOptions(client, groupId));
     closers.add(() => consumer.close());
     const patience = new Patience(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => patience.close());
