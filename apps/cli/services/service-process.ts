@@ -1,7 +1,6 @@
 // One service of `blum start` in its process. A service that dies is restarted on the same port, with exponential
 // backoff. Its log lines go to the broker's log.
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
@@ -120,7 +119,8 @@ export class ServiceProcess {
       Math.min(gracefulMs, 0x7fff_ffff),
     );
     // A service that waits for one that hangs keeps half of its time for its own stop.
-    await Promise.race([after, sleep(Math.min(gracefulMs / 2, 0x7fff_ffff), null, { ref: false })]);
+    const halfMs = Math.min(gracefulMs / 2, 0x7fff_ffff);
+    await Promise.race([after, new Promise((resolve) => setTimeout(resolve, halfMs).unref())]);
     await this.#restarter?.stop();
     clearTimeout(deadline);
   }
