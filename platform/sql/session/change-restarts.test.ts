@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Decimal, decimal, schemaOf } from "@blumfeld/connect";
-import { type Random, seededRandom } from "@blumfeld/core/base";
+import { seededRandom } from "@blumfeld/core/base";
 import Database from "libsql";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type Change, type ChangeTopics, startChangeTopics } from "../../../testing/support/sql-change-topics.ts";
@@ -62,6 +62,7 @@ async function run(engine: SqlEngine, settings: Readonly<Record<string, string>>
   return runner;
 }
 
+type Random = ReturnType<typeof seededRandom>;
 type Row = { readonly id: number } & Readonly<Record<string, unknown>>;
 
 /** A table of a database, and a capture that now and then sends its last changes again. */
@@ -100,18 +101,20 @@ class CapturedRows {
   }
 }
 
-test.each([
-  { seed: 1, how: "tables without DDL", hasOldRows: false, startup: null, settings: {} },
-  { seed: 2, how: "state on disk", hasOldRows: false, startup: null, settings: { "state.backend.type": "rocksdb" } },
-  { seed: 3, how: "declared tables with old rows", hasOldRows: true, startup: "earliest-offset", settings: {} },
-  {
-    seed: 4,
-    how: "a time to live",
-    hasOldRows: false,
-    startup: "earliest-offset",
-    settings: { "table.exec.state.ttl": "1 h" },
-  },
-])("a join and a sum equal a plain computation, with $how", async ({ hasOldRows, seed, settings, startup }) => {
+test.each<{ seed: number; how: string; hasOldRows: boolean; startup: string | null; settings: Record<string, string> }>(
+  [
+    { seed: 1, how: "tables without DDL", hasOldRows: false, startup: null, settings: {} },
+    { seed: 2, how: "state on disk", hasOldRows: false, startup: null, settings: { "state.backend.type": "rocksdb" } },
+    { seed: 3, how: "declared tables with old rows", hasOldRows: true, startup: "earliest-offset", settings: {} },
+    {
+      seed: 4,
+      how: "a time to live",
+      hasOldRows: false,
+      startup: "earliest-offset",
+      settings: { "table.exec.state.ttl": "1 h" },
+    },
+  ],
+)("a join and a sum equal a plain computation, with $how", async ({ hasOldRows, seed, settings, startup }) => {
   const random = seededRandom(seed);
   const [customers, orders] = [new CapturedRows(random, hasOldRows), new CapturedRows(random, hasOldRows)];
   const [c, o] = [`customers${seed}`, `orders${seed}`];
