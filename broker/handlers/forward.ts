@@ -34,17 +34,17 @@ export function createForwardHandler<Key extends ApiKey>(
 export function createQuorumLeaderHandler<Key extends ApiKey>(
   parts: Pick<BrokerParts, "controllerChannel">,
   key: Key,
-  here: (...args: Parameters<Handler<Key>>) => ReturnType<Handler<Key>> | null | undefined,
+  here: (...args: Parameters<Handler<Key>>) => ReturnType<Handler<Key>> | undefined,
 ): Handler<Key> {
   const forward = createForwardHandler(parts, key);
-  const elsewhere = async (...args: Parameters<Handler<Key>>) => {
+  const elsewhere = async (...args: Parameters<Handler<Key>>): Promise<ResponseInitOf<Key>> => {
     try {
-      return await forward(...args);
+      return (await forward(...args)) as ResponseInitOf<Key>;
     } catch (error) {
       const isUnknown = error instanceof RequestError && error.errorCode === ErrorCode.UNSUPPORTED_VERSION;
       const answer = isUnknown ? here(...args) : null;
       if (answer === null || answer === undefined) throw error;
-      return answer;
+      return (await answer) as ResponseInitOf<Key>;
     }
   };
   return (...args) => here(...args) ?? elsewhere(...args);

@@ -1,5 +1,5 @@
-// npm run compat -- client: runs the tests of this project's client against the newest Apache Kafka and an older one. `npm run test:system` runs the same tests against
-// Blumfeld's broker.
+// npm run compat -- client: runs the tests of this project's client against the newest Apache Kafka and an older one.
+// `npm run test:system` runs the same tests against Blumfeld's broker.
 import { type Check, judge } from "../runner/checks.ts";
 import { fetchKafkaJars, kafkaVersion, olderKafkaVersion } from "../runner/kafka.ts";
 import type { ClientReport } from "../runner/report.ts";

@@ -10,7 +10,9 @@ import { Site } from "./site.ts";
 
 const sample = new URL("../testdata/sample-90a4e0ac.tgz", import.meta.url);
 
-test("schemas, connectors, MQTT sessions, Streams' state and SQL jobs of a release continue", { timeout: 300_000 }, async () => {
+test("schemas, connectors, MQTT sessions, Streams' state and SQL jobs of a release continue", {
+  timeout: 300_000,
+}, async () => {
   const root = mkdtempSync(join(tmpdir(), "blumfeld-sample-"));
   unpackSample(readFileSync(sample), root);
   const site = await Site.prepare(root);
