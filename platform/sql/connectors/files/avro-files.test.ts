@@ -4,8 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ContainerWriter } from "@blumfeld/connectors/avro-container";
 import { rowKinds } from "@blumfeld/flow/rows";
+import * as disk from "@blumfeld/host/disk";
 import { parseAvro } from "@blumfeld/schemas";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { avroFormat } from "../../formats/avro/avro-format.ts";
 import type { FormatTable } from "../../formats/format.ts";
 import {
@@ -196,4 +197,14 @@ test("a sink that changes from lines to Avro completes the file that was growing
   expect(readdirSync(folder).sort()).toEqual(["part-0", "part-1"]);
   expect(readFileSync(join(folder, "part-0"), "utf8")).toBe("1\n");
   expect(await valuesIn("part-1")).toEqual([2]);
+});
+
+test("a file's name is synced before a checkpoint names it, and again when it becomes visible", async () => {
+  const synced: string[][] = [];
+  const sync = vi
+    .spyOn(disk, "syncDirectoryLater")
+    .mockImplementation(async (path) => void synced.push(readdirSync(path)));
+  onTestFinished(() => sync.mockRestore());
+  await runSink(asAvro, null, 1);
+  expect(synced).toEqual([[".part-0"], ["part-0"]]);
 });

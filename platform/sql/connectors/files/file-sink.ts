@@ -2,8 +2,9 @@
 // row, so readers see each row exactly once. A file of lines may grow over several checkpoints. After a failure, it is cut to the length that it had at the
 // last checkpoint.
 import { type FileHandle, mkdir, open, readdir, rename, rm } from "node:fs/promises";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { endOfInput, type RowKind } from "@blumfeld/flow/rows";
+import { syncDirectoryLater } from "@blumfeld/host/disk";
 import { SqlError } from "../../errors.ts";
 import type { RowWriter } from "../../formats/format.ts";
 import type { Row } from "../../values/value.ts";
@@ -68,6 +69,8 @@ export class FileSink implements Sink {
   /** The names of all files of this sink begin with this text, by which it finds its own files after a restart. */
   readonly #name: string;
   readonly #files = new Map<string, OpenFile>();
+  /** The folders with names that are not on the device yet. They are synced before a checkpoint relies on them. */
+  readonly #changedFolders = new Set<string>();
   readonly #now: () => number;
   #number = 0;
   #bytes = 0;
@@ -87,7 +90,7 @@ export class FileSink implements Sink {
 
   async open(prepared: Uint8Array | null): Promise<void> {
     const { path } = this.#table;
-    await mkdir(path, { recursive: true });
+    await this.#makeFolder(path);
     const state = prepared === null ? null : (JSON.parse(Buffer.from(prepared).toString()) as PreparedFiles);
     this.#number = state?.number ?? 0;
     for (const file of state?.complete ?? []) await this.#show(join(path, file));
@@ -165,6 +168,7 @@ export class FileSink implements Sink {
       this.#complete.push(file.path);
     }
     this.#complete.push(...this.#ended.splice(0));
+    await this.#syncFolders();
     const state: PreparedFiles = {
       number: this.#number,
       complete: this.#complete.map((file) => relative(path, file)),
@@ -180,6 +184,7 @@ export class FileSink implements Sink {
 
   async commit(): Promise<void> {
     for (const path of this.#complete.splice(0)) await this.#show(path);
+    await this.#syncFolders();
   }
 
   async close(): Promise<void> {
@@ -200,8 +205,9 @@ export class FileSink implements Sink {
       file.records = [];
       const pieces = await file.encode(records);
       if (file.handle === null) {
-        await mkdir(dirname(file.path), { recursive: true });
+        await this.#makeFolder(dirname(file.path));
         file.handle = await open(file.path, "w");
+        this.#changedFolders.add(dirname(file.path));
       }
       const size = sizeOf(pieces);
       const { bytesWritten } = await file.handle.writev(pieces, file.bytes);
@@ -218,6 +224,24 @@ export class FileSink implements Sink {
     await rename(path, shown).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;
     });
+    this.#changedFolders.add(dirname(path));
+  }
+
+  async #makeFolder(path: string): Promise<void> {
+    const first = await mkdir(path, { recursive: true });
+    if (first === undefined) return;
+    for (let made = resolve(path); made.length >= resolve(first).length; made = dirname(made))
+      this.#changedFolders.add(dirname(made));
+  }
+
+  async #syncFolders(): Promise<void> {
+    for (const folder of [...this.#changedFolders]) {
+      this.#changedFolders.delete(folder);
+      await syncDirectoryLater(folder).catch((error: NodeJS.ErrnoException) => {
+        // A reader may have moved a finished partition's folder away.
+        if (error.code !== "ENOENT") throw error;
+      });
+    }
   }
 }
 
