@@ -6,6 +6,7 @@ import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
 import { DataError } from "../../data/data-error.ts";
 import { type Fields, fieldOf } from "../../data/fields.ts";
 import type { Field, Schema } from "../../data/schema.ts";
+import { parseInstant } from "../../java/parse-instant.ts";
 import { regularExpression } from "../../java/regex-validator.ts";
 import { javaRegExp } from "../../java/regular-expression.ts";
 import { javaReplacement } from "../../java/replacement.ts";
@@ -184,7 +185,7 @@ function millisOf({ name, schema, value }: Field & { readonly value: unknown }):
   if (value === null) return null;
   if (value instanceof Date) return value.getTime();
   if (typeof value === "string") {
-    const ms = Date.parse(value);
+    const ms = parseInstant(value);
     if (!Number.isNaN(ms)) return ms;
   } else if (schema.name === "io.debezium.time.MicroTimestamp") return Math.floor(Number(value) / 1000);
   else if (schema.name === "io.debezium.time.NanoTimestamp") return Number((value as bigint) / 1_000_000n);

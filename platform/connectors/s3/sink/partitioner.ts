@@ -1,6 +1,7 @@
 // Decides in which folder a record's object is: by Kafka's partition, by fields of the value, or by time.
 import { Decimal, type SinkRecord } from "@blumfeld/connect";
 import { parsed } from "@blumfeld/connect/data";
+import { parseInstant } from "@blumfeld/connect/java";
 import { UnfitValue } from "../formats/format.ts";
 import { pathFormat, zoneOffset } from "./path-format.ts";
 
@@ -77,7 +78,7 @@ function extractor(clock: Clock, field: string): (record: SinkRecord, nowMs: num
       value instanceof Date
         ? value.getTime()
         : typeof value === "string"
-          ? Date.parse(value)
+          ? parseInstant(value)
           : typeof value === "bigint" || typeof value === "number"
             ? Number(value)
             : Number.NaN;
