@@ -87,7 +87,7 @@ test.each(["range", "roundrobin", "cooperative-sticky"])(
   },
 );
 
-test("a topic that grows is divided anew", { timeout: 30_000 }, async () => {
+test("a topic that grows is divided anew", async () => {
   await admin.createTopic({ name: "growing", partitions: 1 });
   const worker = new Worker("growing", new Map(), { groupId: "growers", metadataAgeMsMax: 200 });
   await until(() => worker.consumer.assignment().length === 1);
@@ -96,7 +96,7 @@ test("a topic that grows is divided anew", { timeout: 30_000 }, async () => {
   await worker.stop();
 });
 
-test("a pattern takes the topics that match, and those that come", { timeout: 30_000 }, async () => {
+test("a pattern takes the topics that match, and those that come", async () => {
   await admin.createTopics(["log-a", "log-b", "other-log-c"].map((name) => ({ name, partitions: 1 })));
   const worker = new Worker(/log-./, new Map(), { groupId: "patterns", metadataAgeMsMax: 200 });
   const topics = (): string =>
@@ -111,7 +111,7 @@ test("a pattern takes the topics that match, and those that come", { timeout: 30
   await worker.stop();
 });
 
-test("committed by hand: what was not committed comes again", { timeout: 30_000 }, async () => {
+test("committed by hand: what was not committed comes again", async () => {
   await admin.createTopic({ name: "manual", partitions: 1 });
   await produce("manual", 0, 10);
   const options = {
@@ -145,7 +145,7 @@ test("committed by hand: what was not committed comes again", { timeout: 30_000 
   expect(seen).toEqual(["+1"]);
 });
 
-test("a program that does not ask in time loses its partitions to one that does", { timeout: 30_000 }, async () => {
+test("a program that does not ask in time loses its partitions to one that does", async () => {
   await admin.createTopic({ name: "slow", partitions: 2 });
   await produce("slow", 0, 10);
   const options = {
@@ -162,11 +162,13 @@ test("a program that does not ask in time loses its partitions to one that does"
     },
   });
   expect((await slow.poll(50_000)).length).toBeGreaterThan(0);
+  // Wait until the slow consumer has noticed that it is late. A poll before that would give up its partitions in order.
+  await until(async () => (await admin.describeGroups(["sleepers"]))[0]!.members.length === 0);
   const handled = new Map<string, number>();
   const other = new Worker("slow", handled, options);
   await until(() => handled.size === 10);
   await until(() => other.consumer.assignment().length === 2);
-  // The slow consumer learns from a heartbeat that it was removed from the group, and tells its listener in a poll.
+  // The slow consumer tells its listener in a poll.
   while (lost.length === 0) await slow.poll(50);
   expect(lost).toEqual([2]);
   await other.stop();
