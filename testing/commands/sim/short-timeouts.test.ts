@@ -14,15 +14,19 @@ test("a quiet leader stays; a killed broker comes back within its session", { ti
     },
   });
   const admin = cluster.admin();
-  const before = await admin.describeQuorum();
+  // A stall of the machine must not count as cluster time. An election that one caused during the start ends first.
+  cluster.clock.pause();
+  await cluster.clock.advance(5_000);
+  const before = await cluster.clock.until(admin.describeQuorum());
   await cluster.clock.advance(60_000);
-  const after = await admin.describeQuorum();
+  const after = await cluster.clock.until(admin.describeQuorum());
   expect([after.leaderId, after.leaderEpoch]).toEqual([before.leaderId, before.leaderEpoch]);
 
-  await cluster.killBroker(after.leaderId);
+  await cluster.clock.until(cluster.killBroker(after.leaderId));
   await cluster.clock.until(cluster.startBroker(after.leaderId));
   await cluster.clock.advance(5_000);
-  expect((await admin.describeCluster()).nodes.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2, 3]);
+  const { nodes } = await cluster.clock.until(admin.describeCluster());
+  expect(nodes.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2, 3]);
 });
 
 test("the session of a broker that died with its active controller began with its last sign of life, not with the next controller", {
