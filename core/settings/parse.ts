@@ -1,6 +1,7 @@
 // Turns settings from text into typed values, or into the list of everything that is wrong. Checks each setting by itself; node-rules.ts and topic-rules.ts
 // have the rules between settings.
 import type { Definition, Definitions, ValueOf } from "./definition.ts";
+import { isHarmless, optionRuleFor, optionRulesOf, withPresentNames } from "./other-options.ts";
 import type { Pair } from "./properties-file.ts";
 import { parseValue, type SettingValue } from "./value.ts";
 
@@ -73,7 +74,8 @@ export type PairSource =
 /**
  * Parses settings by their definitions. If a name occurs several times, the last value counts. A name without a definition is kept, with a warning. There is no
  * warning if the name's prefix shows that the setting belongs to a listener or a plugin. With `unknownNames: "refuse"`, every name without a definition is an
- * error, as for topics and groups, which have no plugin settings.
+ * error, as for topics and groups, which have no plugin settings. Options that the table declares with `otherOptions` are renamed, refused
+ * or kept without a warning.
  */
 export function parseSettings<D extends Definitions>(
   definitions: D,
@@ -84,15 +86,18 @@ export function parseSettings<D extends Definitions>(
   const unknown = new Map<string, string>();
   const problems = new Map<string, SettingProblem>();
   const warnings = new Map<string, SettingProblem>();
-  for (const [name, written] of pairsOf(source)) {
+  const rules = optionRulesOf(definitions);
+  const config = rules.length === 0 ? null : withPresentNames(definitions, Object.fromEntries(pairsOf(source)));
+  for (const [name, written] of pairsOf(config === null ? source : config)) {
     problems.delete(name);
     warnings.delete(name);
     const definition = definitionOf(definitions, name);
     if (definition === undefined) {
+      unknown.set(name, written);
+      if (optionRuleFor(rules, name) !== null) continue;
       const strange = unknownName(definitions, name, written);
       if (options.unknownNames === "refuse") problems.set(name, strange);
       else if (!isPrefixed(name)) warnings.set(name, strange);
-      unknown.set(name, written);
       continue;
     }
     const outcome = checkValue(name, definition, written);
@@ -103,9 +108,21 @@ export function parseSettings<D extends Definitions>(
     if (!definition.required || given.has(name) || problems.has(name)) continue;
     problems.set(name, problem(name, null, "is required and has no default", `set ${name}`));
   }
+  if (config !== null) for (const each of refusedOptions(definitions, config)) problems.set(each.name, each);
   const warned = [...warnings.values()];
   if (problems.size > 0) return { ok: false, problems: [...problems.values()], warnings: warned };
   return { ok: true, settings: new Settings(definitions, given, unknown), warnings: warned };
+}
+
+/** Finds the options that the table refuses. The messages omit the values, because some of them are secrets. */
+export function refusedOptions(definitions: Definitions, config: Readonly<Record<string, string>>): SettingProblem[] {
+  const rules = optionRulesOf(definitions);
+  const other = (name: string): string => config[name]?.trim() ?? "";
+  return Object.entries(config).flatMap(([name, value]) => {
+    const rule = Object.hasOwn(definitions, name) ? null : optionRuleFor(rules, name);
+    if (rule?.kind !== "refused" || isHarmless(rule.harmless, value, other)) return [];
+    return [problem(name, null, "is not supported", rule.text)];
+  });
 }
 
 /** Checks one value against its definition. */

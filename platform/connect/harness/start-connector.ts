@@ -1,6 +1,7 @@
 // Starts a connector without a worker. Used by the functions that run connectors in tests, and by SQL tables that read or write another system through a
 // connector.
 import type { Logger } from "@blumfeld/core/base";
+import { withPresentNames } from "@blumfeld/core/settings";
 import type { Config, SinkConnector, SourceConnector } from "../api/connector.ts";
 import type { PluginSettings, SettingsOf } from "../api/settings.ts";
 import { readPluginSettings } from "../plugins/plugin-settings.ts";
@@ -18,10 +19,11 @@ export interface RunningConnector<S extends PluginSettings> {
 /** Starts a connector. Throws an error that names all wrong settings. */
 export async function startConnector<S extends PluginSettings>(
   connector: SourceConnector<S> | SinkConnector<S>,
-  config: Config,
+  written: Config,
   logger: Logger,
   name = "test",
 ): Promise<RunningConnector<S>> {
+  const config = withPresentNames(connector.settings, written);
   const settings = readPluginSettings(connector.settings, config);
   const problems = (await connector.validate?.(settings, config)) ?? [];
   if (problems.length > 0) throw new Error(problems.map(({ message, name }) => `${name}: ${message}`).join("\n"));

@@ -1,5 +1,5 @@
 // ReplaceField: leaves fields out and gives others new names.
-import { list, medium, type Validator } from "@blumfeld/core/model/settings";
+import { list, medium, otherOptions, type Validator } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
@@ -20,6 +20,7 @@ const settings = definePluginSettings({
   include: pluginSetting(list([], medium), "The fields to keep. Default: all."),
   renames: pluginSetting(list([], medium, pairs), "New names for fields, as `OLD:NEW,OLD:NEW`."),
   "replace.null.with.default": nullReplaced,
+  ...otherOptions({ renamed: { blacklist: "exclude", whitelist: "include" } }),
 });
 
 const purpose = "replacing fields";

@@ -1,7 +1,8 @@
 // Collects what is wrong with a configuration, setting by setting, for the answer of PUT /connector-plugins/NAME/config/validate.
-import { checkValue, parseValue } from "@blumfeld/core/model/settings";
+import { checkValue, parseValue, refusedOptions, withPresentNames } from "@blumfeld/core/model/settings";
 import type { Config } from "../api/connector.ts";
 import type { PluginSetting, PluginSettings } from "../api/settings.ts";
+import { withoutPrefix } from "../plugins/plugin-settings.ts";
 import type { ConfigValidation, SettingFacts } from "../service/parts.ts";
 import { type FactsOptions, factsOf } from "./setting-facts.ts";
 
@@ -31,27 +32,21 @@ export class ConfigCheck {
 
   /** Adds settings and checks their values. Returns whether all of them are valid. */
   add(definitions: PluginSettings, options: AddOptions = {}): boolean {
-    const { defaults = {}, given = {}, recommended = {} } = options;
+    const { defaults = {}, given = {}, prefix = "", recommended = {} } = options;
+    const config = withPresentNames(definitions, withoutPrefix(this.config, prefix));
     let isValid = true;
     for (const [index, facts] of factsOf(definitions, options).entries()) {
       if (this.#entries.has(facts.name)) continue;
       const [ownName, definition] = Object.entries(definitions)[index]!;
       const fallback = defaults[ownName] ?? facts.default_value;
-      const { errors, value } = this.#check(
-        definition,
-        facts.name,
-        given[ownName] ?? this.#given(facts.name),
-        fallback,
-      );
+      const { errors, value } = this.#check(definition, facts.name, given[ownName] ?? config[ownName], fallback);
       isValid &&= errors.length === 0;
       const described = { ...facts, default_value: fallback };
       this.#entries.set(facts.name, { definition: described, value, errors, recommended: recommended[ownName] ?? [] });
     }
-    return isValid;
-  }
-
-  #given(name: string): string | undefined {
-    return Object.hasOwn(this.config, name) ? this.config[name] : undefined;
+    const refused = refusedOptions(definitions, config);
+    for (const { message, name } of refused) this.complain(prefix + name, prefix + message);
+    return isValid && refused.length === 0;
   }
 
   #check(

@@ -1,6 +1,15 @@
 // Checks the whole configuration of a connector: its own settings, those that every connector has, and those of its converters, transforms and predicates. All
 // problems are reported together. Nothing is started, and no other system is asked, except by a connector's own `validate`.
-import { className, high, low, parseSettings, required, SettingsRefused, string } from "@blumfeld/core/model/settings";
+import {
+  className,
+  high,
+  low,
+  parseSettings,
+  required,
+  SettingsRefused,
+  string,
+  withPresentNames,
+} from "@blumfeld/core/model/settings";
 import type { Config } from "../api/connector.ts";
 import type { RecordPart } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
@@ -24,10 +33,10 @@ const defaultHeaderConverter = "org.apache.kafka.connect.storage.SimpleHeaderCon
  * is no such connector.
  */
 export async function validateConfig(table: PluginTable, worker: Config, written: Config): Promise<ConfigValidation> {
-  const placeholders = new Placeholders(written, worker);
-  const { config } = placeholders;
   const wanted = written["connector.class"] ?? "";
   const connector = table.get("connector", wanted);
+  const placeholders = new Placeholders(withPresentNames(connector.settings, written), worker);
+  const { config } = placeholders;
   const check = new ConfigCheck(config);
   const converterNames = parts.map((part) => [`${part}.converter`, namesOf(table, converterRole(part))] as const);
   check.add(connector.kind === "source" ? sourceConnectorSettings : sinkConnectorSettings, {

@@ -12,7 +12,7 @@ import {
   type SourceTask,
 } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
-import { parseSettings } from "@blumfeld/core/settings";
+import { parseSettings, withPresentNames } from "@blumfeld/core/settings";
 
 export const silentLogger: Logger = {
   debug() {},
@@ -51,9 +51,10 @@ export interface SinkLab extends AsyncDisposable {
 
 export async function startSink(
   connector: SinkConnector,
-  config: Config,
+  written: Config,
   options: { readonly hasDeadLetters?: boolean } = {},
 ): Promise<SinkLab> {
+  const config = withPresentNames(connector.settings, written);
   const settings = await checked(connector, config);
   const ended = new AbortController();
   const reported: SinkLab["reported"] = [];
@@ -96,9 +97,10 @@ export interface SourceLab extends AsyncDisposable {
 /** Starts the first of the connector's tasks. `stored` are the offsets that an earlier run has left, by source partition. */
 export async function startSource(
   connector: SourceConnector,
-  config: Config,
+  written: Config,
   stored: readonly { readonly partition: Position; readonly offset: Position }[] = [],
 ): Promise<SourceLab> {
+  const config = withPresentNames(connector.settings, written);
   const settings = await checked(connector, config);
   const ended = new AbortController();
   const common = { connector: "lab", settings, logger: silentLogger };

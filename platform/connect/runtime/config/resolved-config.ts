@@ -1,6 +1,6 @@
 // Replaces placeholders such as `${file:/secrets:password}` in a connector's configuration by their values. This is done only here, when the connector or a
 // task starts. Before the connector's task configurations are written to the config topic, the values in them become placeholders again.
-import { looksSecret, SettingsRefused } from "@blumfeld/core/settings";
+import { looksSecret, SettingsRefused, withPresentNames } from "@blumfeld/core/settings";
 import { resolvePlaceholders } from "@blumfeld/host/security";
 import type { Config } from "../../api/connector.ts";
 import type { PluginSettings } from "../../api/settings.ts";
@@ -15,9 +15,10 @@ const placeholder = /\$\{[^}]+\}/;
 
 /**
  * Replaces the placeholders in a connector's configuration. `worker` is the worker's configuration, which declares the config providers. Throws SettingsRefused
- * if a placeholder cannot be replaced.
+ * if a placeholder cannot be replaced. Options with an older name also get their present name.
  */
-export function resolveConfig(written: Config, worker: Config, settings: PluginSettings): ResolvedConfig {
+export function resolveConfig(given: Config, worker: Config, settings: PluginSettings): ResolvedConfig {
+  const written = withPresentNames(settings, given);
   const isSecret = (name: string): boolean =>
     Object.hasOwn(settings, name) ? settings[name]!.type === "PASSWORD" : looksSecret(name);
   const declarations = new Map(Object.entries(worker));
