@@ -1,6 +1,6 @@
 // What the converters with a Schema Registry have in common. Each record begins with the id of its schema. The registry is asked once for each schema and
 // topic; after that no record waits.
-import { RecentMap, RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
+import { RecentMap, RegistryCallError, type RegistryClient, refuseRules } from "@blumfeld/registry/client";
 import { payloadPrefix } from "@blumfeld/registry/framing";
 import type { Schema as RegisteredFormat, SchemaFormat } from "@blumfeld/schemas";
 import type { ConverterContext, RecordPart, RunningConverter, SchemaAndValue } from "../api/conversion.ts";
@@ -76,11 +76,12 @@ class RegistryRunningConverter implements RunningConverter {
     const subject = this.#subjectOf(topic, recordName);
     const wanted = { type: this.#format.type, text, references: [] };
     const normalize = this.#settings.get("normalize.schemas");
-    const { id } = this.#settings.get("auto.register.schemas")
+    const registered = this.#settings.get("auto.register.schemas")
       ? await this.#client.register(subject, wanted, { normalize })
       : await this.#client.lookUp(subject, wanted, { normalize });
+    refuseRules(registered, "write");
     // This prefix contains only the schema's id. In Protobuf, the message indexes follow the id, and `encode` writes these together with the payload.
-    const prefix = payloadPrefix(id, Buffer.alloc(0));
+    const prefix = payloadPrefix(registered.id, Buffer.alloc(0));
     const encode = mapping.writer(
       isChangeEvent(schema) ? keepingNulls(schema) : schema,
       mapping.format.parse(text, []),
@@ -110,6 +111,7 @@ class RegistryRunningConverter implements RunningConverter {
     if (id === null || this.#readers.get(id) !== undefined) return null;
     return this.#once(id, async () => {
       const stored = await this.#client.schema(id, `${topic}-${this.#part}`);
+      refuseRules(stored, "read");
       const { type } = this.#format;
       if (stored.type !== type)
         throw new DataError(`the record has a schema of type ${stored.type}, and this converter reads ${type}`);

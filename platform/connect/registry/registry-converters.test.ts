@@ -63,6 +63,17 @@ test.each(["io.confluent.connect.avro.AvroConverter", "io.confluent.connect.json
   },
 );
 
+test.each([
+  ["WRITE", "written"],
+  ["READ", "read"],
+])("a schema with a %s rule is refused", async (mode, refused) => {
+  const defaultRuleSet = { domainRules: [{ name: "hide", type: "ENCRYPT", mode }] };
+  fixture.ask("PUT", `/config/ruled-${mode}-value`, { defaultRuleSet });
+  await expect(
+    throughKafka(converter("io.confluent.connect.avro.AvroConverter"), `ruled-${mode}`, { schema: order, value }),
+  ).rejects.toThrow(`cannot be ${refused}: its rule hide (ENCRYPT)`);
+});
+
 test("the Avro schema is the one that Confluent's converter registers", async () => {
   const schema = struct(
     { id: schemaOf("int32"), note: schemaOf("string", { isOptional: true }), price: decimal(2) },

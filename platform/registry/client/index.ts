@@ -12,3 +12,4 @@ export {
 } from "./registry-client.ts";
 export type { RegistryConnection, RegistryLogin } from "./registry-http.ts";
 export { fetchWith } from "./registry-http.ts";
+export { RuleError, refuseRules } from "./schema-rules.ts";

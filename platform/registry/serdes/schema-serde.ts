@@ -6,6 +6,7 @@ import {
   type RegisteredSchema,
   RegistryClient,
   type RegistryConnection,
+  refuseRules,
   type StoredSchema,
 } from "../client/index.ts";
 import { type Framed, headerName, headerValue, payloadPrefix, readFrame, type SchemaKey } from "./framing.ts";
@@ -71,7 +72,7 @@ export function schemaSerde<Value>(name: string, options: SchemaSerdeOptions, ru
   async function makeWriter(context: SerdeContext): Promise<Writer<Value>> {
     const own = await schemas.own();
     const registered = await schemas.written(subjectOf(context, own), own);
-    refuseRules(registered, ["WRITE", "WRITEREAD"], "written");
+    refuseRules(registered, "write");
     const schema = own !== null && isOwnWritten(options) ? own : await schemas.parse(registered);
     if (own !== null && schema !== own) checkWritten(schema, own);
     const { encode, indexes } = rules.writer(schema);
@@ -83,7 +84,7 @@ export function schemaSerde<Value>(name: string, options: SchemaSerdeOptions, ru
 
   async function makeReader(key: SchemaKey, context: SerdeContext) {
     const registered = await schemas.byKey(key, `${context.topic}-${context.part}`);
-    refuseRules(registered, ["READ", "WRITEREAD"], "read");
+    refuseRules(registered, "read");
     return rules.reader(await schemas.parse(registered), await schemas.own());
   }
 
@@ -223,17 +224,5 @@ function checkWritten(written: Schema, own: Schema): void {
   if (first === undefined) return;
   throw new Error(
     `the registered schema cannot read what this program's schema writes: ${first.description}. ${first.remedy}`,
-  );
-}
-
-/**
- * Rules change or check messages, for example by encryption. This serializer cannot execute rules. So it throws if a schema has any, rather than send or return
- * messages to which they were not applied.
- */
-function refuseRules({ rules }: StoredSchema, modes: readonly string[], done: string): void {
-  const rule = rules.find(({ disabled, mode = "" }) => disabled !== true && modes.includes(mode));
-  if (rule === undefined) return;
-  throw new Error(
-    `messages of this schema cannot be ${done}: its rule ${rule.name} (${rule.type ?? "?"}) is not supported`,
   );
 }

@@ -1,7 +1,7 @@
 // The error codes of Confluent's REST Proxy, and the conversion of errors of Kafka, schemas and the registry to them. The first three digits are the HTTP
 // status.
 import { KafkaError } from "@blumfeld/client";
-import { RegistryCallError } from "@blumfeld/registry/client";
+import { RegistryCallError, RuleError } from "@blumfeld/registry/client";
 import { SchemaError, ValueError } from "@blumfeld/schemas";
 import { HttpError } from "@blumfeld/service";
 import { JsonProblem } from "./json-problem.ts";
@@ -66,6 +66,7 @@ export function restErrorOf(error: unknown): HttpError {
     return refusal(restCodes.dataConversion, `The data does not fit its schema: ${error.message}`);
   if (error instanceof SchemaError)
     return refusal(restCodes.invalidSchema, `The schema is not valid: ${error.message}`);
+  if (error instanceof RuleError) return refusal(restCodes.serialization, error.message);
   if (error instanceof RegistryCallError) return registryError(error);
   if (error instanceof KafkaError) return kafkaError(error);
   // The client has disconnected, so the work for its request was aborted. Nobody receives this response.

@@ -6,6 +6,7 @@ import {
   type RegisteredSchema,
   RegistryCallError,
   type RegistryClient,
+  refuseRules,
   type StoredSchema,
 } from "@blumfeld/registry/client";
 import { type Schema, type SchemaType, schemaFormats } from "@blumfeld/schemas";
@@ -120,7 +121,7 @@ export class SchemaStore {
     const known = this.#readers.get(key);
     if (known !== undefined) return known;
     return this.#once(`read ${key}`, async () => {
-      const schema = await this.#parse(await this.#client.schema(id, subject));
+      const schema = await this.#parse(await this.#client.schema(id, subject), "read");
       const reader = { type: schema.type, decode: framedReader(schema) };
       this.#readers.set(key, reader);
       return reader;
@@ -158,7 +159,7 @@ export class SchemaStore {
     if (text !== null) return this.#byText(wanted, text, mayRegister);
     if (id !== null) {
       const stored = await this.#client.schema(id, wanted.subject ?? `${wanted.topic}-${wanted.part}`);
-      const schema = await this.#parse(stored);
+      const schema = await this.#parse(stored, "write");
       const subject = subjectOf(wanted, schema);
       const registered = await this.#lookUp(subject, stored);
       return { schema, id, subject, version: registered?.version ?? null };
@@ -170,7 +171,7 @@ export class SchemaStore {
       );
     const subject = wanted.subject ?? `${wanted.topic}-${wanted.part}`;
     const found = await this.#client.version(subject, version ?? "latest");
-    return { schema: await this.#parse(found), id: found.id, subject, version: found.version };
+    return { schema: await this.#parse(found, "write"), id: found.id, subject, version: found.version };
   }
 
   async #byText(wanted: WantedSchema, text: string, mayRegister: (subject: string) => Promise<void>): Promise<Found> {
@@ -179,10 +180,11 @@ export class SchemaStore {
     const subject = subjectOf(wanted, schema);
     const asked = { type, text, references: [] };
     const known = await this.#lookUp(subject, asked);
-    if (known !== null) return { schema, id: known.id, subject, version: known.version ?? null };
-    await mayRegister(subject);
-    const { id } = await this.#client.register(subject, asked);
-    return { schema, id, subject, version: (await this.#lookUp(subject, asked))?.version ?? null };
+    if (known === null) await mayRegister(subject);
+    const registered = known ?? (await this.#client.register(subject, asked));
+    refuseRules(registered, "write");
+    const version = (known ?? (await this.#lookUp(subject, asked)))?.version ?? null;
+    return { schema, id: registered.id, subject, version };
   }
 
   /** Finds the version of the subject that has this schema. Null if there is none, or if the registry does not have the subject. */
@@ -198,7 +200,9 @@ export class SchemaStore {
     }
   }
 
-  async #parse({ references, text, type }: StoredSchema): Promise<Schema> {
+  async #parse(stored: StoredSchema, direction: "write" | "read"): Promise<Schema> {
+    refuseRules(stored, direction);
+    const { references, text, type } = stored;
     return schemaFormats[type].parse(text, await this.#client.resolve(references), { isNew: false });
   }
 }

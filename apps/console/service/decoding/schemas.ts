@@ -1,6 +1,6 @@
 // The schemas that records name, read from the Schema Registry. Each is requested once; after that, records are decoded without waiting.
 
-import type { RegistryClient } from "@blumfeld/registry/client";
+import { type RegistryClient, refuseRules } from "@blumfeld/registry/client";
 import { headerName, readFrame, readIndexes } from "@blumfeld/registry/framing";
 import type { AvroSchema, ProtobufSchema, Schema } from "@blumfeld/schemas";
 import type { ShownSchema } from "../../contract/index.ts";
@@ -81,6 +81,7 @@ export class Schemas {
   async #ask(key: string, id: SchemaId, subject: string): Promise<void> {
     try {
       const stored = await this.#client.schema(id, subject);
+      refuseRules(stored, "read");
       const resolved = await this.#client.resolve(stored.references);
       // The code for the schema formats takes much memory, so it is loaded with the first schema.
       const { schemaFormats } = await import("@blumfeld/schemas");

@@ -1,4 +1,5 @@
 // Encodes the key or value of a new record with a schema of the registry, from JSON in which whole numbers keep their digits.
+import { refuseRules } from "@blumfeld/registry/client";
 import { payloadPrefix, writeIndexes } from "@blumfeld/registry/framing";
 import { ProtobufSchema, schemaFormats } from "@blumfeld/schemas";
 import { badRequest } from "../base/console-error.ts";
@@ -20,6 +21,7 @@ export async function encodeWithSchema(
 ): Promise<Buffer> {
   const client = neededService(registry, "Schema Registry", "schema.registry.url");
   const stored = await client.version(subject, version ?? "latest");
+  refuseRules(stored, "write");
   const schema = schemaFormats[stored.type].parse(stored.text, await client.resolve(stored.references), {
     isNew: false,
   });

@@ -1,7 +1,7 @@
 // The format `avro-confluent`: each record begins with the id of the schema that it was written with, which is in a Schema Registry.
 import { registeredData } from "@blumfeld/connect/registered-data";
 import { rowKinds } from "@blumfeld/flow/rows";
-import { RegistryClient } from "@blumfeld/registry/client";
+import { RegistryClient, refuseRules } from "@blumfeld/registry/client";
 import { payloadPrefix } from "@blumfeld/registry/framing";
 import { avro } from "@blumfeld/registry/serdes";
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
@@ -66,6 +66,7 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
           text: own.text,
           references: [],
         });
+        refuseRules(registered, "write");
         prefix = payloadPrefix(registered.id, Buffer.alloc(0));
       },
       write: (_kind, row) => Buffer.concat([prefix!, codec.encode(toRecord(row))]),

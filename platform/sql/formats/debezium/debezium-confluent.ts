@@ -3,7 +3,7 @@
 import type { Schema } from "@blumfeld/connect";
 import { type RegisteredData, registeredData } from "@blumfeld/connect/registered-data";
 import { asTombstone, rowKinds } from "@blumfeld/flow/rows";
-import { RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
+import { RegistryClient, type RegistryConnection, refuseRules } from "@blumfeld/registry/client";
 import { SqlError } from "../../errors.ts";
 import { type Field, typeText } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
@@ -96,7 +96,9 @@ export class MessageReader implements RowReader {
 
   #fetch(id: number, part: "key" | "value"): Promise<void> {
     const fetch = async (): Promise<void> => {
-      const { references, text, type } = await this.#client.schema(id, `${this.#table.topic ?? ""}-${part}`);
+      const stored = await this.#client.schema(id, `${this.#table.topic ?? ""}-${part}`);
+      refuseRules(stored, "read");
+      const { references, text, type } = stored;
       const isOthers = this.#options.other?.takes(text) === true;
       this.#schemas.set(id, isOthers ? null : registeredData(type, text, await this.#client.resolve(references)));
     };

@@ -1,8 +1,15 @@
 // The format `json-confluent`: each record is a row as JSON, after the id of its JSON Schema, which is in a Schema Registry.
 import { rowKinds } from "@blumfeld/flow/rows";
-import { RegistryClient } from "@blumfeld/registry/client";
+import {
+  RecentMap,
+  RegistryCallError,
+  RegistryClient,
+  type RegistryConnection,
+  refuseRules,
+} from "@blumfeld/registry/client";
 import { payloadPrefix, readFrame } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
+import { schemaIdOf } from "../debezium/debezium-confluent.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
 import { jsonRowReader, rowOptions } from "./json-format.ts";
@@ -11,6 +18,7 @@ import { jsonSchemaFor } from "./schema-of.ts";
 import { rowWriter } from "./write-values.ts";
 
 const name = "json-confluent";
+const checkedSchemasMax = 1000;
 
 const optionsOf = (table: FormatTable, session: SessionRegistry) =>
   registryOptions(name, table, session, (options) => ({
@@ -32,8 +40,10 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
     rowWriter(table.columns, more.write);
   },
   reader(table, wanted) {
-    const rows = jsonRowReader(table, wanted, optionsOf(table, session).more.read, name);
+    const { connection, more, subject } = optionsOf(table, session);
+    const rows = jsonRowReader(table, wanted, more.read, name);
     return {
+      prepare: ruleCheck(connection, subject),
       read(bytes, take) {
         if (bytes !== null) rows.read(payloadOf(bytes), take);
       },
@@ -43,18 +53,49 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
     const { connection, more, schema, subject } = optionsOf(table, session);
     const write = rowWriter(table.columns, more.write);
     const none = Buffer.alloc(0);
-    let prefix = more.schemaId === null ? none : payloadPrefix(more.schemaId, none);
+    let prefix: Buffer = none;
     return {
       async prepare() {
-        if (more.schemaId !== null) return;
-        const text = schema ?? jsonSchemaFor(table.columns);
-        const { id } = await new RegistryClient(connection).register(subject, { type: "JSON", text, references: [] });
-        prefix = payloadPrefix(id, none);
+        const client = new RegistryClient(connection);
+        const { schemaId: id } = more;
+        const registered =
+          id === null
+            ? await client.register(subject, {
+                type: "JSON",
+                text: schema ?? jsonSchemaFor(table.columns),
+                references: [],
+              })
+            : { ...(await client.schema(id, subject)), id };
+        refuseRules(registered, "write");
+        prefix = payloadPrefix(registered.id, none);
       },
       write: (_kind, row) => Buffer.concat([prefix, Buffer.from(write(row))]),
     };
   },
 });
+
+/**
+ * Returns the function that refuses records whose schema has rules. Reading needs nothing else of the schema, so a
+ * record is still read if the registry does not give its schema.
+ */
+function ruleCheck(connection: RegistryConnection, subject: string): (bytes: Buffer) => Promise<void> | null {
+  const client = new RegistryClient({ ...connection, retryCount: 0 });
+  const checks = new RecentMap<number, Promise<void> | null>(checkedSchemasMax);
+  const check = async (id: number): Promise<void> => {
+    try {
+      refuseRules(await client.schema(id, subject), "read");
+    } catch (error) {
+      if (!(error instanceof RegistryCallError)) throw error;
+    }
+    checks.set(id, null);
+  };
+  return (bytes) => {
+    const id = schemaIdOf(bytes);
+    if (id === null) return null;
+    if (checks.get(id) === undefined) checks.set(id, check(id));
+    return checks.get(id) ?? null;
+  };
+}
 
 function payloadOf(bytes: Buffer): Buffer {
   try {

@@ -130,3 +130,21 @@ test.each(["protobuf", "protobuf-confluent"])("%s reads an enum in an integer co
   reader.read(bytes, (_kind, each) => rows.push(each));
   expect(rows).toEqual([written]);
 });
+
+test.each(["avro-confluent", "json-confluent", "protobuf-confluent", "debezium-avro-confluent"])(
+  "%s refuses a schema with a rule",
+  async (name) => {
+    const fields = [{ name: "card", type: stringType }];
+    for (const [mode, refused] of [
+      ["WRITE", "written"],
+      ["READ", "read"],
+    ]) {
+      const defaultRuleSet = { domainRules: [{ name: "hide", type: "ENCRYPT", mode }] };
+      const body = JSON.stringify({ defaultRuleSet });
+      await fetch(`${url}/config/${name}-${mode}-value`, { method: "PUT", body });
+      await expect(roundTrip(name, fields, ["1234"], [0], `${name}-${mode}`)).rejects.toThrow(
+        `cannot be ${refused}: its rule hide (ENCRYPT)`,
+      );
+    }
+  },
+);
