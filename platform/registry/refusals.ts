@@ -81,6 +81,12 @@ export const refusals = {
     (subject: string, version: number) =>
       `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}.`,
   ),
+  invalidId: row(422, (id: number, bound: number) => `The id ${id} does not fit into a record: ids end at ${bound}`),
+  noIdLeft: row(
+    42205,
+    (bound: number) =>
+      `The context has used the highest schema id, ${bound}. Import the schema with an unused id, or use another context`,
+  ),
   idDoesNotMatch: row(42207, (reason: string) => reason),
   invalidSubject: row(42208, (subject: string) => `The specified subject '${subject}' is not a valid subject.`),
   schemaTooLarge: row(42209, (size: number, bound: number) => `The schema has ${size} characters, more than ${bound}`),

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Admin, Producer } from "@blumfeld/client";
+import { Admin, Consumer, Producer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
@@ -89,6 +89,33 @@ test("a new instance knows everything, whatever else is in the topic", async () 
   const [described] = await admin.describeConfigs([{ type: "topic", name: "_schemas" }], { keys: ["cleanup.policy"] });
   expect(described!.entries[0]!.value).toBe("compact");
   await admin.close();
+});
+
+test("a delete reaches keys that another registry wrote in another order", async () => {
+  const topic = "_schemas_reordered";
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await admin.createTopic({ name: topic, partitions: 1, configs: { "cleanup.policy": "compact" } });
+  const schemaKey = (subject: string) => JSON.stringify({ subject, version: 1, magic: 1, keytype: "SCHEMA" });
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  await producer.send([
+    { topic, key: schemaKey("old"), value: JSON.stringify({ id: 1, ...schema("int") }) },
+    { topic, key: '{"subject":null,"magic":0,"keytype":"CONFIG"}', value: '{"compatibilityLevel":"NONE"}' },
+    // An earlier release has deleted this one with its own spelling of the key, and without a record of the id.
+    { topic, key: schemaKey("gone"), value: JSON.stringify({ id: 7, ...schema("long") }) },
+    { topic, key: '{"keytype":"SCHEMA","subject":"gone","version":1,"magic":1}', value: null },
+  ]);
+  const properties = { "kafkastore.topic": topic, "schema.registry.group.id": "reordered" };
+  await using registry = await startRegistry({ bootstrapServers: broker.bootstrap, port: 0, properties });
+  for (const path of ["/subjects/old", "/subjects/old?permanent=true", "/config"])
+    expect((await ask(registry, "DELETE", path))[0]).toBe(200);
+  await using consumer = new Consumer({ bootstrapServers: broker.bootstrap, isolationLevel: "read_uncommitted" });
+  await consumer.assignTopics([topic], "beginning");
+  const latest = new Map<string, string | undefined>();
+  for await (const { key, value } of consumer.messages({ until: "end" })) latest.set(String(key), value?.toString());
+  expect([...latest.values()].filter((value) => value !== undefined)).toEqual([
+    '{"context":".","idMax":7}',
+    '{"subject":"old","version":1}',
+  ]);
 });
 
 test("a properties file that people have works as it is, with the settings' earlier names", async () => {

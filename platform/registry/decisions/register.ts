@@ -8,8 +8,12 @@ import { incompatibilityMessages } from "./compatibility.ts";
 import { findVersion, type Wanted } from "./look-up.ts";
 import { withConfigured } from "./metadata.ts";
 import { type ConfigInScope, configInScope, type Decision, modeInScope, type Registry } from "./registry.ts";
+import { checkRuleSet } from "./rule-sets.ts";
 import type { SchemaRequest } from "./schema-request.ts";
 import type { Steps } from "./steps.ts";
+
+/** The highest id that fits into a record, and the highest version that clients can read. */
+const int32Max = 2 ** 31 - 1;
 
 export interface RegisterOptions {
   readonly isNormalized: boolean;
@@ -42,6 +46,7 @@ export function* register(
     return { records: [], answer: existing };
   }
   if (!isImport) {
+    checkRuleSet(request.ruleSet);
     const messages = yield* incompatibilityMessages(registry, { schema, metadata: content.metadata }, live, config);
     if (messages.length > 0) throw refusals.incompatible(subject, `[${messages.join(", ")}]`);
   }
@@ -49,6 +54,8 @@ export function* register(
   const version = request.version ?? nextVersion;
   if (version !== nextVersion && !isImport) throw refusals.invalidSchemaVersion(version, nextVersion);
   const id = request.id ?? newIdFor(registry, subject, content, earlier);
+  if (id > int32Max) throw request.id === null ? refusals.noIdLeft(int32Max) : refusals.invalidId(id, int32Max);
+  if (version > int32Max) throw refusals.invalidVersion(String(version));
   if (request.id !== null) checkImportedId(registry, subject, content, request.id);
   const answer = { ...content, subject, version, id, deleted: false, timestampMs: nowMs };
   const records: RegistryRecord[] = [];

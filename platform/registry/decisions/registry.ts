@@ -2,6 +2,7 @@
 // records to write, and the state changes when these records are in the topic.
 import type { KeyRecord } from "../keys/key-record.ts";
 import type { KeyState } from "../keys/key-state.ts";
+import { lastingRecords } from "../state/lasting-records.ts";
 import type { RegistryState } from "../state/registry-state.ts";
 import type { SchemaLibrary } from "../state/schema-library.ts";
 import type { CompatibilityLevel, Mode, RegistryRecord, SubjectConfig } from "../state/schema-record.ts";
@@ -39,6 +40,12 @@ export interface Decision<Answer> {
   readonly records: readonly AnyRecord[];
   readonly answer: Answer;
 }
+
+/** The records that are written for a decision: its own, and those that make its effect survive compaction. */
+export const writtenRecords = ({ state }: Registry, records: readonly AnyRecord[]): readonly AnyRecord[] =>
+  records.flatMap((one): readonly AnyRecord[] =>
+    one.type === "kek" || one.type === "dek" ? [one] : lastingRecords(state, one),
+  );
 
 /** The places where a subject's configuration or mode may be set, the nearest first: the subject, its context, and the whole registry (null). */
 function scopesOf(subject: string | null): (string | null)[] {

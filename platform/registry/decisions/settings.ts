@@ -1,9 +1,16 @@
 // Changes the configuration and the mode of a subject, a context or, if `subject` is null, the whole registry.
 import { refusals } from "../refusals.ts";
 import { configFieldOf, isObject, modeOf } from "../state/fields.ts";
-import { configFields, type Mode, type RegistryRecord, type SubjectConfig } from "../state/schema-record.ts";
+import {
+  configFields,
+  type Mode,
+  type RegistryRecord,
+  type RuleSet,
+  type SubjectConfig,
+} from "../state/schema-record.ts";
 import { splitSubject } from "../state/subject.ts";
 import { type Decision, modeInScope, type Registry } from "./registry.ts";
+import { checkRuleSet } from "./rule-sets.ts";
 
 /** Changes a configuration. Fields that the body leaves out stay as they are, and those that the body sets to null are removed. */
 export function changeConfig(
@@ -25,6 +32,7 @@ export function changeConfig(
         ? refusals.invalidCompatibility()
         : refusals.invalidBody(`The field ${name} has a value that it cannot have`);
     }
+    if (field === "defaultRuleSet" || field === "overrideRuleSet") checkRuleSet(value as RuleSet | null);
     if (value === null) delete config[field];
     else {
       config[field] = value;

@@ -3,6 +3,7 @@ import { refusals } from "../refusals.ts";
 import { isObject, isRuleSet, type Json } from "../state/fields.ts";
 import type { Metadata, SchemaVersion } from "../state/schema-record.ts";
 import { mergedRules, withoutRules } from "./metadata.ts";
+import { checkRuleSet } from "./rule-sets.ts";
 import { type SchemaRequest, schemaRequestOf } from "./schema-request.ts";
 
 /** Converts a request that adds or removes tags into a request that registers the schema again with the new tags. */
@@ -19,6 +20,7 @@ export function tagsRequestOf(base: SchemaVersion, body: unknown): SchemaRequest
   const rulesToRemove = body.rulesToRemove ?? [];
   if (!isRuleSet(rulesToMerge)) throw refusals.invalidRuleSet("rulesToMerge must be a rule set");
   if (!Array.isArray(rulesToRemove)) throw refusals.invalidRuleSet("rulesToRemove must be a list of names");
+  checkRuleSet(rulesToMerge);
   const merged = mergedRules([request.ruleSet, rulesToMerge]);
   return {
     ...request,

@@ -329,3 +329,27 @@ test("tags are found in a schema's text and in its metadata", () => {
   expect([tagsWith(""), tagsWith("findTags=PII"), tagsWith("findTags=*")]).toEqual([undefined, [email], [email, id]]);
   expect(registry.ask("GET", "/subjects/a/versions/1?findTags=INTERNAL").body).toMatchObject({ schemaTags: [id] });
 });
+
+describe("rule sets", () => {
+  const rule = { name: "r", kind: "CONDITION", mode: "WRITE", type: "CEL", expr: "true" };
+  test.each([
+    ["duplicate name 'r'", { domainRules: [rule], encodingRules: [rule] }],
+    ["the mode UPGRADE", { domainRules: [{ ...rule, mode: "UPGRADE" }] }],
+    ["the mode WRITE", { migrationRules: [rule] }],
+    ["the kind CHECK", { domainRules: [{ ...rule, kind: "CHECK" }] }],
+    ["no name", { domainRules: [{ ...rule, name: null }] }],
+    ["the name '1st'", { domainRules: [{ ...rule, name: "1st" }] }],
+    ["no type", { domainRules: [{ ...rule, type: null }] }],
+    ["two actions", { domainRules: [{ ...rule, onFailure: "ERROR,NONE" }] }],
+  ])("one with %s is refused wherever it is sent", (reason, ruleSet) => {
+    const registry = new RegistryFixture();
+    registry.register("a", '"int"', { ruleSet: { domainRules: [rule] } });
+    for (const { body } of [
+      registry.ask("POST", "/subjects/b/versions", { ...text("int"), ruleSet }),
+      registry.ask("POST", "/subjects/a/versions/1/tags", { rulesToMerge: ruleSet }),
+      registry.ask("PUT", "/config/a", { defaultRuleSet: ruleSet }),
+      registry.ask("PUT", "/config", { overrideRuleSet: ruleSet }),
+    ])
+      expect(body).toEqual({ error_code: 42210, message: expect.stringContaining(reason) });
+  });
+});

@@ -4,7 +4,8 @@ import { type ClientOptions, KafkaError, Producer } from "@blumfeld/client";
 import { TopicTable } from "@blumfeld/service";
 import type { AnyRecord } from "../decisions/registry.ts";
 import { writeKeyRecord } from "../keys/key-record.ts";
-import { type KeyAndValue, writeRecord } from "../state/record-codec.ts";
+import { OtherKeys } from "../state/other-keys.ts";
+import { type KeyAndValue, writeKey, writeRecord } from "../state/record-codec.ts";
 
 export interface RecordStoreOptions {
   readonly client: ClientOptions;
@@ -12,8 +13,8 @@ export interface RecordStoreOptions {
   readonly replicationFactor: number;
   /** The transactional id with which records are written. Among the writers with this id, only the latest can write. */
   readonly transactionalId: string;
-  /** Applies a record to the state. Returns false if it is not a record that a registry writes. */
-  readonly apply: (key: Buffer | null, value: Buffer | null, timestampMs: number) => boolean;
+  /** Applies a record to the state. Returns it decoded, or null if it is not a record that a registry writes. */
+  readonly apply: (key: Buffer | null, value: Buffer | null, timestampMs: number) => AnyRecord | null;
   /** A record without an effect. A new leader writes it to learn where the topic ends. Null if the topic's format has no such record. */
   readonly noOp: AnyRecord | null;
   /** Called when the store gets no more records from the topic, for example because the registry's Kafka user may no longer read it. */
@@ -23,6 +24,7 @@ export interface RecordStoreOptions {
 export class RecordStore {
   readonly #table: TopicTable;
   readonly #options: RecordStoreOptions;
+  readonly #otherKeys: OtherKeys;
   /** The producer that writes the records if the service's Kafka user may not use transactions. Null: the `TopicTable` writes them, in transactions. */
   #plain: Producer | null = null;
   /** True while a write may be in the topic but not yet in this instance's state, because its outcome is unknown. `settle` then reads the topic to its end. */
@@ -33,7 +35,8 @@ export class RecordStore {
    */
   #leading: AbortSignal | null = null;
 
-  private constructor(table: TopicTable, options: RecordStoreOptions) {
+  private constructor(table: TopicTable, otherKeys: OtherKeys, options: RecordStoreOptions) {
+    this.#otherKeys = otherKeys;
     this.#table = table;
     this.#options = options;
   }
@@ -42,6 +45,7 @@ export class RecordStore {
   static async open(options: RecordStoreOptions): Promise<RecordStore> {
     const { apply, client, onError, replicationFactor, topic, transactionalId } = options;
     let skippedCount = 0;
+    const otherKeys = new OtherKeys();
     const table = await TopicTable.open({
       client,
       topic,
@@ -50,12 +54,14 @@ export class RecordStore {
       transactionalId,
       onError,
       onRecord: ({ key, offset, timestamp, value }) => {
-        if (apply(key, value, timestamp)) return;
+        const record = apply(key, value, timestamp);
+        if (record?.type === "no-op") return;
+        if (record !== null) return otherKeys.note({ key: key!, value }, keyOf(record));
         skippedCount++;
         client.logger?.warn({ topic, offset, skippedCount }, "skipped a record that is not one of a schema registry");
       },
     });
-    return new RecordStore(table, options);
+    return new RecordStore(table, otherKeys, options);
   }
 
   /** Makes this instance the only writer, and reads everything that earlier writers have written. */
@@ -76,6 +82,7 @@ export class RecordStore {
       else await this.#table.readToEnd();
     }
     this.#isBehind = false;
+    await this.#send(this.#otherKeys.missingTombstones());
   }
 
   /**
@@ -100,8 +107,13 @@ export class RecordStore {
     return this.#table.readToEnd({ signal });
   }
 
-  async write(records: readonly AnyRecord[], signal?: AbortSignal): Promise<void> {
-    const written = records.map(keyAndValueOf);
+  write(records: readonly AnyRecord[], signal?: AbortSignal): Promise<void> {
+    const written = records.flatMap((record) => this.#otherKeys.withTombstones(keyAndValueOf(record)));
+    return this.#send(written, signal);
+  }
+
+  async #send(written: readonly KeyAndValue[], signal?: AbortSignal): Promise<void> {
+    if (written.length === 0) return;
     this.#isBehind = true;
     if (this.#plain === null) await this.#table.write(written, { signal });
     else {
@@ -118,3 +130,6 @@ export class RecordStore {
 
 const keyAndValueOf = (record: AnyRecord): KeyAndValue =>
   record.type === "kek" || record.type === "dek" ? writeKeyRecord(record) : writeRecord(record);
+
+const keyOf = (record: AnyRecord): Buffer =>
+  record.type === "kek" || record.type === "dek" ? writeKeyRecord(record).key : writeKey(record);

@@ -3,7 +3,7 @@
 import { KafkaError } from "@blumfeld/client";
 import type { Clock, Timers } from "@blumfeld/core/base";
 import { type HttpRequest, type ServiceContext, answer as sent } from "@blumfeld/service";
-import type { Decision, Registry } from "../decisions/registry.ts";
+import { type Decision, type Registry, writtenRecords } from "../decisions/registry.ts";
 import { RegistryError, refusals } from "../refusals.ts";
 import { Call, PlainText, type Route, type ServiceFacts } from "../routes/index.ts";
 import { normalContext } from "../state/subject.ts";
@@ -80,7 +80,7 @@ export class RegistryNode {
   }
 
   #write(route: Route, call: Call, leading: AbortSignal): Promise<unknown> {
-    const { ports, writeMsMax } = this.#parts;
+    const { ports, registry, writeMsMax } = this.#parts;
     const written = this.#writes.then(async () => {
       const bounded = (): AbortSignal => AbortSignal.any([leading, AbortSignal.timeout(writeMsMax)]);
       let signal = bounded();
@@ -90,7 +90,7 @@ export class RegistryNode {
         await store.settle(signal);
         const { answer, records } = await inSlices(route.handle(call), ports);
         signal = bounded();
-        if (records.length > 0) await store.write(records, signal);
+        if (records.length > 0) await store.write(writtenRecords(registry, records), signal);
         return answer;
       } catch (error) {
         if (error instanceof RegistryError) throw error;

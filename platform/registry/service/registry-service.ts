@@ -89,6 +89,7 @@ async function start(context: Context): Promise<StartedService> {
         leadership.change(null);
         if (leader?.isSelf === true) {
           await store.lead();
+          await store.write(state.missingIdRecords());
           logger.info({ url: leader.url }, "this instance leads: it writes for all of them");
         }
         leadership.change(leader);
@@ -151,11 +152,10 @@ function registryOf({ settings }: Context): Registry {
   };
 }
 
-/** Applies a record to the state that it changes. Returns false if there is no record. */
-function applied<Rec>(record: Rec | null, state: { apply(record: Rec): void }): boolean {
-  if (record === null) return false;
-  state.apply(record);
-  return true;
+/** Applies a record to the state that it changes. Returns the record. */
+function applied<Rec>(record: Rec | null, state: { apply(record: Rec): void }): Rec | null {
+  if (record !== null) state.apply(record);
+  return record;
 }
 
 /** Opens a store at the first call. If that fails, the next call tries again. */

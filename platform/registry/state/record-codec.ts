@@ -34,6 +34,8 @@ export function writeRecord(record: RegistryRecord): KeyAndValue {
   return { key: Buffer.from(JSON.stringify(key)), value: value === null ? null : Buffer.from(JSON.stringify(value)) };
 }
 
+export const writeKey = (record: RegistryRecord): Buffer => Buffer.from(JSON.stringify(keyAndValueOf(record)[0]));
+
 function keyAndValueOf(record: RegistryRecord): [Json, Json | null] {
   const subjectKey = (keytype: string, subject: string | null): Json => ({
     keytype,
@@ -80,6 +82,9 @@ function keyAndValueOf(record: RegistryRecord): [Json, Json | null] {
       const { context, isGone } = record;
       return [{ keytype: "CONTEXT", tenant, context, magic: 0 }, isGone ? null : { tenant, context }];
     }
+    case "id-max":
+      // Other registries have no such record, and none of them gives a NOOP a meaning.
+      return [subjectKey("NOOP", `:${record.context}:`), { context: record.context, idMax: record.id }];
     case "no-op":
       return [{ keytype: "NOOP", magic: 0 }, null];
   }
@@ -136,8 +141,10 @@ export function readRecord(key: Buffer | null, value: Buffer | null, timestampMs
       return { type: "context", context: keyFields.context, isGone: valueFields === null };
     case "ASSOC":
       return readAssociation(keyFields, valueFields, timestampMs);
-    case "NOOP":
-      return { type: "no-op" };
+    case "NOOP": {
+      const { context, idMax: id } = valueFields ?? {};
+      return typeof context === "string" && isVersion(id) ? { type: "id-max", context, id } : { type: "no-op" };
+    }
     default:
       return null;
   }

@@ -20,6 +20,8 @@ class Context {
   readonly idByDigest = new Map<string, number>();
   /** The highest id in any record, so that the id of a deleted schema is not given to another one. */
   idMax = 0;
+  /** The highest id that has a record of its own, which compaction keeps. */
+  recordedIdMax = 0;
   isNamed = false;
 }
 
@@ -85,6 +87,12 @@ export class RegistryState {
       case "context":
         this.contextNamed(record.context).isNamed = !record.isGone;
         return;
+      case "id-max": {
+        const context = this.contextNamed(record.context);
+        context.recordedIdMax = record.id;
+        context.idMax = Math.max(context.idMax, record.id);
+        return;
+      }
       case "no-op":
         return;
     }
@@ -114,6 +122,17 @@ export class RegistryState {
 
   idMax(context: string): number {
     return this.contexts.get(context)?.idMax ?? 0;
+  }
+
+  recordedIdMax(context: string): number {
+    return this.contexts.get(context)?.recordedIdMax ?? 0;
+  }
+
+  /** The records that keep those highest ids which only deleted records have, as other registries leave them. */
+  missingIdRecords(): RegistryRecord[] {
+    return [...this.contexts].flatMap(([context, { byId, idMax: id, recordedIdMax }]) =>
+      id > recordedIdMax && !byId.has(id) ? [{ type: "id-max", context, id }] : [],
+    );
   }
 
   /** The contexts that have subjects or were created, the default one first. */

@@ -124,4 +124,6 @@ export type RegistryRecord =
   | { readonly type: "subject-cleared"; readonly subject: string }
   | { readonly type: "association"; readonly id: AssociationId; readonly association: Association | null }
   | { readonly type: "context"; readonly context: string; readonly isGone: boolean }
+  /** The highest id that a context has ever used, for when no schema has it any more. */
+  | { readonly type: "id-max"; readonly context: string; readonly id: number }
   | { readonly type: "no-op" };

@@ -1,6 +1,6 @@
 // A registry in memory for tests. Requests go through the routes, and the records that they write are encoded, decoded and applied to the state.
 import { avroFormat, finish, type Schema, type SchemaFormat, type SchemaType } from "@blumfeld/schemas";
-import type { Registry, RegistryRules } from "../decisions/registry.ts";
+import { type Registry, type RegistryRules, writtenRecords } from "../decisions/registry.ts";
 import { isSteps } from "../decisions/steps.ts";
 import { readKeyRecord, writeKeyRecord } from "../keys/key-record.ts";
 import { KeyState } from "../keys/key-state.ts";
@@ -77,7 +77,7 @@ export class RegistryFixture {
       const call = new Call({ registry: this.registry, service, nowMs: 0, query, body, ...found });
       const work = found.route.handle(call);
       const { answer, records } = isSteps(work) ? finish(work) : work;
-      for (const record of records) {
+      for (const record of writtenRecords(this.registry, records)) {
         if (record.type === "kek" || record.type === "dek") {
           const { key, value } = writeKeyRecord(record);
           this.keys.apply(readKeyRecord(key, value, 0)!);
