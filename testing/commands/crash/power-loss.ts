@@ -1,6 +1,7 @@
 // Simulates power losses of a broker with group commit. The broker has a simulated disk, and clients use it through sockets. Every acknowledged record must
 // survive a power loss that drops or reorders all unsynced writes. Without group commit, the same losses do lose acknowledged records, which shows that the
 // simulated disk works.
+import { setTimeout as delay } from "node:timers/promises";
 import { type Disk, seededRandom } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
@@ -17,7 +18,6 @@ export interface PowerLossReport {
 
 const topicId = "AAAAAAAAAAAAAAAAAAAAAg";
 const producerCount = 8;
-const sessionMs = 60;
 
 export async function runPowerLosses(options: {
   readonly losses: number;
@@ -46,10 +46,15 @@ export async function runPowerLosses(options: {
     // The records that earlier brokers acknowledged have just been checked, so forget them. The next check is only for the records that this broker
     // acknowledges.
     acknowledged.clear();
-    if (life < options.losses) count += await produce(fixture, disk, life, 20 + random.below(400), acknowledged);
-    disk.crash({ writes: random.below(2) === 0 ? "all" : "any", names: random.below(2) === 0 ? "all" : "tail" });
+    const isLast = life === options.losses;
+    disk.stopAfter(isLast ? 0 : 20 + random.below(400));
+    const produced = isLast ? 0 : produce(fixture, life, acknowledged);
+    while (!disk.hasStopped) await delay(1);
     // After the simulated power loss, all file operations of this broker fail. It is stopped only to close its sockets, so its errors are ignored.
     await fixture.stop().catch(() => {});
+    fixture.network.destroyAll();
+    count += await produced;
+    disk.crash({ writes: random.below(2) === 0 ? "all" : "any", names: random.below(2) === 0 ? "all" : "tail" });
   }
   return { losses: options.losses, acknowledged: count, syncs, lost: lost.slice(0, 20) };
 }
@@ -62,20 +67,12 @@ function startOn(disk: Disk, isGroupCommit: boolean): Promise<BrokerFixture> {
   });
 }
 
-/** Sends records on several connections, one after another on each, until the disk stops. Returns how many were acknowledged. */
-async function produce(
-  fixture: BrokerFixture,
-  disk: FaultyDisk,
-  life: number,
-  operations: number,
-  acknowledged: Map<number, string>,
-): Promise<number> {
-  disk.stopAfter(operations);
-  const untilMs = performance.now() + sessionMs;
+/** Sends records on several connections, one after another on each, until the broker fails. Returns how many were acknowledged. */
+async function produce(fixture: BrokerFixture, life: number, acknowledged: Map<number, string>): Promise<number> {
   let count = 0;
   const one = async (producer: number): Promise<void> => {
     const client = await fixture.client();
-    for (let index = 0; performance.now() < untilMs && !disk.hasStopped; index++) {
+    for (let index = 0; ; index++) {
       const value = `life ${life} producer ${producer} record ${index}`;
       const builder = new RecordBatchBuilder();
       builder.append(1_700_000_000_000, `key ${producer}`, value);
