@@ -95,7 +95,7 @@ function utcMs(year: number, month: number, day: number): number {
 /**
  * The point in time at which clocks in the zone show `wallMs`. When clocks are set back, they show some times twice: then this is the first of the two points.
  */
-function fromWall(wallMs: number, zone: Zone): number {
+export function fromWall(wallMs: number, zone: Zone): number {
   const before = wallMs - zone.offsetMs(wallMs - dayMs);
   if (before + zone.offsetMs(before) === wallMs) return before;
   return wallMs - zone.offsetMs(wallMs + dayMs);
@@ -165,7 +165,7 @@ export function instantText(instant: Instant, zone: Zone, withOffset = false): s
   return `${date} ${time}${fraction}${withOffset ? offsetText(offsetMs) : ""}${era}`;
 }
 
-function offsetText(offsetMs: number): string {
+export function offsetText(offsetMs: number): string {
   const seconds = Math.abs(offsetMs) / 1000;
   const rest = seconds % 60 === 0 ? "" : `:${two(seconds % 60)}`;
   return `${offsetMs < 0 ? "-" : "+"}${two(Math.floor(seconds / 3600))}:${two(Math.floor(seconds / 60) % 60)}${rest}`;

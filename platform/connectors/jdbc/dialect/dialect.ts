@@ -5,6 +5,8 @@ import type { NameRules, TableName } from "../base/table-name.ts";
 
 /** A value as the connectors pass it to the database and get it from there. Numbers that JavaScript cannot hold exactly are bigints or text. */
 export type SqlValue = string | number | bigint | boolean | Buffer | null;
+/** A parameter of a statement. An instant is for a column that the database converts from the session's time zone. */
+export type SqlParameter = SqlValue | Instant;
 
 /** The kinds of values that a column may have. Types that are not in this list, such as intervals, are read as strings. */
 export type ColumnKind =
@@ -40,6 +42,24 @@ export interface Column {
   readonly isKey: boolean;
   /** Whether the database itself generates the column's values, as for an auto-increment column. */
   readonly isGenerated: boolean;
+  /** Whether the database computes the column from other columns, so that it cannot be written. */
+  readonly isComputed?: boolean;
+  /** Whether an INSERT may set the column only with OVERRIDING SYSTEM VALUE. */
+  readonly needsOverride?: boolean;
+  /** Whether the column holds points in time, or times with an offset, and not what a clock shows. */
+  readonly hasZone?: boolean;
+  /** For an array: the kind of its elements. The precision and `hasZone` are theirs too. */
+  readonly elementKind?: ColumnKind;
+}
+
+/** What a table has beside its columns. */
+export interface TableFacts {
+  /** The number of unique indexes, including the primary key. */
+  readonly uniqueCount: number;
+  /** Whether it is an ordinary table without triggers, rules and foreign keys, so that a write affects only its row. */
+  readonly isPlain: boolean;
+  /** Whether row-level security may hide rows from this user. */
+  readonly hidesRows: boolean;
 }
 
 export interface FoundTable extends TableName {
@@ -63,34 +83,60 @@ export interface Dialect extends NameRules {
   readonly parametersMax: number;
   /** The most digits of a decimal number that the database keeps exactly; null if it keeps all. */
   readonly decimalDigitsMax: number | null;
-  /** Returns SQL's placeholder for the parameter with this index, counted from 0. `kind`: the kind of the column with which the parameter is compared. */
-  parameter(index: number, kind?: ColumnKind): string;
+  /** The most digits after the point that a decimal column may have; null if there is no limit that matters. */
+  readonly decimalScaleMax: number | null;
+  /** The last year of a calendar that starts with the year 0. Null if there are years BC and infinity too. */
+  readonly yearMax: number | null;
+  /** Those of NaN, Infinity and -Infinity that the database can store. */
+  readonly specialFloats: readonly number[];
+  /** Whether one upsert may write the same row several times. */
+  readonly canRepeatKeys: boolean;
+  /** The statement that checks deferred constraints before the commit; null if there is none. */
+  readonly checkDeferred: string | null;
+  /** Shortens the name of a column to the length that the database allows. */
+  shortName(name: string): string;
+  /** Returns SQL's placeholder for the parameter with this index, counted from 0. `compared`: the column with which the parameter is compared. */
+  parameter(index: number, compared?: Pick<Column, "kind"> & Partial<Column>): string;
   /**
    * Returns the SQL expression that a query must compare instead of the timestamp column `sql`. In SQLite such a column may contain texts and numbers, and the
    * expression converts both to one form. `instantParameter` returns the parameter to compare it with.
    */
   instantExpression(sql: string): string;
   instantParameter(index: number): string;
-  instantValue(instant: Instant, zone: Zone, column: Column | null): SqlValue;
-  /** Returns the end of an INSERT statement, which makes the statement overwrite a row that has the same key. The names of the columns are given in quotes. */
-  upsertEnd(keys: readonly string[], others: readonly string[]): string;
+  instantValue(instant: Instant, zone: Zone, column: Column | null): SqlParameter;
+  /**
+   * Returns the end of an INSERT statement, which makes the statement overwrite a row that has the same key.
+   * The names of the columns are given in quotes.
+   * `checksKey`: the statement must fail if the row that is in the way has another key.
+   */
+  upsertEnd(keys: readonly string[], others: readonly string[], checksKey: boolean): string;
   /** The database's type for a new column with values of this schema; null if the database has none. */
   columnType(schema: Schema, isKey: boolean): string | null;
   /** Returns the SQL statements that add columns to a table. Each of the `definitions` describes a column as in CREATE TABLE. */
   addColumns(table: string, definitions: readonly string[]): readonly string[];
-  connect(): Promise<Session>;
+  /**
+   * Opens a session. For a source or a sink, `now()` and the like have the server's time zone where the Java drivers
+   * leave it so, and a sink has it always. Other sessions are in UTC.
+   */
+  connect(purpose?: Purpose): Promise<Session>;
 }
+
+export type Purpose = "source" | "sink";
 
 export interface Session {
   tables(search: TableSearch): Promise<readonly FoundTable[]>;
   /** Returns the columns of a table; null if there is no such table. `quoted`: the table's name as SQL statements contain it. */
   columns(table: TableName, quoted: string): Promise<readonly Column[] | null>;
+  /** Describes a table that exists. Without this method, the sink assumes that the order of all rows matters. */
+  facts?(table: TableName, quoted: string): Promise<TableFacts>;
+  /** The collation under which different strings are different keys. Only for databases where the default is not. */
+  keyCollation?(): Promise<string>;
   /** Returns the current time of the database's clock. */
   now(): Promise<Instant>;
   /** Runs a statement that returns no rows. Resolves with the number of rows that it changed. */
-  run(sql: string, values?: readonly SqlValue[]): Promise<number>;
+  run(sql: string, values?: readonly SqlParameter[]): Promise<number>;
   /** Runs a query. Rows are read as they are needed, so that a large table does not have to fit into memory. */
-  open(sql: string, values: readonly SqlValue[]): Promise<Cursor>;
+  open(sql: string, values: readonly SqlParameter[]): Promise<Cursor>;
   close(): Promise<void>;
 }
 

@@ -1,8 +1,9 @@
 // The SQL dialect of MySQL and MariaDB. Statements are prepared by the server, so that values never become part of the SQL.
 import type { Readable } from "node:stream";
 import type { Schema } from "@blumfeld/connect";
-import type { Connection, ConnectionOptions, FieldPacket, QueryError, ResultSetHeader } from "mysql2";
-import { type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
+import type { Connection, FieldPacket, QueryError, ResultSetHeader } from "mysql2";
+import { type Instant, instantOf, instantText, offsetText, parseInstant, utc, type Zone } from "../base/instant.ts";
+import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { TableName } from "../base/table-name.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import {
@@ -13,13 +14,14 @@ import {
   type Dialect,
   type FoundTable,
   isLike,
-  isNetworkError,
-  type Refusal,
   type Session,
+  type SqlParameter,
   type SqlValue,
+  type TableFacts,
   type TableSearch,
 } from "./dialect.ts";
-import { logicalName, tlsChoices } from "./shared.ts";
+import { openConnection, query, refused } from "./mysql-client.ts";
+import { logicalName } from "./shared.ts";
 
 export function mysql(url: DatabaseUrl): Dialect {
   return {
@@ -29,23 +31,47 @@ export function mysql(url: DatabaseUrl): Dialect {
     qualifier: "catalog",
     parametersMax: 65_535,
     decimalDigitsMax: null,
-    // Without this cast, MySQL would compare a large number as a float, and lose its last digits.
-    parameter: (_index, kind) => (kind === "int64" ? "CAST(? AS SIGNED)" : "?"),
+    decimalScaleMax,
+    yearMax: 9999,
+    specialFloats: [],
+    canRepeatKeys: true,
+    checkDeferred: null,
+    shortName: (name) => name.slice(0, 64),
+    parameter: (_index, compared) => (compared === undefined ? "?" : comparedParameter(compared)),
     instantExpression: (sql) => sql,
     instantParameter: () => "?",
-    // The session's time zone is UTC, and applies to TIMESTAMP only. Every other column holds what a clock in `db.timezone` shows.
+    // The session's time zone applies to TIMESTAMP only. Every other column holds what a clock in `db.timezone` shows.
     instantValue: (instant, zone, column) =>
-      instantText(instant, column?.typeName.startsWith("timestamp") ? utc : zone),
-    upsertEnd(keys, others) {
-      const names = others.length === 0 ? keys.slice(0, 1) : others;
-      return `ON DUPLICATE KEY UPDATE ${names.map((name) => `${name} = VALUES(${name})`).join(", ")}`;
+      column?.typeName.startsWith("timestamp") ? instant : instantText(instant, zone),
+    upsertEnd(keys, others, checksKey) {
+      const set = others.map((name) => `${name} = VALUES(${name})`);
+      const isSame = keys.map((name) => `${name} <=> VALUES(${name})`).join(" AND ");
+      if (checksKey) set.unshift(`${keys[0]} = IF(${isSame}, ${keys[0]}, ${failure})`);
+      return `ON DUPLICATE KEY UPDATE ${set.join(", ") || `${keys[0]} = VALUES(${keys[0]})`}`;
     },
     columnType,
     addColumns: (table, definitions) => [
       `ALTER TABLE ${table} ${definitions.map((definition) => `ADD COLUMN ${definition}`).join(", ")}`,
     ],
-    connect: () => connect(url),
+    async connect(purpose) {
+      const { connection, serverZone } = await openConnection(url);
+      return new MysqlSession(connection, url, purpose === undefined ? "+00:00" : serverZone);
+    },
   };
+}
+
+/**
+ * ON DUPLICATE KEY UPDATE changes the row that has the same value in any unique index, even if its key is another. An
+ * upsert then evaluates this expression, which fails with the error `severalRows`.
+ */
+const failure = "(SELECT NULL UNION ALL SELECT NULL)";
+const severalRows = 1242;
+
+/** Without these casts, MySQL would compare large numbers as floats and lose their last digits, and bits as digits. */
+function comparedParameter({ kind, scale, typeName = "" }: Partial<Column>): string {
+  if (kind === "int64") return typeName.includes("unsigned") ? "CAST(? AS UNSIGNED)" : "CAST(? AS SIGNED)";
+  if (kind === "decimal") return `CAST(? AS DECIMAL(65,${scale ?? 0}))`;
+  return typeName.startsWith("bit") ? "CAST(CONV(HEX(?), 16, 10) AS UNSIGNED)" : "?";
 }
 
 const columnTypes = {
@@ -65,9 +91,32 @@ const columnTypes = {
 /** How many digits a decimal may have after the decimal point: in MySQL 30, in MariaDB 38. The smaller number is used for both. */
 const decimalScaleMax = 30;
 
+const meantTypes: Partial<Record<MeaningKind, string>> = {
+  day: "DATE",
+  timestamp: "DATETIME(6)",
+  zonedTimestamp: "DATETIME(6)",
+  time: "TIME(6)",
+  zonedTime: "TIME(6)",
+  year: "YEAR",
+  variableDecimal: `DECIMAL(65,${decimalScaleMax})`,
+  point: "POINT",
+  shape: "GEOMETRY",
+  uuid: "CHAR(36) CHARACTER SET utf8mb4",
+};
+
 function columnType(schema: Schema, isKey: boolean): string | null {
+  const kind = meaningOf(schema)?.kind;
+  if (kind === "bits") {
+    const count = bitCountOf(schema);
+    if (count !== null && count <= 64) return `BIT(${count})`;
+    return isKey ? "VARCHAR(256) CHARACTER SET utf8mb4" : columnTypes.string;
+  }
+  if (kind === "json" && !isKey) return "JSON";
+  const meant = kind === undefined ? undefined : meantTypes[kind];
+  if (meant !== undefined) return meant;
   const logical = logicalName(schema);
-  if (logical === "decimal") return `DECIMAL(65,${Math.min(Number(schema.parameters?.scale ?? 0), decimalScaleMax)})`;
+  if (logical === "decimal")
+    return `DECIMAL(65,${Math.max(0, Math.min(Number(schema.parameters?.scale ?? 0), decimalScaleMax))})`;
   if (logical !== null) return { date: "DATE", time: "TIME(3)", timestamp: "DATETIME(3)" }[logical];
   // MySQL allows a column in a key only if its length is bounded.
   if (isKey && schema.type === "string") return "VARCHAR(256) CHARACTER SET utf8mb4";
@@ -148,88 +197,17 @@ function columnOf(field: FieldPacket): Column {
   };
 }
 
-async function connect(url: DatabaseUrl): Promise<Session> {
-  const driver = await import("mysql2");
-  const { createConnection } = driver.default ?? driver;
-  let failure: unknown;
-  for (const { host, port } of url.hosts)
-    for (const tls of tlsChoices(tlsModeOf(url), url.parameters.get("serverSslCert"))) {
-      const ssl = tls === false ? {} : { ssl: tls as NonNullable<Exclude<ConnectionOptions["ssl"], string>> };
-      const connection = createConnection({ ...connectionOptions(url), ...ssl, host, port });
-      // When a connection is lost, the driver emits `error` and also rejects the running call (or the next one, if none is running). Without a listener for
-      // `error`, Node.js would end the process.
-      connection.on("error", () => {});
-      const session = new MysqlSession(connection, url);
-      try {
-        await session.run("SET time_zone = '+00:00'");
-        return session;
-      } catch (error) {
-        failure = error;
-        connection.destroy();
-        const { code = "" } = (error as DatabaseError).cause as { readonly code?: string };
-        if (!/^HANDSHAKE_(NO_)?SSL/.test(code)) break;
-      }
-    }
-  throw failure;
-}
-
-/** The TLS mode in the URL. Without one, it is the default of the JDBC driver that the URL names. */
-function tlsModeOf({ address, parameters }: DatabaseUrl): string {
-  const mode = parameters.get("sslMode");
-  if (mode !== undefined) return mode;
-  if (parameters.get("useSSL") === "true" || parameters.get("requireSSL") === "true")
-    return parameters.get("verifyServerCertificate") === "true" ? "verify-ca" : "required";
-  return address.startsWith("mariadb:") || parameters.get("useSSL") === "false" ? "disabled" : "preferred";
-}
-
-function connectionOptions({ database, parameters }: DatabaseUrl): ConnectionOptions {
-  return {
-    user: parameters.get("user") ?? "root",
-    password: parameters.get("password") ?? "",
-    ...(database === "" ? {} : { database }),
-    connectTimeout: Number(parameters.get("connectTimeout") ?? 10_000),
-    allowPublicKeyRetrieval: parameters.get("allowPublicKeyRetrieval") === "true",
-    charset: "utf8mb4",
-    rowsAsArray: true,
-    supportBigNumbers: true,
-    bigNumberStrings: true,
-    dateStrings: true,
-    jsonStrings: true,
-    // An INSERT of two rows is another statement than an INSERT of three, so there may be very many. Only the newest 32 stay prepared in the server.
-    maxPreparedStatements: 32,
-  } as ConnectionOptions;
-}
-
-/**
- * The error numbers after which the same statement may work in a moment: a full disk or table, too many connections, shutdown, lock wait timeout, deadlock,
- * killed, read-only while a replica takes over, idle for too long.
- */
-const awayNumbers = new Set([1021, 1040, 1053, 1114, 1205, 1213, 1290, 1836, 1927, 4031]);
-/**
- * These error numbers mean that the database has refused a value, although their SQLSTATE does not show it: no default, wrong value, out of range, cut off, a
- * failed CHECK.
- */
-const dataNumbers = new Set([1264, 1265, 1292, 1364, 1366, 1406, 3819, 4025]);
-
-/** The driver's error codes for logins that fail again and again until the user changes the settings. */
-const loginCodes = /^(HANDSHAKE_NO_SSL|HANDSHAKE_INSECURE|AUTH_SWITCH|PUBLIC_KEY|MYSQL_CLEAR_PASSWORD)_/;
-const keyMessage =
-  "the server takes this user's password only over TLS; set sslMode=REQUIRED in connection.url, or allowPublicKeyRetrieval=true if nobody can change what is on the way";
-
-function refused(error: unknown, { address }: DatabaseUrl): DatabaseError {
-  const { code = "", errno = 0, fatal, sqlState = "" } = error as QueryError & { sqlState?: string };
-  const message = code === "PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED" ? keyMessage : (error as Error).message;
-  const isLost = isNetworkError(error) || (sqlState === "" && /closed state|Connection lost/i.test(message));
-  const isFatal = fatal === true && sqlState === "" && !loginCodes.test(code);
-  let refusal: Refusal = "statement";
-  if (isLost || awayNumbers.has(errno) || isFatal) refusal = "away";
-  else if (/^2[23]/.test(sqlState) || dataNumbers.has(errno)) refusal = "data";
-  return new DatabaseError(refusal, `${address}: ${message}${errno > 0 ? ` (error ${errno})` : ""}`, error);
-}
-
 const columnsQuery = `
 SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, IS_NULLABLE, COLUMN_KEY, EXTRA, COALESCE(NUMERIC_PRECISION, DATETIME_PRECISION, 0), COALESCE(NUMERIC_SCALE, 0)
 FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = COALESCE(?, DATABASE()) AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION`;
+const factsQuery = `
+SELECT (SELECT COUNT(DISTINCT INDEX_NAME) FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND NON_UNIQUE = 0),
+  (SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND TABLE_TYPE <> 'BASE TABLE')
+  + (SELECT COUNT(*) FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ? AND EVENT_OBJECT_TABLE = ?)
+  + (SELECT COUNT(REFERENCED_TABLE_NAME) FROM information_schema.KEY_COLUMN_USAGE WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?)`;
+/** Binary collations, the best first. The last one takes strings that differ in spaces at their end for equal. */
+const keyCollations = ["utf8mb4_nopad_bin", "utf8mb4_0900_bin", "utf8mb4_bin"];
+const quarterMs = 900_000;
 const typesOfTables: Readonly<Record<string, string>> = { "BASE TABLE": "TABLE", "SYSTEM VIEW": "SYSTEM VIEW" };
 const systemCatalogs = new Set(["information_schema", "mysql", "performance_schema", "sys"]);
 
@@ -238,18 +216,47 @@ const charactersBeyondNames = /[\u{10000}-\u{10ffff}]/u;
 class MysqlSession implements Session {
   readonly #connection: Connection;
   readonly #url: DatabaseUrl;
+  readonly #serverZone: string;
+  #zone: Zone = utc;
+  /** The quarter of an hour in which `#zone` was set. Time zones change their offsets only between quarters. */
+  #quarter = Number.NaN;
 
-  constructor(connection: Connection, url: DatabaseUrl) {
+  constructor(connection: Connection, url: DatabaseUrl, serverZone: string) {
     this.#connection = connection;
     this.#url = url;
+    this.#serverZone = serverZone;
   }
 
-  #execute<Result>(sql: string, values: readonly SqlValue[]): Promise<Result> {
+  #execute<Result>(sql: string, values: SqlValue[]): Promise<Result> {
     return new Promise((resolve, reject) => {
-      this.#connection.execute(sql, [...values], (error: QueryError | null, result: unknown) =>
-        error === null || error === undefined ? resolve(result as Result) : reject(refused(error, this.#url)),
-      );
+      this.#connection.execute(sql, values, (error: QueryError | null, result: unknown) => {
+        if (error === null || error === undefined) return resolve(result as Result);
+        if (error.errno !== severalRows || !sql.includes(failure)) return reject(refused(error, this.#url));
+        const message = `${this.#url.address}: a row with another key has the same value in a unique column`;
+        reject(new DatabaseError("data", message, error));
+      });
     });
+  }
+
+  /**
+   * Sets the session's time zone to the offset that the server's zone has now, and returns the parameters in that zone.
+   * So `now()` is what the server's other clients get. In the zone itself, a TIMESTAMP in the hour that is repeated at
+   * the end of daylight saving time could be neither written nor read exactly.
+   */
+  async #inZone(values: readonly SqlParameter[]): Promise<SqlValue[]> {
+    const quarter = Math.floor(Date.now() / quarterMs);
+    if (quarter !== this.#quarter) {
+      const ask = "SELECT TIMESTAMPDIFF(MINUTE, UTC_TIMESTAMP(), CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', ?))";
+      const minutes = Number((await this.#execute<string[][]>(ask, [this.#serverZone]))[0]![0]);
+      // MariaDB takes no offset beyond 13 hours.
+      const offsetMs = Math.abs(minutes) <= 13 * 60 ? minutes * 60_000 : 0;
+      await query(this.#connection, `SET time_zone = '${offsetText(offsetMs)}'`, this.#url);
+      this.#zone = { name: offsetText(offsetMs), offsetMs: () => offsetMs };
+      this.#quarter = quarter;
+    }
+    return values.map((value) =>
+      typeof value !== "object" || value === null || Buffer.isBuffer(value) ? value : instantText(value, this.#zone),
+    );
   }
 
   async tables(search: TableSearch): Promise<FoundTable[]> {
@@ -284,7 +291,20 @@ class MysqlSession implements Session {
       isNullable: isNullable === "YES",
       isKey: key === "PRI",
       isGenerated: /auto_increment/i.test(extra!),
+      isComputed: /(VIRTUAL|STORED) GENERATED/i.test(extra!),
+      hasZone: type === "timestamp",
     }));
+  }
+
+  async facts({ catalog, name }: TableName): Promise<TableFacts> {
+    const values = [1, 2, 3, 4].flatMap(() => [catalog ?? this.#url.database, name]);
+    const [uniqueCount, others] = (await this.#execute<string[][]>(factsQuery, values))[0]!;
+    return { uniqueCount: Number(uniqueCount), isPlain: Number(others) === 0, hidesRows: false };
+  }
+
+  async keyCollation(): Promise<string> {
+    const found = await this.#execute<string[][]>("SELECT COLLATION_NAME FROM information_schema.COLLATIONS", []);
+    return keyCollations.find((name) => found.flat().includes(name)) ?? "utf8mb4_bin";
   }
 
   async now(): Promise<Instant> {
@@ -292,24 +312,22 @@ class MysqlSession implements Session {
     return parseInstant(rows[0]![0]!, utc) ?? instantOf(Date.now());
   }
 
-  async run(sql: string, values: readonly SqlValue[] = []): Promise<number> {
-    // Statements without parameters are sent as text: not every version of MySQL and MariaDB can prepare those that begin or end a transaction.
+  async run(sql: string, given: readonly SqlParameter[] = []): Promise<number> {
+    const values = await this.#inZone(given);
     if (values.length > 0) return (await this.#execute<ResultSetHeader>(sql, values)).affectedRows ?? 0;
-    return new Promise((resolve, reject) => {
-      this.#connection.query(sql, (error: QueryError | null, result: unknown) =>
-        error === null || error === undefined
-          ? resolve((result as ResultSetHeader).affectedRows ?? 0)
-          : reject(refused(error, this.#url)),
-      );
-    });
+    // Statements without parameters are sent as text: not every version of MySQL and MariaDB can prepare those that
+    // begin or end a transaction. In MariaDB's SQL mode ORACLE, BEGIN starts a block of statements.
+    const text = sql === "BEGIN" ? "START TRANSACTION" : sql;
+    return (await query<ResultSetHeader>(this.#connection, text, this.#url)).affectedRows ?? 0;
   }
 
-  open(sql: string, values: readonly SqlValue[]): Promise<Cursor> {
+  async open(sql: string, given: readonly SqlParameter[]): Promise<Cursor> {
+    const values = await this.#inZone(given);
     return new Promise((resolve, reject) => {
-      const command = this.#connection.execute(sql, [...values]);
+      const command = this.#connection.execute(sql, values);
       const stream = command.stream({ highWaterMark: 1000 });
       command.once("fields", (fields: FieldPacket[]) =>
-        resolve(new MysqlCursor(fields.map(columnOf), stream, this.#connection, this.#url)),
+        resolve(new MysqlCursor(fields.map(columnOf), stream, this.#connection, this.#url, this.#zone)),
       );
       stream.once("error", (error) => reject(refused(error, this.#url)));
     });
@@ -325,10 +343,15 @@ class MysqlCursor implements Cursor {
   readonly #rows: AsyncIterator<SqlValue[]>;
   readonly #connection: Connection;
   readonly #url: DatabaseUrl;
+  readonly #zone: Zone;
   #isAtEnd = false;
 
-  constructor(columns: readonly Column[], stream: Readable, connection: Connection, url: DatabaseUrl) {
-    this.columns = columns;
+  constructor(columns: readonly Column[], stream: Readable, connection: Connection, url: DatabaseUrl, zone: Zone) {
+    // Where zero dates become null, every column for dates may be null.
+    const isDate = ({ kind }: Column): boolean => kind === "date" || kind === "timestamp";
+    const makesNull = zeroDatesOf(url) === "converttonull";
+    this.columns = columns.map((column) => (makesNull && isDate(column) ? { ...column, isNullable: true } : column));
+    this.#zone = zone;
     this.#rows = stream[Symbol.asyncIterator]();
     this.#connection = connection;
     this.#url = url;
@@ -346,7 +369,7 @@ class MysqlCursor implements Cursor {
       throw refused(error, this.#url);
     }
     for (const [index, column] of this.columns.entries()) {
-      const convert = conversionFor(column);
+      const convert = conversionFor(column, this.#zone, zeroDatesOf(this.#url));
       if (convert !== null) for (const row of rows) row[index] = convert(row[index]!);
     }
     return rows;
@@ -358,18 +381,29 @@ class MysqlCursor implements Cursor {
   }
 }
 
+const zeroDatesOf = ({ parameters }: DatabaseUrl): string =>
+  (parameters.get("zeroDateTimeBehavior") ?? "").toLowerCase().replaceAll("_", "");
+
 /**
  * Returns a function that converts the values of the MySQL driver for this column to the form that other databases' values have. Null if they need no
  * conversion.
  */
-function conversionFor({ isNullable, kind, typeName }: Column): ((value: SqlValue) => SqlValue) | null {
+function conversionFor(
+  { isNullable, kind, typeName }: Column,
+  zone: Zone,
+  zeroDates: string,
+): ((value: SqlValue) => SqlValue) | null {
   if (typeName === "bit" && kind === "int8") return (bits) => (bits as Buffer | null)?.[0] ?? null;
   if (typeName === "year") return (year) => (year === null ? null : `${String(year).padStart(4, "0")}-01-01`);
   // MySQL's driver returns a geometry value as a JavaScript object, so it is converted to JSON text.
   if (typeName === "geometry") return (shape) => (shape === null ? null : JSON.stringify(shape));
   if (kind !== "timestamp" && kind !== "date") return null;
-  // MySQL writes 0000-00-00 where a date is missing. No calendar has this day, so the value becomes null if the column may be null.
-  const isNone = (text: SqlValue): boolean => text === null || (isNullable && String(text).startsWith("0000-00-00"));
-  const zone = typeName === "timestamp" ? "+00" : "";
-  return (text) => (isNone(text) ? null : `${text}${zone}`);
+  const offset = typeName === "timestamp" ? zone.name : "";
+  return (text) => {
+    if (text === null) return null;
+    if (!String(text).startsWith("0000-00-00")) return `${text}${offset}`;
+    // MySQL writes this where a date is missing. No calendar has the day, so the value is refused later if it stays.
+    if (zeroDates === "round") return "0001-01-01";
+    return isNullable && zeroDates !== "exception" ? null : text;
+  };
 }

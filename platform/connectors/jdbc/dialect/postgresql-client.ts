@@ -1,7 +1,10 @@
 // Connections to PostgreSQL, for all connectors that use it.
+import { createPrivateKey } from "node:crypto";
+import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import type { Client, ClientConfig } from "pg";
 import type { DatabaseUrl } from "../base/url.ts";
+import { isOn } from "../base/url-parameters.ts";
 import { DatabaseError, isNetworkError, messageOf, type Refusal } from "./dialect.ts";
 import { tlsChoices } from "./shared.ts";
 
@@ -12,15 +15,37 @@ export interface ClientChoices {
   readonly tls?: ConnectionOptions;
 }
 
-/** Connects to the first of the URL's servers that answers. All values come as the texts that PostgreSQL sends. Throws a DatabaseError. */
-export async function openClient(url: DatabaseUrl, { options, tls }: ClientChoices = {}): Promise<Client> {
+/**
+ * Connects to the first of the URL's servers that answers and is of the kind that `targetServerType` asks for. All values
+ * come as the texts that PostgreSQL sends. Throws a DatabaseError.
+ */
+export async function openClient(url: DatabaseUrl, choices: ClientChoices = {}): Promise<Client> {
+  const target = url.parameters.get("targetServerType") ?? "any";
+  if (/^any$/i.test(target)) return openFirst(url, choices);
+  const wanted = /secondary|slave/i.test(target) ? "on" : "off";
+  let failure: unknown;
+  for (const host of url.hosts) {
+    let client: Client | undefined;
+    try {
+      client = await openFirst({ ...url, hosts: [host] }, choices);
+      const { rows } = await client.query<{ transaction_read_only: string }>("SHOW transaction_read_only");
+      if (rows[0]!.transaction_read_only === wanted) return client;
+      failure = new DatabaseError("away", `${url.address}: no server fits targetServerType=${target}`, null);
+    } catch (error) {
+      failure = error;
+    }
+    await client?.end().catch(() => {});
+  }
+  if (/^prefer/i.test(target)) return openFirst(url, choices);
+  throw refused(failure, url);
+}
+
+async function openFirst(url: DatabaseUrl, { options, tls }: ClientChoices): Promise<Client> {
   const { default: pg } = await import("pg");
-  const { parameters } = url;
-  const mode = parameters.get("sslmode") ?? (parameters.get("ssl") === "true" ? "verify-full" : "prefer");
   let failure: unknown;
   for (const { host, port } of url.hosts)
-    for (const ssl of tlsChoices(mode, parameters.get("sslrootcert"))) {
-      const secured = ssl === false ? ssl : { ...ssl, ...tls };
+    for (const ssl of tlsChoices(tlsModeOf(url), url.parameters.get("sslrootcert"))) {
+      const secured = ssl === false ? ssl : { ...ssl, ...clientCertificate(url), ...tls };
       const client = new pg.Client({ ...clientOptions(url), ...options, ssl: secured, host, port });
       // When a connection is lost, the driver emits `error` and also rejects the running call (or the next one, if none is running). Without a listener for
       // `error`, Node.js would end the process.
@@ -37,6 +62,28 @@ export async function openClient(url: DatabaseUrl, { options, tls }: ClientChoic
   throw refused(failure, url);
 }
 
+function tlsModeOf({ parameters }: DatabaseUrl): string {
+  const isTrusting = /NonValidatingFactory$/i.test(parameters.get("sslfactory") ?? "");
+  return (
+    parameters.get("sslmode") ?? (!isOn(parameters.get("ssl")) ? "prefer" : isTrusting ? "require" : "verify-full")
+  );
+}
+
+/** Reads the client's certificate and key. The key may be PEM, or PKCS 8 in DER as for Java's driver, or PKCS 12. */
+function clientCertificate({ parameters }: DatabaseUrl): ConnectionOptions {
+  const [certificate, file, passphrase] = ["sslcert", "sslkey", "sslpassword"].map((name) => parameters.get(name));
+  if (!file) return {};
+  const bytes = readFileSync(file);
+  const secret = passphrase === undefined ? {} : { passphrase };
+  if (/\.(p12|pfx)$/i.test(file)) return { pfx: bytes, ...secret };
+  const format = bytes.includes("-----BEGIN") ? "pem" : "der";
+  const key = createPrivateKey({ key: bytes, format, type: "pkcs8", ...secret }).export({
+    format: "pem",
+    type: "pkcs8",
+  });
+  return { key, ...(certificate ? { cert: readFileSync(certificate) } : {}) };
+}
+
 /**
  * Whether a connection without TLS may succeed after this error. That is so if the server has no TLS, if Node.js cannot use the server's TLS, or if the
  * server's pg_hba.conf excludes connections with TLS (28000).
@@ -49,7 +96,10 @@ function isTlsRefused(error: unknown): boolean {
 function clientOptions({ database, parameters }: DatabaseUrl): ClientConfig {
   const seconds = Number(parameters.get("connectTimeout") ?? parameters.get("loginTimeout") ?? 10);
   const schemas = parameters.get("currentSchema");
-  const options = [parameters.get("options"), schemas === undefined ? undefined : `-c search_path=${schemas}`];
+  const options = [
+    parameters.get("options"),
+    schemas === undefined ? undefined : `-c search_path=${schemas.replace(/[\s\\]/g, "\\$&")}`,
+  ];
   const user = parameters.get("user");
   const password = parameters.get("password");
   return {
@@ -59,6 +109,7 @@ function clientOptions({ database, parameters }: DatabaseUrl): ClientConfig {
     database: database === "" ? (user ?? "postgres") : database,
     application_name: parameters.get("ApplicationName") ?? "blumfeld",
     connectionTimeoutMillis: seconds * 1000,
+    query_timeout: Number(parameters.get("socketTimeout") ?? 0) * 1000,
     // Without keep-alive, a query would wait for ever for a server that has vanished without closing the connection.
     keepAlive: true,
     keepAliveInitialDelayMillis: 10_000,
@@ -69,21 +120,25 @@ function clientOptions({ database, parameters }: DatabaseUrl): ClientConfig {
 }
 
 /** Classes of SQLSTATE after which the same statement may succeed in a moment: connection, resources, operator intervention, transaction rollback. */
-const awayStates = /^(08|53|57P|40|55P03|25006)/;
+const awayStates = /^(08|53|57P|40|55P03|25006|25P0[34])/;
 /**
  * Classes of SQLSTATE for refused data. After such an error, the records are written one by one. Class 21 is included because PostgreSQL refuses a statement
  * that upserts the same row twice, for example for the keys 1.0 and 1.00 of a decimal. One by one, it accepts both records.
+ * The others are errors of triggers, a value that is too large for an index, and the CHECK OPTION of a view.
  */
-const dataStates = /^(21|22|23)/;
+const dataStates = /^(21|22|23|27|09|2F|38|44|54000|P0)/;
+/** The server's functions that raise a trigger's own error and a refusal by row-level security, with any SQLSTATE. */
+const dataRoutines = /^(exec_stmt_raise|ExecWithCheckOptions)$/;
 
 /** Makes the error that is thrown when a statement or a connection has failed. The error names the database's address. */
 export function refused(error: unknown, { address }: DatabaseUrl): DatabaseError {
   if (error instanceof DatabaseError) return error;
   const state = (error as { code?: string }).code ?? "";
   // The message about a refused value or statement may quote any word, such as the name of a column `timeout`. So its words say nothing about the connection.
-  const isAboutText = dataStates.test(state) || state.startsWith("42");
+  const isData = dataStates.test(state) || dataRoutines.test((error as { routine?: string }).routine ?? "");
+  const isAboutText = isData || state.startsWith("42");
   const isLost = !isAboutText && (isNetworkError(error) || /terminated|not queryable|timeout/i.test(messageOf(error)));
-  const refusal: Refusal = awayStates.test(state) || isLost ? "away" : dataStates.test(state) ? "data" : "statement";
+  const refusal: Refusal = awayStates.test(state) || isLost ? "away" : isData ? "data" : "statement";
   const detail = (error as { detail?: string }).detail;
   const text = detail === undefined ? messageOf(error) : `${messageOf(error)}. ${detail}`;
   return new DatabaseError(refusal, `${address}: ${text}${/^\w{5}$/.test(state) ? ` (SQLSTATE ${state})` : ""}`, error);

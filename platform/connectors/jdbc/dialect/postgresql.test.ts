@@ -17,7 +17,9 @@ vi.mock("pg", () => {
       if (this.#hasTls) throw Object.assign(new Error(message), { code: "28000" });
     }
     on(): void {}
-    async query(): Promise<void> {}
+    async query(): Promise<object> {
+      return { rows: [] };
+    }
     async end(): Promise<void> {}
   }
   return { default: { Client } };

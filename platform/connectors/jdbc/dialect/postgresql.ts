@@ -2,6 +2,7 @@
 import type { Schema } from "@blumfeld/connect";
 import type { Client, FieldDef } from "pg";
 import { dateText, type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
+import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import {
   type Column,
@@ -10,8 +11,11 @@ import {
   type Dialect,
   type FoundTable,
   isLike,
+  type Purpose,
   type Session,
+  type SqlParameter,
   type SqlValue,
+  type TableFacts,
   type TableSearch,
 } from "./dialect.ts";
 import { openClient, refused } from "./postgresql-client.ts";
@@ -25,6 +29,13 @@ export function postgresql(url: DatabaseUrl): Dialect {
     qualifier: "schema",
     parametersMax: 65_535,
     decimalDigitsMax: null,
+    decimalScaleMax: null,
+    yearMax: null,
+    specialFloats: [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
+    canRepeatKeys: false,
+    checkDeferred: "SET CONSTRAINTS ALL IMMEDIATE",
+    // A name has at most 63 bytes. The server cuts it off after the last character that fits.
+    shortName: (name) => name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(63)).read),
     parameter: (index) => `$${index + 1}`,
     instantExpression: (sql) => sql,
     instantParameter: (index) => `$${index + 1}`,
@@ -39,7 +50,7 @@ export function postgresql(url: DatabaseUrl): Dialect {
     addColumns: (table, definitions) => [
       `ALTER TABLE ${table} ${definitions.map((definition) => `ADD ${definition}`).join(", ")}`,
     ],
-    connect: () => connect(url),
+    connect: (purpose) => connect(url, purpose),
   };
 }
 
@@ -58,11 +69,33 @@ const columnTypes = {
 } as const;
 const logicalTypes = { decimal: "DECIMAL", date: "DATE", time: "TIME", timestamp: "TIMESTAMP" } as const;
 
-function columnType(schema: Schema): string | null {
+/** Types of extensions are not among these, because a database may lack them. */
+const meantTypes: Partial<Record<MeaningKind, string>> = {
+  day: "DATE",
+  timestamp: "TIMESTAMP",
+  zonedTimestamp: "TIMESTAMPTZ",
+  time: "TIME",
+  zonedTime: "TIMETZ",
+  duration: "INTERVAL",
+  interval: "INTERVAL",
+  variableDecimal: "DECIMAL",
+  point: "POINT",
+  uuid: "UUID",
+  xml: "XML",
+  tsvector: "TSVECTOR",
+};
+
+function columnType(schema: Schema, isKey: boolean): string | null {
+  const kind = meaningOf(schema)?.kind;
+  if (kind === "bits") return bitCountOf(schema) === null ? "VARBIT" : `BIT(${bitCountOf(schema)})`;
+  // JSON keeps the string as it is, but cannot be a key.
+  if (kind === "json") return isKey ? "JSONB" : "JSON";
+  const meant = kind === undefined ? undefined : meantTypes[kind];
+  if (meant !== undefined) return meant;
   const logical = logicalName(schema);
   if (logical !== null) return logicalTypes[logical];
   if (schema.type !== "array") return columnTypes[schema.type];
-  const element = schema.valueSchema === undefined ? null : columnType(schema.valueSchema);
+  const element = schema.valueSchema === undefined ? null : columnType(schema.valueSchema, isKey);
   return element === null || element === "JSONB" || element.endsWith("[]") ? "JSONB" : `${element}[]`;
 }
 
@@ -89,6 +122,7 @@ const kinds: Readonly<Record<number, ColumnKind>> = {
 const byteaType = 17;
 const moneyType = 790;
 const bitType = 1560;
+const zonedTypes = new Set([1184, 1266]);
 
 /**
  * Returns what the connectors need to know about a column's type. `modifier` is what stands in brackets after the type, such as `(10,2)` after `numeric`, in
@@ -106,15 +140,26 @@ function typeFacts(type: number, modifier: number): Pick<Column, "kind" | "preci
   return { kind, precision: digits, scale: 0 };
 }
 
-async function connect(url: DatabaseUrl): Promise<Session> {
+/** The settings on which the text of a value depends. A server, a database or a user may have other defaults. */
+const sessionSettings = [
+  ...["DateStyle = 'ISO, YMD'", "IntervalStyle = postgres", "bytea_output = hex", "extra_float_digits = 3"],
+  ...["client_encoding = 'UTF8'", "array_nulls = on", "xmloption = content"],
+].map((setting) => `SET ${setting};`);
+/** The locale says how many digits of `money` are the fraction. So it is replaced only by one that says the same. */
+const plainMoney =
+  "SELECT scale(1::money::numeric) AS digits, CASE scale(1::money::numeric) WHEN 2 THEN set_config('lc_monetary', 'C', false) END";
+
+async function connect(url: DatabaseUrl, purpose: Purpose | undefined): Promise<Session> {
   const client = await openClient(url);
   try {
-    await client.query("SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET lc_monetary = 'C'");
+    const keepsZone = purpose === "sink" || /timezone/i.test(url.parameters.get("options") ?? "");
+    await client.query(`${sessionSettings.join(" ")}${keepsZone ? "" : " SET TimeZone = 'UTC'"}`);
+    const money = await client.query<{ digits: string }>(plainMoney);
+    return new PostgresqlSession(client, url, Number(money.rows[0]?.digits));
   } catch (error) {
     await client.end().catch(() => {});
     throw refused(error, url);
   }
-  return new PostgresqlSession(client, url);
 }
 
 interface ColumnRow {
@@ -125,15 +170,35 @@ interface ColumnRow {
   is_required: string;
   is_generated: string;
   is_key: string;
+  is_array: string;
+  is_computed: string | null;
+  needs_override: string;
 }
 
+/** Describes a table's columns. A domain counts as its base type, and an array has the type of its elements. */
 const columnsQuery = `
-SELECT a.attname AS name, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.oid END AS type,
-  CASE t.typtype WHEN 'd' THEN t.typtypmod ELSE a.atttypmod END AS modifier, format_type(a.atttypid, a.atttypmod) AS type_name,
-  a.attnotnull OR t.typnotnull AS is_required, a.attidentity <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid) LIKE 'nextval(%', false) AS is_generated,
+WITH RECURSIVE base(attnum, type, modifier, is_array, is_required, depth) AS (
+  SELECT attnum, atttypid, atttypmod, false, attnotnull, 0 FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
+  UNION ALL
+  SELECT b.attnum, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END, greatest(b.modifier, t.typtypmod),
+    b.is_array OR t.typtype <> 'd', b.is_required OR (t.typnotnull AND NOT b.is_array), b.depth + 1
+  FROM base b JOIN pg_type t ON t.oid = b.type WHERE t.typtype = 'd' OR (t.typcategory = 'A' AND left(t.typname, 1) = '_')
+)
+SELECT DISTINCT ON (a.attnum) a.attname AS name, b.type, b.modifier, b.is_array, b.is_required, format_type(b.type, b.modifier) AS type_name,
+  a.attidentity <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid) LIKE 'nextval(%', false) AS is_generated,
+  to_jsonb(a) ->> 'attgenerated' <> '' AS is_computed, a.attidentity = 'a' AS needs_override,
   EXISTS (SELECT FROM pg_index i WHERE i.indrelid = a.attrelid AND i.indisprimary AND a.attnum = ANY (i.indkey)) AS is_key
-FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
-WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`;
+FROM base b JOIN pg_attribute a ON a.attrelid = to_regclass($1) AND a.attnum = b.attnum
+LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum ORDER BY a.attnum, b.depth DESC`;
+
+/** Foreign keys are triggers too. A collation may take different strings for equal, which changes what a key is. */
+const factsQuery = `
+SELECT (SELECT count(*) FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)) AS unique_count,
+  c.relkind = 'r' AND NOT (c.relhastriggers OR c.relhasrules OR c.relrowsecurity) AND NOT EXISTS (
+    SELECT FROM pg_attribute a JOIN pg_collation o ON o.oid = a.attcollation
+    WHERE a.attrelid = c.oid AND to_jsonb(o) ->> 'collisdeterministic' = 'false') AS is_plain,
+  row_security_active(c.oid) AS hides_rows
+FROM pg_class c WHERE c.oid = to_regclass($1)`;
 
 const tablesQuery = `
 SELECT current_database() AS catalog, n.nspname AS schema, c.relname AS name, CASE
@@ -146,8 +211,11 @@ WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname NOT LIKE 'pg_toast%' 
 class PostgresqlSession implements Session {
   readonly #client: Client;
   readonly #url: DatabaseUrl;
+  /** The number of digits after the point in values of the type `money`. */
+  readonly moneyDigits: number;
 
-  constructor(client: Client, url: DatabaseUrl) {
+  constructor(client: Client, url: DatabaseUrl, moneyDigits: number) {
+    this.moneyDigits = moneyDigits;
     this.#client = client;
     this.#url = url;
   }
@@ -164,18 +232,31 @@ class PostgresqlSession implements Session {
     const { rows } = await this.#query<ColumnRow>(columnsQuery, [quoted]);
     if (rows.length === 0) return null;
     return rows.map((row) => {
-      const isArray = row.type_name.endsWith("[]");
+      const isArray = row.is_array === "t";
       const facts = typeFacts(Number(row.type), Number(row.modifier));
       return {
         name: row.name,
         ...facts,
         kind: isArray ? "array" : facts.kind,
-        typeName: row.type_name,
+        elementKind: facts.kind,
+        typeName: isArray ? `${row.type_name}[]` : row.type_name,
         isNullable: row.is_required !== "t",
         isKey: row.is_key === "t",
         isGenerated: row.is_generated === "t",
+        isComputed: row.is_computed === "t",
+        needsOverride: row.needs_override === "t",
+        hasZone: zonedTypes.has(Number(row.type)),
       };
     });
+  }
+
+  async facts(_table: unknown, quoted: string): Promise<TableFacts> {
+    const [row] = (await this.#query<Record<string, string>>(factsQuery, [quoted])).rows;
+    return {
+      uniqueCount: Number(row?.unique_count),
+      isPlain: row?.is_plain === "t",
+      hidesRows: row?.hides_rows === "t",
+    };
   }
 
   async now(): Promise<Instant> {
@@ -183,11 +264,11 @@ class PostgresqlSession implements Session {
     return parseInstant(rows[0]!.now, utc) ?? instantOf(Date.now());
   }
 
-  async run(sql: string, values: readonly SqlValue[] = []): Promise<number> {
+  async run(sql: string, values: readonly SqlParameter[] = []): Promise<number> {
     return (await this.#query(sql, values)).rowCount ?? 0;
   }
 
-  async open(sql: string, values: readonly SqlValue[]): Promise<Cursor> {
+  async open(sql: string, values: readonly SqlParameter[]): Promise<Cursor> {
     await this.#query("BEGIN READ ONLY");
     try {
       await this.#query(`DECLARE records NO SCROLL CURSOR FOR ${sql}`, values);
@@ -230,7 +311,7 @@ class PostgresqlSession implements Session {
     }
   }
 
-  async #query<Row extends object>(sql: string, values?: readonly SqlValue[]) {
+  async #query<Row extends object>(sql: string, values?: readonly SqlParameter[]) {
     try {
       return await this.#client.query<Row>(sql, values?.map(parameterOf));
     } catch (error) {
@@ -243,8 +324,9 @@ class PostgresqlSession implements Session {
   }
 }
 
-function parameterOf(value: SqlValue): string | Buffer | null {
-  return value === null || Buffer.isBuffer(value) ? value : String(value);
+function parameterOf(value: SqlParameter): string | Buffer | null {
+  if (typeof value !== "object") return Object.is(value, -0) ? "-0" : String(value);
+  return value === null || Buffer.isBuffer(value) ? value : instantText(value, utc, true);
 }
 
 class PostgresqlCursor implements Cursor {
@@ -260,7 +342,8 @@ class PostgresqlCursor implements Cursor {
     const rows = await this.#session.fetch(max);
     for (const [index, { kind, typeName }] of this.columns.entries()) {
       if (kind === "bytes") for (const row of rows) row[index] = bytesOf(row[index] as string | null);
-      else if (typeName === "money") for (const row of rows) row[index] = amountOf(row[index] as string | null);
+      else if (typeName === "money")
+        for (const row of rows) row[index] = amountOf(row[index] as string | null, this.#session.moneyDigits);
       else if (kind === "timestamp" || kind === "date")
         for (const row of rows)
           if (/^-?infinity$/.test(String(row[index]))) row[index] = endOfTime(row[index] as string);
@@ -277,9 +360,9 @@ function bytesOf(text: string | null): Buffer | null {
   return text === null ? null : Buffer.from(text.slice(2), "hex");
 }
 
-/** Converts PostgreSQL's text for money, such as `-$1,234.50` with `lc_monetary = 'C'`, to a plain number such as `-1234.50`. */
-function amountOf(text: string | null): string | null {
-  return text === null ? null : text.replaceAll(/[$,]/g, "");
+/** Converts PostgreSQL's text for money in any locale, such as `-$1,234.50`, to a number such as `-123450e-2`. */
+function amountOf(text: string | null, digits: number): string | null {
+  return text === null ? null : `${/[-(]/.test(text) ? "-" : ""}${text.replaceAll(/\D/g, "")}e-${digits}`;
 }
 
 /** `infinity` becomes the last day that a Date of JavaScript can hold. */

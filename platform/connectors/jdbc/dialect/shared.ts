@@ -15,12 +15,13 @@ export function logicalName(schema: Schema): keyof typeof logicalNames | null {
  * the client first tries TLS, and connects again without it if the server has no TLS.
  */
 export function tlsChoices(mode: string, certificateFile: string | undefined): readonly (ConnectionOptions | false)[] {
+  if (/^allow$/i.test(mode)) return [false, { rejectUnauthorized: false }];
   return /^prefer(red)?$/i.test(mode) ? [{ rejectUnauthorized: false }, false] : [tlsOf(mode, certificateFile)];
 }
 
 /** Returns Node.js's TLS options for a security level. The drivers of PostgreSQL, MySQL and MariaDB have different names for the same levels. False: no TLS. */
 function tlsOf(mode: string, certificateFile: string | undefined): ConnectionOptions | false {
-  const ca = certificateFile === undefined ? {} : { ca: readFileSync(certificateFile) };
+  const ca = certificateFile === undefined ? {} : { ca: pemOf(certificateFile) };
   switch (mode.toLowerCase().replace("_", "-")) {
     case "require":
     case "required":
@@ -31,7 +32,17 @@ function tlsOf(mode: string, certificateFile: string | undefined): ConnectionOpt
     case "verify-full":
     case "verify-identity":
       return ca;
-    default:
+    case "disable":
+    case "disabled":
       return false;
+    default:
+      throw new TypeError(
+        `${JSON.stringify(mode)} is no TLS mode; write disable, prefer, require, verify-ca or verify-full`,
+      );
   }
+}
+
+/** MariaDB's driver takes a certificate itself as well as the name of its file. */
+function pemOf(given: string): Buffer {
+  return given.startsWith("-----BEGIN") ? Buffer.from(given) : readFileSync(given);
 }

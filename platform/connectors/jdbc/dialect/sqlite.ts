@@ -2,8 +2,10 @@
 // connectors use that type.
 import type { Schema } from "@blumfeld/connect";
 import { type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
+import { type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { TableName } from "../base/table-name.ts";
 import type { DatabaseUrl } from "../base/url.ts";
+import { isOn } from "../base/url-parameters.ts";
 import {
   type Column,
   type ColumnKind,
@@ -29,6 +31,13 @@ export function sqlite(url: DatabaseUrl): Dialect {
     parametersMax: 32_766,
     // SQLite stores a decimal as a floating-point number, which keeps only 15 digits exactly.
     decimalDigitsMax: 15,
+    decimalScaleMax: null,
+    yearMax: null,
+    // SQLite stores NULL for NaN.
+    specialFloats: [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
+    canRepeatKeys: true,
+    checkDeferred: null,
+    shortName: (name) => name,
     parameter: () => "?",
     // A column may hold times as texts or as numbers, so they are compared as milliseconds since 1970. SQLite converts the parameter's text with the same
     // expression as the column's, so that both are rounded alike.
@@ -64,9 +73,20 @@ const columnTypes = {
   array: "TEXT",
 } as const;
 
+const meantTypes: Partial<Record<MeaningKind, string>> = {
+  day: "DATE",
+  timestamp: "TIMESTAMP",
+  zonedTimestamp: "TIMESTAMP",
+  time: "TIME",
+  zonedTime: "TIME",
+  bits: "TEXT",
+};
+
 function columnType(schema: Schema): string {
+  const kind = meaningOf(schema)?.kind;
+  if (kind !== undefined) return meantTypes[kind] ?? columnTypes[schema.type];
   const logical = logicalName(schema);
-  if (logical === "decimal") return `DECIMAL(38,${Number(schema.parameters?.scale ?? 0)})`;
+  if (logical === "decimal") return `DECIMAL(38,${Math.max(0, Number(schema.parameters?.scale ?? 0))})`;
   return logical === null ? columnTypes[schema.type] : logical.toUpperCase();
 }
 
@@ -116,10 +136,15 @@ class SqliteSession implements Session {
   readonly #file: SqliteFile;
   readonly #address: string;
 
-  constructor({ address, database }: DatabaseUrl) {
+  constructor({ address, database, parameters }: DatabaseUrl) {
     this.#address = address;
     this.#file = this.#guard(() => openSqlite(database === "" ? ":memory:" : database));
     this.#guard(() => this.#file.execute("PRAGMA busy_timeout = 100"));
+    for (const name of ["foreign_keys", "journal_mode", "synchronous"]) {
+      const given = parameters.get(name);
+      const value = name === "foreign_keys" ? Number(isOn(given)) : given;
+      if (given !== undefined) this.#guard(() => this.#file.execute(`PRAGMA ${name} = ${value}`));
+    }
   }
 
   #guard<Result>(call: () => Result): Result {
@@ -150,9 +175,9 @@ class SqliteSession implements Session {
   }
 
   #columnsOf(table: string, schema: string): Column[] {
-    const rows = this.#all('SELECT name, type, "notnull", pk FROM pragma_table_info(?, ?)', [table, schema]);
+    const rows = this.#all('SELECT name, type, "notnull", pk, hidden FROM pragma_table_xinfo(?, ?)', [table, schema]);
     const keyCount = rows.filter(([, , , key]) => key !== 0n).length;
-    return rows.map(([name, type, isRequired, key]) => {
+    return rows.map(([name, type, isRequired, key, hidden]) => {
       // In SQLite, a primary key of one column with the type INTEGER is another name of the row's number, which the database assigns itself.
       const isRowId = key !== 0n && keyCount === 1 && String(type).toUpperCase() === "INTEGER";
       return {
@@ -161,6 +186,7 @@ class SqliteSession implements Session {
         isNullable: isRequired === 0n && !isRowId,
         isKey: key !== 0n,
         isGenerated: isRowId,
+        isComputed: Number(hidden) > 1,
       };
     });
   }

@@ -2,7 +2,7 @@
 import { schemaOf, struct } from "@blumfeld/connect";
 import { expect, test, vi } from "vitest";
 import { recordMaker, startSink } from "../../../../testing/support/connect/connector-lab.ts";
-import { type Column, DatabaseError, type Session, type SqlValue } from "../dialect/dialect.ts";
+import { type Column, DatabaseError, type Session, type SqlParameter } from "../dialect/dialect.ts";
 import { jdbcSink } from "./connector.ts";
 
 const { connect } = vi.hoisted(() => ({ connect: vi.fn() }));
@@ -12,10 +12,10 @@ vi.mock("../dialect/dialects.ts", async (load) => {
 });
 
 /** A stand-in for a database with transactions. `fault` is called with each inserted value, and may throw. */
-function databaseDouble(fault: (value: SqlValue) => void) {
-  const stored: SqlValue[] = [];
+function databaseDouble(fault: (value: SqlParameter) => void) {
+  const stored: SqlParameter[] = [];
   const open = async (): Promise<Partial<Session>> => {
-    let pending: SqlValue[] | null = null;
+    let pending: SqlParameter[] | null = null;
     return {
       columns: async () => [{ name: "n", kind: "int32", typeName: "integer" } as Column],
       async run(sql, values = []) {

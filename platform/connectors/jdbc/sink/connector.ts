@@ -1,4 +1,4 @@
-// The JDBC sink connector. Its tasks are in task.ts, which is loaded only when one starts.
+// The JDBC sink connector. Its tasks start in plan.ts, which is loaded only when one starts.
 import { defineSink } from "@blumfeld/connect";
 import { sameTasks } from "../../base/same-tasks.ts";
 import { sinkProblems, sinkSettings } from "./settings.ts";
@@ -11,5 +11,5 @@ export const jdbcSink = defineSink({
   settings: sinkSettings,
   validate: sinkProblems,
   start: () => sameTasks,
-  startTask: async (context) => new (await import("./task.ts")).JdbcSinkTask(context),
+  startTask: async (context) => (await import("./plan.ts")).startSinkTask(context),
 });

@@ -1,7 +1,7 @@
 // Decides which row a record becomes: its table, its key and its other columns. Does not ask the database.
 import { type Schema, type SinkRecord, schemaOf } from "@blumfeld/connect";
 import { type NameRules, parseTable, type TableName } from "../base/table-name.ts";
-import type { KeyMode } from "./settings.ts";
+import type { KeyMode, SettingNames } from "./settings.ts";
 
 /** A value that the sink writes into a column. The schema is null if the record has none. */
 export interface Cell {
@@ -16,6 +16,7 @@ export interface Row {
   readonly keys: readonly Cell[];
   /** The values for the columns that are not part of the table's primary key. Empty for a delete. */
   readonly others: readonly Cell[];
+  /** Whether the row is deleted. A delete without keys removes all rows of the table. */
   readonly isDelete: boolean;
 }
 
@@ -27,6 +28,7 @@ export interface RowRules {
   readonly fields: readonly string[];
   readonly canDelete: boolean;
   readonly names: NameRules;
+  readonly words: SettingNames;
 }
 
 /** Thrown for a record that the sink itself refuses, before the database gets it. */
@@ -63,13 +65,13 @@ export function rowOf(record: SinkRecord, rules: RowRules): Row {
   return { record, table, keys, others, isDelete: false };
 }
 
-function tableOf(topic: string, { names, tableFormat }: RowRules): TableName {
+export function tableOf(topic: string, { names, tableFormat, words }: RowRules): TableName {
   // biome-ignore lint/suspicious/noTemplateCurlyInString: the placeholder is part of the setting.
   const text = tableFormat.replaceAll("${topic}", () => topic);
   const table = parseTable(text, names);
   if (table === null)
     throw new RecordRefused(
-      `${JSON.stringify(text)} has too many dots for a table's name; change table.name.format, or the topic with the transform RegexRouter`,
+      `${JSON.stringify(text)} has too many dots for a table's name; change ${words.tableFormat}, or the topic with the transform RegexRouter`,
     );
   return table;
 }
@@ -90,7 +92,7 @@ function cellsOf(value: unknown, schema: Schema | null): Cell[] | null {
     : null;
 }
 
-function keyCells(record: SinkRecord, value: readonly Cell[], { keyFields, keyMode }: RowRules): Cell[] {
+function keyCells(record: SinkRecord, value: readonly Cell[], { keyFields, keyMode, words }: RowRules): Cell[] {
   switch (keyMode) {
     case "none":
       return [];
@@ -103,21 +105,26 @@ function keyCells(record: SinkRecord, value: readonly Cell[], { keyFields, keyMo
       ];
     }
     case "record_value":
-      return chosenCells(value, keyFields, "value");
+      return chosenCells(value, keyFields, "value", words);
     case "record_key": {
       if (record.key === null || record.key === undefined)
-        throw new RecordRefused("the record has no key, and pk.mode=record_key needs one");
+        throw new RecordRefused(`the record has no key, and ${words.keyMode}=record_key needs one`);
       const cells = cellsOf(record.key, record.keySchema);
-      if (cells !== null) return chosenCells(cells, keyFields, "key");
+      if (cells !== null) return chosenCells(cells, keyFields, "key", words);
       if (keyFields.length === 1) return [{ name: keyFields[0]!, schema: record.keySchema, value: record.key }];
       throw new RecordRefused(
-        `the record's key is ${describe(record.key)}; name its column in pk.fields, which has ${keyFields.length} names`,
+        `the record's key is ${describe(record.key)}; name its column in ${words.keyFields}, which has ${keyFields.length} names`,
       );
     }
   }
 }
 
-function chosenCells(cells: readonly Cell[], names: readonly string[], part: "key" | "value"): Cell[] {
+function chosenCells(
+  cells: readonly Cell[],
+  names: readonly string[],
+  part: "key" | "value",
+  words: SettingNames,
+): Cell[] {
   const chosen =
     names.length === 0
       ? [...cells]
@@ -126,7 +133,7 @@ function chosenCells(cells: readonly Cell[], names: readonly string[], part: "ke
           if (cell !== undefined) return cell;
           const known = cells.map((candidate) => candidate.name).join(", ");
           throw new RecordRefused(
-            `the record's ${part} has no field ${name}, which pk.fields names; its fields are ${known}`,
+            `the record's ${part} has no field ${name}, which ${words.keyFields} names; its fields are ${known}`,
           );
         });
   const empty = chosen.find(({ value }) => value === null || value === undefined);

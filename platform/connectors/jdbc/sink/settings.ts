@@ -7,6 +7,26 @@ import { connectionProblems, connectionSettings, display } from "../settings.ts"
 export type InsertMode = "insert" | "upsert" | "update";
 export type KeyMode = "none" | "kafka" | "record_key" | "record_value";
 
+/** How messages refer to the settings, which have other names in Debezium's sink. */
+export const settingNames = {
+  tableFormat: "table.name.format",
+  keyMode: "pk.mode",
+  keyFields: "pk.fields",
+  fields: "fields.whitelist",
+  create: "auto.create=true",
+  evolve: "auto.evolve=true",
+  retries: "max.retries",
+};
+export type SettingNames = Readonly<typeof settingNames>;
+
+export const placeholderSetting = {
+  "unavailable.value.placeholder": pluginSetting(
+    string("__debezium_unavailable_value", low),
+    "What change data capture sends for a large value that an update has not touched. The column then keeps its value.",
+    display("Data Mapping", "Unavailable Value Placeholder"),
+  ),
+};
+
 export const sinkSettings = definePluginSettings({
   ...connectionSettings,
   "insert.mode": pluginSetting(
@@ -53,9 +73,10 @@ export const sinkSettings = definePluginSettings({
   ),
   "replace.null.with.default": pluginSetting(
     bool(true, low),
-    "Whether a field that is null is written as the default in its schema.",
+    "Whether a field that is null is written as the default in its schema. Unless this is set, rows of change data capture keep their nulls.",
     display("Data Mapping", "Replace Null With Default", "SHORT"),
   ),
+  ...placeholderSetting,
   "auto.create": pluginSetting(
     bool(false, medium),
     "Whether a missing table is created, from the record's schema.",

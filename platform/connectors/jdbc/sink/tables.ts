@@ -1,9 +1,10 @@
 // What the sink knows about the database's tables. Creates tables and adds columns where the user allows it.
 import type { Logger } from "@blumfeld/core/base";
 import { plainTable, type QuoteNames, quoteName, quoteTable, type TableName } from "../base/table-name.ts";
-import type { Column, Dialect, Session } from "../dialect/dialect.ts";
+import type { Column, Dialect, Session, TableFacts } from "../dialect/dialect.ts";
 import { DatabaseError } from "../dialect/dialect.ts";
 import { type Cell, RecordRefused, type Row } from "./row.ts";
+import type { SettingNames } from "./settings.ts";
 import { createTable } from "./statements.ts";
 
 export interface TableOptions {
@@ -11,6 +12,7 @@ export interface TableOptions {
   readonly quoteNames: QuoteNames;
   readonly canCreate: boolean;
   readonly canEvolve: boolean;
+  readonly words: SettingNames;
   readonly logger: Logger;
 }
 
@@ -21,11 +23,12 @@ export interface KnownTable {
   readonly columns: readonly Column[];
   /** The columns by their names. A column can also be found by its name in lower case, unless another column has the same name in lower case. */
   readonly byName: ReadonlyMap<string, NamedColumn>;
+  readonly facts: TableFacts;
 }
 
 export interface NamedColumn {
   readonly column: Column;
-  /** The column's name as SQL statements contain it, in quotes where they are needed or wanted. */
+  /** The column's name in quotes. It is the name that the database has, so quotes are always right. */
   readonly quoted: string;
 }
 
@@ -57,15 +60,19 @@ export class KnownTables {
 
   /**
    * Returns what is known about the table for these rows. Where the user allows it, creates the table if it is missing, and adds columns that the rows need.
+   * Returns null if the table is not created yet and all rows are deletes, which do not show its columns.
    */
-  async find(session: Session, table: TableName, rows: readonly Row[]): Promise<KnownTable> {
+  async find(session: Session, table: TableName, rows: readonly Row[]): Promise<KnownTable | null> {
+    const { canCreate, dialect, quoteNames } = this.#options;
     const name = plainTable(table);
+    if (canCreate && !this.#tables.has(name) && rows.every(({ isDelete }) => isDelete))
+      if ((await session.columns(table, quoteTable(table, dialect, quoteNames))) === null) return null;
     const known = this.#tables.get(name) ?? (await this.#load(session, table, rows));
-    let missing = missingCells(known, rows);
+    let missing = this.#missingCells(known, rows);
     if (missing.length > 0) {
       // Somebody else may have added the missing columns since the table's columns were last read, so read them again.
       const fresh = await this.#load(session, table, rows);
-      missing = missingCells(fresh, rows);
+      missing = this.#missingCells(fresh, rows);
       if (missing.length > 0 && this.#options.canEvolve) return this.#evolve(session, table, fresh, rows, missing);
       return fresh;
     }
@@ -73,33 +80,41 @@ export class KnownTables {
   }
 
   async #load(session: Session, table: TableName, rows: readonly Row[]): Promise<KnownTable> {
-    const { canCreate, dialect, quoteNames } = this.#options;
+    const { canCreate, dialect, logger, quoteNames, words } = this.#options;
     const quoted = quoteTable(table, dialect, quoteNames);
     let columns = await session.columns(table, quoted);
     if (columns === null) {
       const name = plainTable(table);
-      if (!canCreate) throw new Error(`${dialect.address} has no table ${name}; create it, or set auto.create=true`);
-      await this.#change(session, this.#create(quoted, name, rows));
+      if (!canCreate) throw new Error(`${dialect.address} has no table ${name}; create it, or set ${words.create}`);
+      await this.#change(session, await this.#create(session, quoted, name, rows));
       columns = await session.columns(table, quoted);
       if (columns === null) throw new Error(`${dialect.address} has no table ${name} although it was created`);
     }
-    const named = columns.map((column) => ({ column, quoted: quoteName(column.name, dialect, quoteNames) }));
-    const known = { quoted, columns, byName: columnsByName(named) };
+    const named = columns.map((column) => ({ column, quoted: quoteName(column.name, dialect) }));
+    const facts = (await session.facts?.(table, quoted)) ?? { uniqueCount: 0, isPlain: false, hidesRows: false };
+    if (facts.hidesRows)
+      logger.warn(
+        { table: plainTable(table) },
+        "row-level security applies: rows that it hides are not updated or deleted",
+      );
+    const known = { quoted, columns, byName: columnsByName(named), facts };
     this.#tables.set(plainTable(table), known);
     return known;
   }
 
-  #create(quoted: string, name: string, rows: readonly Row[]): string {
+  async #create(session: Session, quoted: string, name: string, rows: readonly Row[]): Promise<string> {
     const { dialect, quoteNames } = this.#options;
     const row = rows.find(({ isDelete }) => !isDelete) ?? rows[0]!;
+    const collation = await session.keyCollation?.();
     const typed = (cell: Cell, isKey: boolean) => {
       if (cell.schema === null)
         throw new Error(
           `table ${name} cannot be created, because the records have no schema; create it, or use a converter with schemas`,
         );
+      const type = dialect.columnType(cell.schema, isKey) ?? "TEXT";
       return {
-        quoted: quoteName(cell.name, dialect, quoteNames),
-        type: dialect.columnType(cell.schema, isKey) ?? "TEXT",
+        quoted: quoteName(dialect.shortName(cell.name), dialect, quoteNames),
+        type: isKey && type.includes("CHARACTER SET") ? `${type} COLLATE ${collation}` : type,
         isOptional: cell.schema.isOptional,
       };
     };
@@ -121,7 +136,7 @@ export class KnownTables {
     // The rows that are already in the table have no value for the new column. It must therefore allow null, whatever the schema says.
     const definitions = typed.map(
       ({ name, schema }) =>
-        `${quoteName(name, dialect, quoteNames)} ${dialect.columnType(schema!, false) ?? "TEXT"} NULL`,
+        `${quoteName(dialect.shortName(name), dialect, quoteNames)} ${dialect.columnType(schema!, false) ?? "TEXT"} NULL`,
     );
     for (const sql of dialect.addColumns(known.quoted, definitions)) await this.#change(session, sql);
     return this.#load(session, table, rows);
@@ -141,32 +156,50 @@ export class KnownTables {
       if (!isDone) throw error;
     }
   }
-}
 
-function columnOf({ name }: Cell, { byName }: KnownTable): NamedColumn | undefined {
-  return byName.get(name) ?? byName.get(name.toLowerCase());
-}
+  /**
+   * Returns the column for each of the row's keys and other cells: the one with the same name, or else the only one whose
+   * name differs in case or is cut off. Two cells never get the same column.
+   */
+  #columnsOf(row: Row, { byName }: KnownTable): (NamedColumn | undefined)[] {
+    const { shortName } = this.#options.dialect;
+    const cells = [...row.keys, ...row.others];
+    const found = cells.map(({ name }) => byName.get(name));
+    const isExact = (at: number): boolean => found[at]?.column.name === cells[at]!.name;
+    if (cells.every((_, at) => isExact(at))) return found;
+    const taken = new Set(found.filter((_, at) => isExact(at)));
+    return cells.map(({ name }, at) => {
+      if (isExact(at)) return found[at];
+      const near = found[at] ?? byName.get(name.toLowerCase());
+      const column = near ?? byName.get(shortName(name)) ?? byName.get(shortName(name).toLowerCase());
+      if (taken.has(column)) return undefined;
+      taken.add(column);
+      return column;
+    });
+  }
 
-/** Finds the columns that the rows need and the table lacks. Returns the first value that the rows have for each of these columns. */
-function missingCells(known: KnownTable, rows: readonly Row[]): Cell[] {
-  const missing = new Map<string, Cell>();
-  for (const row of rows)
-    for (const cells of [row.keys, row.others])
-      for (const cell of cells)
-        if (columnOf(cell, known) === undefined && !missing.has(cell.name)) missing.set(cell.name, cell);
-  return [...missing.values()];
-}
+  /** Finds the columns that the rows need and the table lacks. Returns the first cell for each of them. */
+  #missingCells(known: KnownTable, rows: readonly Row[]): Cell[] {
+    const missing = new Map<string, Cell>();
+    for (const row of rows) {
+      const columns = this.#columnsOf(row, known);
+      if (!columns.includes(undefined)) continue;
+      for (const [at, cell] of [...row.keys, ...row.others].entries())
+        if (columns[at] === undefined && !missing.has(cell.name)) missing.set(cell.name, cell);
+    }
+    return [...missing.values()];
+  }
 
-/**
- * Returns the column for a field: the one with the same name, or else the only one whose name is the same apart from upper and lower case. Throws RecordRefused
- * if there is no such column.
- */
-export function columnFor(cell: Cell, known: KnownTable, table: TableName): NamedColumn {
-  const column = columnOf(cell, known);
-  if (column !== undefined) return column;
-  const names = known.columns.map(({ name }) => name).join(", ");
-  const next = "add it, set auto.evolve=true, or choose the fields with fields.whitelist";
-  throw new RecordRefused(
-    `table ${plainTable(table)} has no column ${cell.name}, only ${names.slice(0, 500)}; ${next}`,
-  );
+  /** Returns the columns for the row's keys and then for its other cells. Throws RecordRefused if one is missing. */
+  columnsFor(row: Row, known: KnownTable): NamedColumn[] {
+    const columns = this.#columnsOf(row, known);
+    const at = columns.indexOf(undefined);
+    if (at < 0) return columns as NamedColumn[];
+    const { evolve, fields } = this.#options.words;
+    const { name } = [...row.keys, ...row.others][at]!;
+    const names = known.columns.map((column) => column.name).join(", ");
+    throw new RecordRefused(
+      `table ${plainTable(row.table)} has no column ${name}, only ${names.slice(0, 500)}; add it, set ${evolve}, or choose the fields with ${fields}`,
+    );
+  }
 }

@@ -1,60 +1,37 @@
 // A task of the JDBC sink. It keeps one connection, and opens a new one when that is lost.
 import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
 import { pause } from "../../base/pause.ts";
-import { utc, zoneOf } from "../base/instant.ts";
-import { DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
-import { dialectFor } from "../dialect/dialects.ts";
-import { quoteNamesOf } from "../settings.ts";
-import type { InsertMode, KeyMode, sinkSettings } from "./settings.ts";
-import { KnownTables } from "./tables.ts";
-import { type Refused, Writer } from "./writer.ts";
+import { DatabaseError, type Session } from "../dialect/dialect.ts";
+import { KnownTables, type TableOptions } from "./tables.ts";
+import { type Refused, Writer, type WriterOptions } from "./writer.ts";
 
-type Context = SinkTaskContext<typeof sinkSettings>;
+type Context = Pick<SinkTaskContext, "logger" | "report" | "signal">;
+
+/** What the settings of a sink ask for. Confluent's and Debezium's settings are both translated to this. */
+export interface SinkPlan extends Omit<TableOptions, "logger">, Omit<WriterOptions, "tables" | "report"> {
+  readonly retriesMax: number;
+  readonly retryWaitMs: number;
+}
 
 export class JdbcSinkTask implements SinkTask {
   readonly #context: Context;
-  readonly #dialect: Dialect;
+  readonly #plan: SinkPlan;
   readonly #tables: KnownTables;
   readonly #writer: Writer;
   #session: Session | null = null;
   #failures = 0;
 
-  constructor(context: Context) {
-    const { config, logger, settings } = context;
-    const dialect = dialectFor(config);
-    const quoteNames = quoteNamesOf(settings.get("quote.sql.identifiers"));
+  constructor(context: Context, plan: SinkPlan) {
     this.#context = context;
-    this.#dialect = dialect;
-    this.#tables = new KnownTables({
-      dialect,
-      quoteNames,
-      logger,
-      canCreate: settings.get("auto.create"),
-      canEvolve: settings.get("auto.evolve"),
-    });
-    this.#writer = new Writer({
-      dialect,
-      tables: this.#tables,
-      zone: zoneOf(settings.get("db.timezone")) ?? utc,
-      hasDefaults: settings.get("replace.null.with.default"),
-      mode: settings.get("insert.mode").toLowerCase() as InsertMode,
-      rules: {
-        tableFormat: settings.get("table.name.format"),
-        keyMode: settings.get("pk.mode").toLowerCase() as KeyMode,
-        keyFields: settings.get("pk.fields"),
-        fields: settings.get("fields.whitelist"),
-        canDelete: settings.get("delete.enabled"),
-        names: dialect,
-      },
-      batchSize: settings.get("batch.size") || Number.POSITIVE_INFINITY,
-      report: (refused) => this.#report(refused),
-    });
+    this.#plan = plan;
+    this.#tables = new KnownTables({ ...plan, logger: context.logger });
+    this.#writer = new Writer({ ...plan, tables: this.#tables, report: (refused) => this.#report(refused) });
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     if (records.length === 0) return;
     try {
-      this.#session ??= await this.#dialect.connect();
+      this.#session ??= await this.#plan.dialect.connect("sink");
       // All records are in one transaction. If the transaction fails, the database has none of them, and the worker can hand them over again without inserting
       // any twice.
       await this.#writer.write(this.#session, records);
@@ -71,12 +48,13 @@ export class JdbcSinkTask implements SinkTask {
    * error that fails the task.
    */
   async #waitFor(error: DatabaseError): Promise<never> {
-    const { settings, signal } = this.#context;
-    const retriesMax = settings.get("max.retries");
+    const { retriesMax, retryWaitMs, words } = this.#plan;
     this.#failures++;
     if (this.#failures > retriesMax)
-      throw new Error(`the database is still away after max.retries=${retriesMax}: ${error.message}`, { cause: error });
-    await pause(settings.get("retry.backoff.ms"), signal);
+      throw new Error(`the database is still away after ${words.retries}=${retriesMax}: ${error.message}`, {
+        cause: error,
+      });
+    await pause(retryWaitMs, this.#context.signal);
     throw new RetriableError(`cannot write now (${this.#failures} of ${retriesMax} retries): ${error.message}`, {
       cause: error,
     });

@@ -1,10 +1,23 @@
-// Converts a record's value to the form that its column takes. The column's own type decides, so data without a schema can be converted too. Does no IO.
+// Converts a record's value to the form that its column takes. The schema says what the value means, and the column's
+// type decides the form, so data without a schema can be converted too. Does no IO.
 import { Decimal, type Schema } from "@blumfeld/connect";
 import { jsonText } from "../../base/json.ts";
-import { dateText, instantOf, instantText, parseInstant, timeText, type Zone } from "../base/instant.ts";
-import type { Column, ColumnKind, Dialect, SqlValue } from "../dialect/dialect.ts";
+import { instantOf, instantText, parseInstant, type Zone } from "../base/instant.ts";
+import { type Meaning, meaningOf } from "../base/meanings.ts";
+import type { Column, ColumnKind, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { logicalName } from "../dialect/shared.ts";
+import {
+  bitsValue,
+  floatText,
+  hstoreText,
+  inQuotes,
+  type Shape,
+  shapeValue,
+  sparseVectorText,
+  vectorBytes,
+} from "./debezium-value.ts";
 import { RecordRefused } from "./row.ts";
+import { dateMsMax, isInterval, isoNanos, isYear, milliNanos, misfit, timeValue } from "./time-value.ts";
 
 export interface ValueRules {
   readonly dialect: Dialect;
@@ -19,83 +32,194 @@ const numbers: ReadonlySet<ColumnKind> = new Set<ColumnKind>([
 ]);
 
 /** Converts a record's value for a column of the table. Throws RecordRefused if the value does not fit. */
-export function sqlValue(given: unknown, schema: Schema | null, column: Column, rules: ValueRules): SqlValue {
+export function sqlValue(given: unknown, schema: Schema | null, column: Column, rules: ValueRules): SqlParameter {
   const value = given ?? (rules.hasDefaults ? schema?.defaultValue : null) ?? null;
   const { kind } = column;
   if (value === null) return null;
-  if (value instanceof Date) return dateValue(value, schema, column, rules);
-  if (value instanceof Decimal) return decimalValue(value, column, rules.dialect);
-  if (value instanceof Uint8Array) return kind === "bytes" ? Buffer.from(value) : Buffer.from(value).toString("base64");
+  const meaning = schema?.name === undefined ? null : meaningOf(schema);
+  const meant = meaning === null ? null : meantValue(value, meaning, schema!, column, rules);
+  if (meant !== null) return meant;
   switch (typeof value) {
     case "boolean":
       return numbers.has(kind) || column.typeName.startsWith("bit") ? Number(value) : value;
     case "number":
     case "bigint":
-      // A number for a text column is sent as text. If it were sent as a number, MySQL would compare numbers: a DELETE for the key 5 would also find the rows
-      // "05" and "5 apples".
-      // SQLite's columns without a type keep numbers as they are, so for them the number stays a number.
-      if (kind === "string" && column.typeName !== "") return String(value);
-      // In a record without a schema, a time is a number: milliseconds since 1970.
-      return kind === "timestamp" ? rules.dialect.instantValue(instantOf(Number(value)), rules.zone, column) : value;
+      return numberValue(value, schema, column, rules);
     case "string":
       return textValue(value, schema, column, rules);
-    case "object":
-      if (kind === "array" && Array.isArray(value)) return arrayText(value, schema?.valueSchema ?? null, column, rules);
-      if (kind === "json" || kind === "string") return jsonText(value, schema);
   }
-  throw new RecordRefused(
-    `the field for column ${column.name} is ${Array.isArray(value) ? "an array" : `an ${typeof value}`}, and the column is ${column.typeName}; flatten the record, or make the column JSON`,
+  if (value instanceof Date) return dateValue(value, schema, column, rules);
+  if (value instanceof Decimal) return decimalValue(value, column, rules.dialect);
+  if (value instanceof Uint8Array) return kind === "bytes" ? Buffer.from(value) : Buffer.from(value).toString("base64");
+  if (kind === "array" && Array.isArray(value)) return arrayText(value, schema?.valueSchema ?? null, column, rules);
+  if (isHstore(column)) return hstoreText(value, column);
+  if (kind === "json" || kind === "string") return jsonValue(value, schema, column, rules);
+  throw misfit(Array.isArray(value) ? "an array" : "an object", column, "flatten the record, or make the column JSON");
+}
+
+const isHstore = ({ typeName }: Column): boolean => typeName.endsWith("hstore");
+
+/** Converts a value of one of Debezium's types. Returns null if this column takes it like a value of its plain type. */
+function meantValue(value: unknown, meaning: Meaning, schema: Schema, column: Column, rules: ValueRules): SqlParameter {
+  const { kind, unitNanos } = meaning;
+  switch (kind) {
+    case "day":
+    case "timestamp":
+    case "zonedTimestamp":
+    case "time":
+    case "zonedTime":
+    case "duration": {
+      // A column for numbers gets the number in its own unit, and one for strings gets a string as it is.
+      const isPlain =
+        typeof value === "string" ? column.kind === "string" && !isInterval(column) : numbers.has(column.kind);
+      if (isPlain || column.kind === "json" || column.typeName === "") return null;
+      const nanos = unitNanos === null ? isoNanos(String(value), column) : BigInt(value as bigint) * unitNanos;
+      return timeValue(nanos, kind, column, rules);
+    }
+    case "year":
+      if (column.kind !== "date" || isYear(column)) return null;
+      return `${String(value).padStart(4, "0")}-01-01`;
+    case "variableDecimal": {
+      const { scale, value: bytes } = value as { readonly scale: number; readonly value: Uint8Array };
+      return decimalValue(Decimal.fromBytes(bytes, Number(scale)), column, rules.dialect);
+    }
+    case "bits":
+      return bitsValue(value as Uint8Array, schema, column);
+    case "point":
+    case "shape":
+      return shapeValue(value as Shape, column, rules.dialect.name);
+    case "vector":
+      return rules.dialect.name === "MySQL" && column.typeName.startsWith("vector")
+        ? vectorBytes(value as number[])
+        : null;
+    case "sparseVector":
+      return column.typeName.includes("sparsevec")
+        ? sparseVectorText(value as Parameters<typeof sparseVectorText>[0])
+        : null;
+    case "json":
+      return isHstore(column) ? hstoreText(value, column) : null;
+    default:
+      return null;
+  }
+}
+
+/** The years 1 to 9999 in milliseconds since 1970. A number beyond them has another unit. */
+const [plainMsMin, plainMsMax] = [-62_135_596_800_000, 253_402_300_799_999];
+
+function numberValue(value: number | bigint, schema: Schema | null, column: Column, rules: ValueRules): SqlParameter {
+  const { kind } = column;
+  const { dialect } = rules;
+  if (kind === "date" || kind === "time" || kind === "timestamp" || isInterval(column))
+    return unitlessValue(value, schema, column, rules);
+  // A number for a text column is sent as text. If it were sent as a number, MySQL would compare numbers: a DELETE for
+  // the key 5 would also find the rows "05" and "5 apples". SQLite's columns without a type keep numbers as they are.
+  if (kind === "string" && column.typeName !== "") return String(value);
+  if (typeof value === "bigint") return value;
+  if (!Number.isFinite(value) && !dialect.specialFloats.includes(value))
+    throw misfit(String(value), column, `${dialect.name} has no such number; make the column TEXT`);
+  // The decimal digits of the largest float32 are a little larger than that number, and MySQL would refuse them.
+  return kind === "float32" && schema?.type === "float32" ? Math.fround(value) : value;
+}
+
+/** Converts a number whose schema names no known unit, for a column of times. The database must not guess the unit. */
+function unitlessValue(value: number | bigint, schema: Schema | null, column: Column, rules: ValueRules): SqlParameter {
+  const { kind } = column;
+  const hasOtherUnit = schema?.name?.startsWith("io.debezium.time.") === true;
+  if (!hasOtherUnit && kind === "timestamp" && value >= plainMsMin && value <= plainMsMax)
+    return rules.dialect.instantValue(instantOf(Number(value)), rules.zone, column);
+  // SQLite keeps a number as it is. The others read a year, or a date such as 20250113, in only one way.
+  const isClear =
+    rules.dialect.name === "SQLite" ? kind !== "timestamp" : kind === "date" && /^[12]\d{7}$/.test(`${value}`);
+  if (isYear(column) || (isClear && !hasOtherUnit)) return value;
+  const unit = schema?.name === undefined ? "without a unit" : `of the type ${schema.name}`;
+  throw misfit(
+    `the number ${value} ${unit}`,
+    column,
+    "use a converter that keeps the names of schemas, or convert the field with the transform TimestampConverter",
   );
 }
 
-function textValue(value: string, schema: Schema | null, column: Column, { dialect, zone }: ValueRules): SqlValue {
+function textValue(value: string, schema: Schema | null, column: Column, { dialect, zone }: ValueRules): SqlParameter {
   if (column.kind === "timestamp") {
     const instant = parseInstant(value, zone);
     return instant === null ? value : dialect.instantValue(instant, zone, column);
   }
+  // `decimal.handling.mode=string` sends decimals as strings.
+  if (isExact(column) && /^-?\d{1,400}(\.\d{1,400})?$/.test(value)) checkDigits(Decimal.parse(value), column, dialect);
   if (column.kind !== "bytes") return value;
   if (schema !== null) return Buffer.from(value);
   // Without a schema, the value comes from JSON, which has no bytes: Connect writes them there as base64.
   const bytes = Buffer.from(value, "base64");
   if (bytes.toString("base64") === value) return bytes;
-  throw new RecordRefused(
-    `the field for column ${column.name} is text, and the column is ${column.typeName}; write its bytes as base64`,
-  );
+  throw misfit("text", column, "write its bytes as base64");
 }
 
-function dateValue(value: Date, schema: Schema | null, column: Column, { dialect, zone }: ValueRules): SqlValue {
+function dateValue(value: Date, schema: Schema | null, column: Column, rules: ValueRules): SqlParameter {
   const ms = value.getTime();
   if (numbers.has(column.kind)) return BigInt(ms);
   const logical =
     (schema === null ? null : logicalName(schema)) ?? (column.kind === "string" ? "timestamp" : column.kind);
-  if (logical === "date") return dateText(ms);
-  if (logical === "time") return timeText(ms);
   // SQL adds `nanosOfMs` to the Date of a timestamp that is finer than milliseconds.
   const { nanosOfMs = 0 } = value as { readonly nanosOfMs?: number };
+  const nanos = (): bigint => BigInt(ms) * milliNanos + BigInt(nanosOfMs);
+  if (logical === "date")
+    return timeValue(BigInt(Math.floor(ms / 86_400_000) * 86_400_000) * milliNanos, "day", column, rules);
+  if (logical === "time") return timeValue(nanos(), "time", column, rules);
+  const isUnusual = Math.abs(ms) === dateMsMax || (column.kind === "timestamp" && (ms < plainMsMin || ms > plainMsMax));
+  if (isUnusual) return timeValue(nanos(), "zonedTimestamp", column, rules);
   const finer = nanosOfMs === 0 ? "" : String(nanosOfMs).padStart(6, "0").replace(/000$/, "");
   if (column.kind === "string") return value.toISOString().replace("Z", `${finer}Z`);
-  if (column.kind === "date") return instantText(instantOf(ms), zone).split(" ")[0]!;
-  return dialect.instantValue({ ms, nanos: instantOf(ms).nanos + nanosOfMs }, zone, column);
+  if (column.kind === "date") return instantText(instantOf(ms), rules.zone).replace(/ [\d:.]+/, "");
+  return rules.dialect.instantValue({ ms, nanos: instantOf(ms).nanos + nanosOfMs }, rules.zone, column);
 }
 
-function decimalValue(value: Decimal, column: Column, { decimalDigitsMax, name }: Dialect): string {
-  const text = value.toString();
+const isExact = ({ kind }: Column): boolean => kind === "numeric" || kind === "decimal";
+
+function decimalValue(value: Decimal, column: Column, dialect: Dialect): string {
+  if (numbers.has(column.kind)) checkDigits(value, column, dialect);
+  return value.toString();
+}
+
+/** Refuses a decimal with more digits than the database can keep in any column for numbers. */
+function checkDigits(value: Decimal, column: Column, { decimalDigitsMax, decimalScaleMax, name }: Dialect): void {
+  const isAtScaleMax =
+    decimalScaleMax !== null && (column.scale ?? 0) >= decimalScaleMax && value.scale > column.scale!;
+  if (isAtScaleMax && value.unscaled % 10n ** BigInt(Math.min(value.scale - column.scale!, 20_000)) !== 0n)
+    throw misfit(value.toString(), column, `${name} would round it to ${column.scale} places; make the column TEXT`);
+  if (decimalDigitsMax === null) return;
   const digits = String(value.unscaled).replace(/^-?0*/, "").replace(/0+$/, "").length;
-  if (decimalDigitsMax !== null && digits > decimalDigitsMax && numbers.has(column.kind))
+  if (digits > decimalDigitsMax)
     throw new RecordRefused(
-      `${name} keeps ${decimalDigitsMax} digits of a number, and ${text} for column ${column.name} has ${digits}; make the column TEXT`,
+      `${name} keeps ${decimalDigitsMax} digits of a number, and ${value} for column ${column.name} has ${digits}; make the column TEXT`,
     );
-  return text;
+}
+
+/** Converts an array, a map or a struct to JSON. Times, decimals and bits in an array look as they do in a text column. */
+function jsonValue(value: unknown, schema: Schema | null, column: Column, rules: ValueRules): string {
+  const element = schema?.valueSchema ?? null;
+  const meaning = Array.isArray(value) ? meaningOf(element) : null;
+  const isNumber = meaning?.kind === "variableDecimal";
+  if (meaning === null || (meaning.unitNanos === null && meaning.kind !== "bits" && !isNumber))
+    return jsonText(value, schema);
+  const text = { ...column, kind: "string", typeName: "text" } as const;
+  const items = (value as unknown[]).map((item) => sqlValue(item, element, text, rules));
+  return isNumber ? `[${items.map(String).join(",")}]` : JSON.stringify(items);
 }
 
 /** PostgreSQL's text for an array, such as `{1,NULL,"a \"b\""}`. */
 function arrayText(items: readonly unknown[], schema: Schema | null, column: Column, rules: ValueRules): string {
-  const element = { ...column, kind: "string", typeName: column.typeName.replace(/(\[\])+$/, "") } as const;
+  const element = {
+    ...column,
+    kind: column.elementKind ?? "string",
+    typeName: column.typeName.replace(/(\[\])+$/, ""),
+  };
   const texts = items.map((item) => {
-    if (Array.isArray(item)) return arrayText(item, schema?.valueSchema ?? null, column, rules);
-    if (item instanceof Uint8Array) return `"\\\\x${Buffer.from(item).toString("hex")}"`;
+    if (Array.isArray(item) && element.kind !== "json" && meaningOf(schema) === null)
+      return arrayText(item, schema?.valueSchema ?? null, column, rules);
     const value = sqlValue(item, schema, element, rules);
-    return value === null ? "NULL" : `"${String(value).replace(/["\\]/g, "\\$&")}"`;
+    if (value === null) return "NULL";
+    if (Buffer.isBuffer(value)) return inQuotes(`\\x${value.toString("hex")}`);
+    return inQuotes(typeof value === "number" ? floatText(value) : value);
   });
   return `{${texts.join(",")}}`;
 }

@@ -3,11 +3,11 @@
 import type { SinkRecord } from "@blumfeld/connect";
 import type { Zone } from "../base/instant.ts";
 import { plainTable } from "../base/table-name.ts";
-import { DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
-import { type Cell, RecordRefused, type Row, type RowRules, rowOf } from "./row.ts";
+import { type Column, DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
+import { type Cell, RecordRefused, type Row } from "./row.ts";
 import type { InsertMode } from "./settings.ts";
 import { type ReadyCell, type ReadyRow, type Statement, statementsFor } from "./statements.ts";
-import { columnFor, type KnownTable, type KnownTables } from "./tables.ts";
+import type { KnownTable, KnownTables } from "./tables.ts";
 import { sqlValue } from "./value.ts";
 
 export interface Refused {
@@ -17,11 +17,14 @@ export interface Refused {
 
 export interface WriterOptions {
   readonly dialect: Dialect;
-  readonly rules: RowRules;
+  /** Decides which row a record becomes. Returns null for a record that is passed over. */
+  readonly rowOf: (record: SinkRecord) => Row | null;
+  /** Tells whether a value stands for one that change data capture could not send. */
+  readonly isPlaceholder: (value: unknown) => boolean;
   readonly mode: InsertMode;
   readonly zone: Zone;
   /** `replace.null.with.default`: whether a null is written as the default in the field's schema. */
-  readonly hasDefaults: boolean;
+  readonly hasDefaults: (record: SinkRecord) => boolean;
   readonly tables: KnownTables;
   /** `batch.size`: the most records that one statement writes. */
   readonly batchSize: number;
@@ -60,7 +63,14 @@ export class Writer {
       await this.#run(session, statements, refused);
     } catch (error) {
       if (!(error instanceof DatabaseError) || error.refusal !== "data") throw error;
-      await this.#runSingly(session, rows, refused);
+      try {
+        await this.#runSingly(session, rows, refused, false);
+      } catch (late) {
+        // A deferred constraint has refused the records as a whole. Checking it after each record shows which it is.
+        const isDeferred = late instanceof DatabaseError && late.refusal === "data";
+        if (!isDeferred || this.#options.dialect.checkDeferred === null) throw late;
+        await this.#runSingly(session, rows, refused, true);
+      }
     }
   }
 
@@ -68,7 +78,7 @@ export class Writer {
     const rows: Row[] = [];
     const byTable = new Map<string, Row[]>();
     for (const record of records) {
-      const row = attempt(record, refused, () => rowOf(record, this.#options.rules));
+      const row = attempt(record, refused, () => this.#options.rowOf(record));
       if (row === null) continue;
       rows.push(row);
       const name = plainTable(row.table);
@@ -76,57 +86,87 @@ export class Writer {
       if (own === undefined) byTable.set(name, [row]);
       else own.push(row);
     }
-    const tables = new Map<string, KnownTable>();
+    const tables = new Map<string, KnownTable | null>();
     for (const [name, own] of byTable) tables.set(name, await this.#options.tables.find(session, own[0]!.table, own));
     return rows.flatMap((row) => {
-      const table = tables.get(plainTable(row.table))!;
-      return attempt(row.record, refused, () => this.#ready(row, table)) ?? [];
+      const table = tables.get(plainTable(row.table)) ?? null;
+      return table === null ? [] : (attempt(row.record, refused, () => this.#ready(row, table)) ?? []);
     });
   }
 
   #ready(row: Row, table: KnownTable): Prepared {
-    const { dialect, hasDefaults, zone } = this.#options;
-    const ready = (cell: Cell): ReadyCell => {
-      const { column, quoted } = columnFor(cell, table, row.table);
-      return {
-        column,
-        quoted,
-        value: sqlValue(cell.value, cell.schema, column, { dialect, zone, hasDefaults }),
-      };
-    };
+    const { dialect, isPlaceholder, mode, tables, zone } = this.#options;
     const { isDelete, record } = row;
-    return { record, table, isDelete, keys: row.keys.map(ready), others: row.others.map(ready) };
+    const rules = { dialect, zone, hasDefaults: this.#options.hasDefaults(record) };
+    const columns = tables.columnsFor(row, table);
+    let at = 0;
+    let isPartial = false;
+    const ready = (cells: readonly Cell[], isKey: boolean): ReadyCell[] => {
+      const result: ReadyCell[] = [];
+      for (const { name, schema, value } of cells) {
+        const { column, quoted } = columns[at++]!;
+        if (column.isComputed === true && !isKey) continue;
+        if (!isPlaceholder(value)) result.push({ column, quoted, value: sqlValue(value, schema, column, rules) });
+        else if (isKey || mode === "insert")
+          throw unavailable(name, isKey ? "it is part of the key" : "insert.mode is insert");
+        else isPartial = true;
+      }
+      return result;
+    };
+    const [keys, others] = [ready(row.keys, true), ready(row.others, false)];
+    return { record, table, isDelete, keys, others, isPartial };
   }
 
+  /**
+   * Rows are written in the order of their records, unless nothing in the database can depend on that order. Then the
+   * rows of each table are written together, and of an upsert only the last state of each key.
+   */
   #statements(rows: readonly Prepared[]): Statement[] {
+    const { batchSize, dialect, mode } = this.#options;
+    const isFree = rows.every(({ table }) => table.facts.isPlain);
+    const runs: Prepared[][] = [];
     const byTable = new Map<KnownTable, Prepared[]>();
     for (const row of rows) {
-      const own = byTable.get(row.table);
-      if (own === undefined) byTable.set(row.table, [row]);
-      else own.push(row);
+      const run = isFree ? byTable.get(row.table) : runs.at(-1);
+      if (run !== undefined && run[0]!.table === row.table) run.push(row);
+      else byTable.set(row.table, runs[runs.push([row]) - 1]!);
     }
-    const { batchSize, dialect, mode } = this.#options;
-    return [...byTable].flatMap(([table, own]) => statementsFor(table.quoted, own, { mode, dialect, batchSize }));
+    return runs.flatMap((run) => {
+      const { table } = run[0]!;
+      const keys = (run.find(({ isDelete }) => !isDelete) ?? run[0]!).keys.map(({ column }) => column);
+      const isPrimary =
+        keys.every(({ isKey }) => isKey) && keys.length === table.columns.filter(({ isKey }) => isKey).length;
+      const isMergeable =
+        isFree && isPrimary && table.facts.uniqueCount === 1 && keys.every((key) => isExactKey(key, dialect));
+      const isOrdered = !isMergeable || run.some((row) => row.keys.length !== keys.length);
+      const checksKey = isPrimary || table.facts.uniqueCount > 1;
+      return statementsFor(table.quoted, run, { mode, dialect, batchSize, isOrdered, checksKey });
+    });
   }
 
   async #run(session: Session, statements: readonly Statement[], refused: readonly Refused[]): Promise<void> {
     if (statements.length + refused.length === 0) return;
     // A single statement is a transaction even without BEGIN and COMMIT. Leaving these out saves two of three round trips.
     if (statements.length === 1 && refused.length === 0) {
-      await session.run(statements[0]!.sql, statements[0]!.values);
+      await runAll(session, statements);
       return;
     }
-    await this.#transaction(session, refused, async () => {
-      for (const { sql, values } of statements) await session.run(sql, values);
-    });
+    await this.#transaction(session, refused, () => runAll(session, statements));
   }
 
-  async #runSingly(session: Session, rows: readonly Prepared[], refused: Refused[]): Promise<void> {
+  async #runSingly(
+    session: Session,
+    rows: readonly Prepared[],
+    earlier: readonly Refused[],
+    checksEach: boolean,
+  ): Promise<void> {
+    const refused = [...earlier];
     await this.#transaction(session, refused, async () => {
+      if (checksEach) await session.run(this.#options.dialect.checkDeferred!);
       for (const row of rows) {
         await session.run("SAVEPOINT one_record");
         try {
-          for (const { sql, values } of this.#statements([row])) await session.run(sql, values);
+          await runAll(session, this.#statements([row]));
           await session.run("RELEASE SAVEPOINT one_record");
         } catch (error) {
           if (!(error instanceof DatabaseError) || error.refusal !== "data") throw error;
@@ -145,7 +185,11 @@ export class Writer {
     await session.run("BEGIN");
     try {
       await work();
-      if (refused.length > 0) await this.#options.report(refused);
+      const { checkDeferred } = this.#options.dialect;
+      if (refused.length > 0) {
+        if (checkDeferred !== null) await session.run(checkDeferred);
+        await this.#options.report(refused);
+      }
       await session.run("COMMIT");
     } catch (error) {
       await session.run("ROLLBACK").catch(() => {
@@ -155,6 +199,27 @@ export class Writer {
       throw error;
     }
   }
+}
+
+/** Whether the database takes two values of this column for the same only if they are written in the same way. */
+function isExactKey({ kind, typeName }: Column, { name }: Dialect): boolean {
+  return kind.startsWith("int") || (name === "PostgreSQL" && /^(text|character varying|uuid)\b(?!\[)/.test(typeName));
+}
+
+async function runAll(session: Session, statements: readonly Statement[]): Promise<void> {
+  for (const { needsRow, sql, values } of statements)
+    if ((await session.run(sql, values)) === 0 && needsRow === true)
+      throw new DatabaseError(
+        "data",
+        unavailable(null, "the table has no row with this key that could keep it").message,
+        null,
+      );
+}
+
+function unavailable(field: string | null, reason: string): RecordRefused {
+  return new RecordRefused(
+    `${field === null ? "a field" : `the field ${field}`} has the placeholder for a value that change data capture could not send, and ${reason}; set REPLICA IDENTITY FULL on the source's table`,
+  );
 }
 
 function attempt<Result>(record: SinkRecord, refused: Refused[], make: () => Result): Result | null {

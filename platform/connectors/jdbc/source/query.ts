@@ -1,7 +1,7 @@
 // Makes the query that finds a table's next rows. Does no IO: the same table and offset give the same SQL.
 
 import type { Instant, Zone } from "../base/instant.ts";
-import type { Column, Dialect, SqlValue } from "../dialect/dialect.ts";
+import type { Column, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import type { Progress } from "./offsets.ts";
 
 /** What a source task reads, and the columns that show which rows are new. Column names are quoted as SQL requires. */
@@ -18,10 +18,11 @@ export interface ReadPlan {
 
 export interface Query {
   readonly sql: string;
-  readonly values: readonly SqlValue[];
+  readonly values: readonly SqlParameter[];
 }
 
-const begin: Instant = { ms: 0, nanos: 0 };
+/** Where a table without an offset begins: in the year 1, which is after MySQL's zero date. */
+const begin: Instant = { ms: Date.parse("0001-01-02T00:00:00Z"), nanos: 0 };
 
 /**
  * Returns the query for the next rows. It reads only rows whose time is before `until`, because more rows with a later time may still be added. A later query
@@ -29,14 +30,14 @@ const begin: Instant = { ms: 0, nanos: 0 };
  */
 export function nextQuery(plan: ReadPlan, dialect: Dialect, progress: Progress, until: Instant): Query {
   const { incrementing, timestamps } = plan;
-  const values: SqlValue[] = [];
+  const values: SqlParameter[] = [];
   const time = (instant: Instant): string => {
     values.push(dialect.instantValue(instant, plan.zone, plan.timestampColumn));
     return dialect.instantParameter(values.length - 1);
   };
   const count = (): string => {
     values.push(progress.incrementing ?? -1n);
-    return dialect.parameter(values.length - 1, "int64");
+    return dialect.parameter(values.length - 1, { kind: "int64" });
   };
   const column = timestamps.length > 1 ? `COALESCE(${timestamps.join(", ")})` : (timestamps[0] ?? "");
   const timestamp = column === "" ? "" : dialect.instantExpression(column);
@@ -49,7 +50,8 @@ export function nextQuery(plan: ReadPlan, dialect: Dialect, progress: Progress, 
     where = `${upper} AND ((${sameTime}) OR ${timestamp} > ${time(since)}) ORDER BY ${timestamp}, ${incrementing} ASC`;
   } else if (timestamp !== "")
     where = `${timestamp} > ${time(since)} AND ${timestamp} < ${time(until)} ORDER BY ${timestamp} ASC`;
-  else if (incrementing !== null) where = `${incrementing} > ${count()} ORDER BY ${incrementing} ASC`;
+  else if (incrementing !== null)
+    where = `${incrementing} ${progress.incrementing === null ? "IS NOT NULL" : `> ${count()}`} ORDER BY ${incrementing} ASC`;
   const parts = [plan.select, where === "" ? "" : `WHERE ${where}`, plan.suffix];
   return { sql: parts.filter((part) => part !== "").join(" "), values };
 }

@@ -26,7 +26,7 @@ export interface RowOptions {
 type Read = (value: Exclude<SqlValue, null>) => unknown;
 
 interface MappedColumn {
-  readonly column: Column;
+  column: Column;
   schema: Schema;
   readonly read: Read;
 }
@@ -56,6 +56,15 @@ export class RowReader {
   /** The schema of the row that was read last. */
   get schema(): Schema {
     return this.#schema;
+  }
+
+  /** Makes the field for the column with this index optional. */
+  allowNull(index: number): void {
+    const mapped = this.#columns[index]!;
+    if (mapped.column.isNullable) return;
+    mapped.column = { ...mapped.column, isNullable: true };
+    mapped.schema = { ...mapped.schema, isOptional: true };
+    this.#schema = this.#makeSchema();
   }
 
   #makeSchema(): Schema {
@@ -219,5 +228,9 @@ function readTime(value: Exclude<SqlValue, null>): Date {
     throw new TypeError(
       `${JSON.stringify(value)} is no time of a day; read the column as text, with a query that casts it`,
     );
-  return new Date(ms + Number(fraction.slice(0, 3).padEnd(3, "0")));
+  // A time with an offset is converted to UTC.
+  const [, sign, ...parts] = /([+-])(\d\d)(?::(\d\d))?(?::(\d\d))?$/.exec(value) ?? [];
+  const [east = 0, eastMinutes = 0, eastSeconds = 0] = parts.map((part) => Number(part ?? 0));
+  const offsetMs = ((east * 60 + eastMinutes) * 60 + eastSeconds) * (sign === "-" ? -1000 : 1000);
+  return new Date(((ms - offsetMs + dayMs) % dayMs) + Number(fraction.slice(0, 3).padEnd(3, "0")));
 }

@@ -12,7 +12,6 @@ import {
   oneOf,
   oneOfAnyCase,
   password,
-  required,
   string,
 } from "@blumfeld/core/settings";
 import { needlessSettings, type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
@@ -128,7 +127,7 @@ export const sourceSettings = definePluginSettings({
     display("Connector", "Metadata Change Monitoring Interval (ms)", "SHORT"),
   ),
   "topic.prefix": pluginSetting(
-    string(required, high),
+    string("", high),
     "What stands before the table's name in the topic's name. With a query: the topic's name.",
     display("Connector", "Topic Prefix"),
   ),
@@ -153,7 +152,9 @@ const refused: RefusedOptions = {
 
 /** The query that is read instead of tables. Empty if tables are read. */
 export function queryOf(settings: SourceSettings): string {
-  return settings.get("query") || (settings.get("query.masked") ?? "");
+  const query = settings.get("query") || (settings.get("query.masked") ?? "");
+  // More text follows the query, so it may end neither with a semicolon nor within a comment.
+  return query.replace(/;[\s;]*$/, "").replace(/(--|#).*$/, "$&\n");
 }
 
 /** Checks the source's settings against each other. The definition of a single setting cannot do that. */
@@ -174,6 +175,8 @@ export function sourceProblems(settings: SourceSettings, config: Readonly<Record
   const [included, excluded] = [settings.get("table.whitelist"), settings.get("table.blacklist")];
   if (isQuery && mode.endsWith("incrementing") && settings.get("incrementing.column.name") === "")
     add("incrementing.column.name", "incrementing.column.name is empty; with a query it must name the column");
+  if (isQuery && config["topic.prefix"] === undefined)
+    add("topic.prefix", "topic.prefix is not set; with a query it is the name of the topic");
   if (settings.get("query") !== "" && settings.get("query.masked"))
     add("query.masked", "query.masked cannot be set together with query; keep one of them");
   if (isQuery && included.length + excluded.length > 0)

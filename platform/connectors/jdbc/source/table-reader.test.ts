@@ -44,9 +44,9 @@ test("the columns of the user's own query decide how their times are compared", 
     logger: silentLogger,
   });
   await reader.read(session);
-  // The column has whole seconds, and more rows may still be added in the present second, so the query ends before it. A TIMESTAMP is compared in the session's
-  // time zone, which is UTC.
-  expect(asked.at(-1)).toEqual(["2024-01-01 00:00:01", "2024-01-01 00:00:05"]);
+  // The column has whole seconds, and more rows may still be added in the present second, so the query ends before it. A TIMESTAMP is compared as a point in
+  // time, whatever db.timezone says.
+  expect(asked.at(-1)).toEqual(["2024-01-01 00:00:01", "2024-01-01 00:00:05"].map((text) => parseInstant(text, utc)));
 });
 
 test("if the connection is lost at the end of a result, its last rows are read again", async () => {

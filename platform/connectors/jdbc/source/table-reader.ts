@@ -108,17 +108,34 @@ export class TableReader {
       zone,
     };
     const indexOf = (name: string): number => {
-      const index = cursor.columns.findIndex((column) => column.name.toLowerCase() === lastPart(name).toLowerCase());
-      if (index < 0) throw new Error(`${this.name} has no column ${name}; its columns are ${names(cursor.columns)}`);
-      return index;
+      const column = columnNamed(name, cursor.columns, this.#options.quoteNames);
+      if (column === undefined)
+        throw new Error(`${this.name} has no column ${name}; its columns are ${names(cursor.columns)}`);
+      return cursor.columns.indexOf(column);
     };
     return {
       cursor,
-      rows: new RowReader(cursor.columns, options, table?.name),
+      rows: new RowReader(this.#loosened(cursor.columns), options, table?.name),
       incrementingIndex: this.#incrementing === null ? -1 : indexOf(this.#incrementing),
       timestampIndexes: this.#timestamps.map(indexOf),
       ahead: null,
     };
+  }
+
+  /** The columns that have had a null although the database describes them as NOT NULL. */
+  readonly #nullable = new Set<string>();
+
+  /**
+   * PostgreSQL and SQLite describe a query's column by the table from which it comes, although an outer join or a
+   * grouping set gives it nulls. Its field is optional from the start, because a registry may refuse a later change.
+   */
+  #loosened(columns: readonly Column[]): readonly Column[] {
+    const { dialect, settings } = this.#options;
+    const addsNulls = /\b((left|right|full)(\s+outer)?\s+join|rollup|cube|grouping\s+sets)\b/i;
+    const areAll = dialect.name !== "MySQL" && addsNulls.test(queryOf(settings));
+    return columns.map((column) =>
+      areAll || this.#nullable.has(column.name) ? { ...column, isNullable: true } : column,
+    );
   }
 
   /** The name, without quotes, of the column whose value rises with each new row; null if the mode uses no such column. */
@@ -137,10 +154,16 @@ export class TableReader {
   async #makePlan(session: Session): Promise<ReadPlan> {
     const { dialect, quoteNames, settings, table, zone } = this.#options;
     const mode = settings.get("mode");
-    const quoted = (name: string): string => quoteName(name, dialect, quoteNames);
     const from = table === null ? null : quoteTable(table, dialect, quoteNames);
     const columns = from === null ? null : await session.columns(table!, from);
     if (from !== null && columns === null) throw new Error(`${dialect.address} has no table ${this.name} any more`);
+    if (table !== null && (await session.facts?.(table, from!))?.hidesRows === true)
+      this.#options.logger.warn({ table: this.name }, "row-level security applies: rows that it hides are not read");
+    const quoted = (name: string): string => {
+      // A column that was found in the table is meant as it is spelled there.
+      const column = columnNamed(name, columns ?? [], quoteNames);
+      return column === undefined ? quoteName(name, dialect, quoteNames) : quoteName(column.name, dialect);
+    };
     const mapped = (mapping: Parameters<typeof mappedColumns>[1]) => table && mappedColumns(settings, mapping, table);
     const timestamps = mode.startsWith("timestamp")
       ? (mapped("timestamp.columns.mapping") ?? settings.get("timestamp.column.name"))
@@ -150,13 +173,17 @@ export class TableReader {
       ? (mapped("incrementing.column.mapping")?.[0] ?? incrementingColumn(this.name, settings, columns))
       : null;
     if (columns !== null && settings.get("validate.non.null"))
-      checkNotNull(this.name, columns, this.#incrementing, timestamps);
+      checkNotNull(this.name, columns, this.#incrementing, timestamps, quoteNames);
     return {
       select: from === null ? queryOf(settings) : `SELECT * FROM ${from}`,
       suffix: settings.get("query.suffix"),
       incrementing: this.#incrementing === null ? null : quoted(this.#incrementing),
       timestamps: timestamps.map(quoted),
-      timestampColumn: timestampColumn(timestamps, columns ?? (await this.#columnsOfQuery(session, timestamps))),
+      timestampColumn: timestampColumn(
+        timestamps,
+        columns ?? (await this.#columnsOfQuery(session, timestamps)),
+        quoteNames,
+      ),
       zone,
     };
   }
@@ -180,6 +207,11 @@ export class TableReader {
     const offsets = offsetsOf(read, this.#progress, following, settings.get("mode") === "timestamp");
     this.#progress = offsets.at(-1) ?? this.#progress;
     const topic = `${settings.get("topic.prefix")}${table?.name ?? ""}`;
+    for (const [index, { isNullable, name }] of result.cursor.columns.entries())
+      if (!isNullable && rows.some((row) => row[index] === null) && !this.#nullable.has(name)) {
+        this.#nullable.add(name);
+        result.rows.allowNull(index);
+      }
     return rows.map((row, index) => {
       const value = result.rows.read(row);
       return {
@@ -207,21 +239,31 @@ export class TableReader {
   }
 }
 
-/** Returns a column's name without the table's: `updated_at` for `o.updated_at`. In their own queries, people name columns in the longer form. */
-function lastPart(name: string): string {
-  return name.slice(name.lastIndexOf(".") + 1);
+/**
+ * Finds the column that a setting names: by the exact name, then in any case, and then without what stands before a dot,
+ * because people name the columns of their own queries as `o.updated_at`. Without quotes, a name means its lower case.
+ */
+function columnNamed(name: string, columns: readonly Column[], quoteNames: QuoteNames): Column | undefined {
+  for (const wanted of [name, name.slice(name.lastIndexOf(".") + 1)]) {
+    const lower = wanted.toLowerCase();
+    const near = columns.filter((column) => column.name.toLowerCase() === lower);
+    const [exact, folded] = [wanted, lower].map((each) => near.find((column) => column.name === each));
+    const found = (quoteNames === "never" ? (folded ?? exact) : exact) ?? (near.length === 1 ? near[0] : undefined);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 /**
  * Returns the first timestamp column, but with the coarsest precision that any of the timestamp columns has. The reader must wait until the current unit of
  * this precision is over, such as the current second, because more rows with the same time may be added until then.
  */
-function timestampColumn(timestamps: readonly string[], columns: readonly Column[]): Column | null {
-  const found = timestamps.flatMap((timestamp) => {
-    const name = lastPart(timestamp);
-    const isSame = (column: Column): boolean => column.name.toLowerCase() === name.toLowerCase();
-    return columns.find((column) => column.name === name) ?? columns.find(isSame) ?? [];
-  });
+function timestampColumn(
+  timestamps: readonly string[],
+  columns: readonly Column[],
+  quoteNames: QuoteNames,
+): Column | null {
+  const found = timestamps.flatMap((name) => columnNamed(name, columns, quoteNames) ?? []);
   const [first] = found;
   return first === undefined ? null : { ...first, precision: Math.min(...found.map(({ precision }) => precision)) };
 }
@@ -250,9 +292,10 @@ function checkNotNull(
   columns: readonly Column[],
   incrementing: string | null,
   timestamps: readonly string[],
+  quoteNames: QuoteNames,
 ): void {
   const named = (name: string): Column => {
-    const column = columns.find((candidate) => candidate.name.toLowerCase() === name.toLowerCase());
+    const column = columnNamed(name, columns, quoteNames);
     if (column === undefined) throw new Error(`${table} has no column ${name}; its columns are ${names(columns)}`);
     return column;
   };

@@ -29,7 +29,7 @@ interface Turn {
 
 export async function startSourceTask(context: Context): Promise<SourceTask> {
   const { config, settings } = context;
-  const dialect = dialectFor(config);
+  const dialect = dialectFor(config, context.logger);
   const tables = queryOf(settings) === "" ? parseTables(config[tablesSetting] ?? "", dialect) : [null];
   const readers = await Promise.all(tables.map((table) => makeReader(context, dialect, table)));
   return new JdbcSourceTask(context, dialect, readers);
@@ -85,7 +85,7 @@ class JdbcSourceTask implements SourceTask {
 
   async #read(reader: TableReader): Promise<SourceRecord[]> {
     try {
-      this.#session ??= await this.#dialect.connect();
+      this.#session ??= await this.#dialect.connect("source");
       return await reader.read(this.#session);
     } catch (error) {
       reader.forget();

@@ -1,0 +1,41 @@
+// Starts a task of the JDBC sink as its settings, which are Confluent's, ask for.
+import type { SinkTask, SinkTaskContext } from "@blumfeld/connect";
+import { utc, zoneOf } from "../base/instant.ts";
+import { dialectFor } from "../dialect/dialects.ts";
+import { quoteNamesOf } from "../settings.ts";
+import { placeholderTest } from "./placeholder.ts";
+import { type RowRules, rowOf } from "./row.ts";
+import { type InsertMode, type KeyMode, settingNames, type sinkSettings } from "./settings.ts";
+import { JdbcSinkTask } from "./task.ts";
+
+export function startSinkTask(context: SinkTaskContext<typeof sinkSettings>): SinkTask {
+  const { config, logger, settings } = context;
+  const dialect = dialectFor(config, logger);
+  const rules: RowRules = {
+    tableFormat: settings.get("table.name.format"),
+    keyMode: settings.get("pk.mode").toLowerCase() as KeyMode,
+    keyFields: settings.get("pk.fields"),
+    fields: settings.get("fields.whitelist"),
+    canDelete: settings.get("delete.enabled"),
+    names: dialect,
+    words: settingNames,
+  };
+  const hasDefaults = settings.get("replace.null.with.default");
+  const isChosen = config["replace.null.with.default"] !== undefined;
+  return new JdbcSinkTask(context, {
+    dialect,
+    words: settingNames,
+    quoteNames: quoteNamesOf(settings.get("quote.sql.identifiers")),
+    canCreate: settings.get("auto.create"),
+    canEvolve: settings.get("auto.evolve"),
+    zone: zoneOf(settings.get("db.timezone")) ?? utc,
+    // Change data capture calls a row's schema TOPIC.Value. Its defaults are the columns', and its nulls are the rows'.
+    hasDefaults: ({ valueSchema }) => hasDefaults && (isChosen || valueSchema?.name?.endsWith(".Value") !== true),
+    mode: settings.get("insert.mode").toLowerCase() as InsertMode,
+    rowOf: (record) => rowOf(record, rules),
+    isPlaceholder: placeholderTest(settings.get("unavailable.value.placeholder")),
+    batchSize: settings.get("batch.size") || Number.POSITIVE_INFINITY,
+    retriesMax: settings.get("max.retries"),
+    retryWaitMs: settings.get("retry.backoff.ms"),
+  });
+}

@@ -1,0 +1,121 @@
+// Converts dates, times and durations to the form that a column takes. Calculates in nanoseconds, so that no digit is
+// lost, and for all years that databases allow. Does no IO.
+import { daysOf, dateText as isoDate } from "../../cdc/types/time-text.ts";
+import { fromWall, offsetText, type Zone } from "../base/instant.ts";
+import { dayNanos, type TimeKind } from "../base/meanings.ts";
+import type { Column, Dialect, SqlParameter } from "../dialect/dialect.ts";
+import { RecordRefused } from "./row.ts";
+
+interface TimeRules {
+  readonly dialect: Dialect;
+  readonly zone: Zone;
+}
+
+const secondNanos = 1_000_000_000n;
+export const milliNanos = 1_000_000n;
+/** The range of JavaScript's Date in milliseconds. The sources write its two ends for PostgreSQL's infinity. */
+export const dateMsMax = 8.64e15;
+
+/** What change data capture writes for infinity, in nanoseconds: as a date, in microseconds, and in milliseconds. */
+const infinities = new Map<bigint, string>([
+  [(2n ** 31n - 1n) * dayNanos, "infinity"],
+  [-(2n ** 31n) * dayNanos, "-infinity"],
+  ...[1000n, milliNanos].flatMap((unit) => [
+    [9_223_372_036_825_200_000n * unit, "infinity"] as const,
+    [-9_223_372_036_832_400_000n * unit, "-infinity"] as const,
+  ]),
+  [BigInt(dateMsMax) * milliNanos, "infinity"],
+  [-BigInt(dateMsMax) * milliNanos, "-infinity"],
+  // An infinite interval has the largest number of microseconds.
+  [(2n ** 63n - 1n) * 1000n, "infinity"],
+  [-(2n ** 63n) * 1000n, "-infinity"],
+]);
+const infinityMin = BigInt(dateMsMax) * milliNanos;
+
+const isoText =
+  /^(?:([+-]?\d{4,10})-(\d\d)-(\d\d)T?)?(?:(-?)(\d{2,3}):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?)?(?:Z|([+-])(\d\d):?(\d\d)?(?::(\d\d))?)?$/;
+
+/** Reads a date, a time or both from ISO 8601, as nanoseconds since 1970 or since midnight, in UTC. */
+export function isoNanos(text: string, column: Column): bigint {
+  if (text.endsWith("infinity")) return text.startsWith("-") ? -infinityMin : infinityMin;
+  const [, year, month, day, minus, hour, minute, second, fraction = "", sign, ...offset] = isoText.exec(text) ?? [];
+  if (year === undefined && hour === undefined)
+    throw new RecordRefused(
+      `the field for column ${column.name} is ${JSON.stringify(text.slice(0, 80))}, but its schema promises a time in ISO 8601`,
+    );
+  const nanosOf = (...[hours = "0", minutes = "0", seconds = "0"]: (string | undefined)[]): bigint =>
+    BigInt((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * secondNanos;
+  const date = year === undefined ? 0n : BigInt(daysOf(Number(year), Number(month), Number(day))) * dayNanos;
+  const clock = nanosOf(hour, minute, second) + BigInt(fraction.padEnd(9, "0"));
+  return date + (minus === "-" ? -clock : clock) + (sign === "-" ? nanosOf(...offset) : -nanosOf(...offset));
+}
+
+/** Converts a time for a column that is not one for numbers. Throws RecordRefused if the column cannot hold it. */
+export function timeValue(nanos: bigint, kind: TimeKind, column: Column, rules: TimeRules): SqlParameter {
+  const infinity = nanos >= infinityMin || nanos <= -infinityMin ? infinities.get(nanos) : undefined;
+  if (infinity !== undefined) {
+    if (rules.dialect.yearMax === null || column.kind === "string") return infinity;
+    throw misfit(infinity, column, `${rules.dialect.name} has no such time; make the column TEXT`);
+  }
+  const isClock = kind === "time" || kind === "zonedTime" || kind === "duration";
+  return isClock ? clockValue(nanos, kind, column, rules) : momentValue(nanos, kind, column, rules);
+}
+
+function clockValue(nanos: bigint, kind: TimeKind, column: Column, { zone }: TimeRules): string {
+  if (column.kind !== "time" && column.kind !== "string")
+    throw misfit(`the time ${clockText(nanos)}`, column, "make the column TIME or TEXT");
+  if (kind !== "zonedTime") return clockText(nanos) + (column.hasZone === true ? offsetText(zone.offsetMs(0)) : "");
+  // A time without a date cannot know of daylight saving time. As in Java, the zone's offset of 1970 applies.
+  const local = column.hasZone === true ? nanos : nanos + BigInt(zone.offsetMs(0)) * milliNanos;
+  return clockText(local === dayNanos ? local : remainder(local, dayNanos)) + (column.hasZone === true ? "+00" : "");
+}
+
+function momentValue(nanos: bigint, kind: TimeKind, column: Column, { dialect, zone }: TimeRules): SqlParameter {
+  const ms = Number((nanos - remainder(nanos, milliNanos)) / milliNanos);
+  const isInRange = Math.abs(ms) < dateMsMax - 2 * 86_400_000;
+  const isZoned = kind === "zonedTimestamp";
+  if (column.kind === "timestamp" && column.hasZone === true && isInRange) {
+    const instant = { ms: isZoned ? ms : fromWall(ms, zone), nanos: Number(remainder(nanos, secondNanos)) };
+    return dialect.instantValue(instant, zone, column);
+  }
+  const wall = isZoned && isInRange ? nanos + BigInt(zone.offsetMs(ms)) * milliNanos : nanos;
+  const clock = remainder(wall, dayNanos);
+  const date = isoDate(Number((wall - clock) / dayNanos));
+  const iso = kind === "day" ? date : `${date}T${clockText(clock)}`;
+  if (column.kind === "string" && !isInterval(column)) return iso;
+  const year = Number(date.slice(0, -6));
+  if (dialect.yearMax !== null && (year < 0 || year > dialect.yearMax))
+    throw misfit(iso, column, `${dialect.name} has the years 0 to ${dialect.yearMax}; make the column TEXT`);
+  if (column.kind !== "timestamp" && (column.kind !== "date" || clock !== 0n))
+    throw misfit(iso, column, `make the column ${kind === "day" ? "DATE" : "TIMESTAMP"} or TEXT`);
+  if (isYear(column)) {
+    if (date.endsWith("-01-01")) return year;
+    throw misfit(iso, column, "make the column DATE");
+  }
+  const era = year < 1 && dialect.yearMax === null ? " BC" : "";
+  const day = `${String(era === "" ? year : 1 - year).padStart(4, "0")}${date.slice(-6)}`;
+  return column.kind === "date" ? day + era : `${day} ${clockText(clock)}${column.hasZone === true ? "+00" : ""}${era}`;
+}
+
+export const isYear = ({ typeName }: Column): boolean => typeName.startsWith("year");
+export const isInterval = ({ typeName }: Column): boolean => typeName.startsWith("interval");
+
+/** Formats a time of day or a duration, such as `-838:59:59.5`. The fraction has 3, 6 or 9 digits. */
+function clockText(nanos: bigint): string {
+  const length = nanos < 0n ? -nanos : nanos;
+  const seconds = Number(length / secondNanos);
+  const two = (part: number): string => String(Math.floor(part)).padStart(2, "0");
+  const fraction = `.${String(length % secondNanos).padStart(9, "0")}`.replace(/\.0{9}$|0{6}$|0{3}$/, "");
+  return `${nanos < 0n ? "-" : ""}${two(seconds / 3600)}:${two((seconds / 60) % 60)}:${two(seconds % 60)}${fraction}`;
+}
+
+/** The remainder of a division that rounds down, so that it is never negative. */
+function remainder(value: bigint, unit: bigint): bigint {
+  const rest = value % unit;
+  return rest < 0n ? rest + unit : rest;
+}
+
+/** The error for a value that its column cannot hold. `next` says what the user can do. */
+export function misfit(value: string, { name, typeName }: Column, next: string): RecordRefused {
+  return new RecordRefused(`the field for column ${name} is ${value}, and the column is ${typeName}; ${next}`);
+}
