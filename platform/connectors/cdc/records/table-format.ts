@@ -94,8 +94,8 @@ export class TableFormats {
         },
         { name: schemaName("Envelope"), version: 2 },
       ),
-      key: (row) => (keys.length === 0 ? null : convert(keys, row)),
-      row: (row) => convert(values, row),
+      key: (row) => (keys.length === 0 ? null : convert(keys, row, table)),
+      row: (row) => convert(values, row, table),
       isSame: (one, other) =>
         values.every(({ index }) => other[index] === unavailable || sameRaw(one[index], other[index])),
     };
@@ -161,7 +161,7 @@ function structOf(parts: readonly Part[], details: { readonly isOptional: boolea
   return { type: "struct", fields, ...details };
 }
 
-function convert(parts: readonly Part[], row: Row): Fields {
+function convert(parts: readonly Part[], row: Row, table: Table): Fields {
   const fields: Fields = {};
   let column = "";
   try {
@@ -172,9 +172,8 @@ function convert(parts: readonly Part[], row: Row): Fields {
       else setField(fields, column, value === unavailable ? part.leftOut : part.convert(value));
     }
   } catch (error) {
-    throw new DataError(`the column ${column} has a value that cannot be converted: ${(error as Error).message}`, {
-      cause: error,
-    });
+    const place = `the column ${column} of ${tableText(table.id)}`;
+    throw new DataError(`${place} has a value that cannot be converted: ${(error as Error).message}`, { cause: error });
   }
   return fields;
 }
