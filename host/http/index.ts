@@ -6,6 +6,7 @@ export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
 export { freeChunk } from "./free-chunk.ts";
 export * from "./http-server.ts";
+export { type HttpProxy, proxiedFetch } from "./proxied-fetch.ts";
 export { type HttpFetch, securedFetch } from "./secured-fetch.ts";
 export { takeUpgrade } from "./upgraded.ts";
 

@@ -1,6 +1,7 @@
 // `fetch` for servers whose certificate comes from a private authority, and for those that ask for a client certificate: the `fetch` of Node.js supports
 // neither. Follows no redirects, because these would carry a login to another address.
-import { Agent, type RequestOptions, request } from "node:https";
+import type { ClientRequest } from "node:http";
+import { Agent, request } from "node:https";
 import { Readable } from "node:stream";
 import type { TlsMaterial } from "@blumfeld/core/base";
 import { dialOptions } from "../transport/tls-context.ts";
@@ -36,29 +37,28 @@ export function securedFetch(tls: () => TlsMaterial): HttpFetch {
       used = material;
     }
     const { body = null, headers, method, signal } = init;
-    const length = body === null ? {} : { "content-length": String(Buffer.byteLength(body)) };
     const host = url.hostname.replace(/^\[|\]$/g, "");
-    return send(url, body, {
-      method,
-      headers: { ...headers, ...length },
-      signal,
-      agent,
-      ...dialOptions(host, material),
-    });
+    const options = { method, headers: { ...headers, ...lengthHeader(body) }, signal, agent };
+    return send(request(url, { ...options, ...dialOptions(host, material) }), body);
   };
 }
 
-function send(url: URL, body: string | Buffer | null, options: RequestOptions): Promise<Response> {
+export const lengthHeader = (body: string | Buffer | null): Record<string, string> =>
+  body === null ? {} : { "content-length": String(Buffer.byteLength(body)) };
+
+/** Sends the body of a request, and resolves with the response as `fetch` does. */
+export function send(sent: ClientRequest, body: string | Buffer | null): Promise<Response> {
   return new Promise((resolve, reject) => {
-    request(url, options, (answer) => {
-      const status = answer.statusCode ?? 0;
-      const headers = new Headers();
-      for (const [name, value] of Object.entries(answer.headers)) headers.set(name, String(value));
-      // HTTP allows no body in a response with status 204 or 304.
-      const isEmpty = status === 204 || status === 304;
-      if (isEmpty) answer.resume();
-      resolve(new Response(isEmpty ? null : (Readable.toWeb(answer) as ReadableStream), { status, headers }));
-    })
+    sent
+      .once("response", (answer) => {
+        const status = answer.statusCode ?? 0;
+        const headers = new Headers();
+        for (const [name, value] of Object.entries(answer.headers)) headers.set(name, String(value));
+        // HTTP allows no body in a response with status 204 or 304.
+        const isEmpty = status === 204 || status === 304;
+        if (isEmpty) answer.resume();
+        resolve(new Response(isEmpty ? null : (Readable.toWeb(answer) as ReadableStream), { status, headers }));
+      })
       .once("error", reject)
       .end(body);
   });

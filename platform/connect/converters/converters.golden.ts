@@ -39,7 +39,21 @@ function expectData(converter: RunningConverter, bytes: Buffer | null, expected:
   const data = converter.toData(bytes, context);
   // For a header with the text `null`, Kafka Connect's Java converter returns no object at all. This project's converter returns an object whose value is null.
   if (expected === null) expect(data.value).toBeNull();
-  else expect(toGolden(data, expected)).toEqual(expected);
+  else {
+    const found = toGolden(data, expected);
+    expect(found).toEqual(withNonFinite(expected, found, String(bytes)));
+  }
+}
+
+/**
+ * Java writes NaN and the infinities as strings, and reads these as 0. Ours reads them as they were. Returns Java's
+ * data with such a number wherever Java has 0 and ours has a number whose string is in the JSON.
+ */
+function withNonFinite(java: unknown, ours: unknown, json: string): unknown {
+  if (java === "0.0" && /^(NaN|-?Infinity)$/.test(String(ours)) && json.includes(`"${ours}"`)) return ours;
+  if (typeof java !== "object" || java === null) return java;
+  const inner = Object.entries(java).map(([name, each]) => [name, withNonFinite(each, Object(ours)[name], json)]);
+  return Array.isArray(java) ? inner.map(([, each]) => each) : Object.fromEntries(inner);
 }
 
 describe.each(recordings)("Java's converters: %s", (recording) => {

@@ -8,7 +8,7 @@ import { Decimal } from "../data/decimal.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { date, decimal, logicalNames, type Schema, type SchemaType, time, timestamp } from "../data/schema.ts";
 import { fieldNameAttribute } from "./avro-names.ts";
-import { type AvroMappingOptions, confluentNamespace } from "./avro-schema.ts";
+import { type AvroMappingOptions, confluentNamespace, mapEntryName } from "./avro-schema.ts";
 
 type AvroType = AvroSchema["root"];
 type OfKind<Kind extends AvroType["kind"]> = Extract<AvroType, { readonly kind: Kind }>;
@@ -71,7 +71,8 @@ class AvroReader {
       case "array": {
         const { read, schema } = this.reading(type.items, outer);
         const isEntries =
-          type.items.kind === "record" && type.items.attributes.get("connect.internal.type") === "MapEntry";
+          type.items.kind === "record" &&
+          (type.items.name === mapEntryName || type.items.attributes.get("connect.internal.type") === "MapEntry");
         if (!isEntries)
           return {
             schema: { type: "array", isOptional: false, valueSchema: schema },
@@ -100,8 +101,13 @@ class AvroReader {
           read: (value) => new Map(Object.entries(value as Fields).map(([key, each]) => [key, read(each)])),
         };
       }
-      default:
-        return logicalReading(type) ?? plainReading(type.kind, type.attributes);
+      default: {
+        const logical = logicalReading(type);
+        if (logical !== null) return logical;
+        const { read, schema } = plainReading(type.kind, type.attributes);
+        const unit = this.#options.namesUnits === true ? type.logical?.name : undefined;
+        return { read, schema: unit === undefined ? schema : { ...schema, name: `avro.${unit}` } };
+      }
     }
   }
 

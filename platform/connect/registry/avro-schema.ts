@@ -6,10 +6,11 @@ import { DataError } from "../data/data-error.ts";
 import { dayMs } from "../data/day.ts";
 import { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldOf } from "../data/fields.ts";
-import { logicalNames, type Schema } from "../data/schema.ts";
-import { avroFieldNames, avroName, fieldNameAttribute } from "./avro-names.ts";
+import { logicalNames, type Schema, struct } from "../data/schema.ts";
+import { avroFieldNames, avroName, fieldNameAttribute, type NameChange } from "./avro-names.ts";
 
 export const confluentNamespace = "io.confluent.connect.avro";
+export const mapEntryName = `${confluentNamespace}.MapEntry`;
 const enumParameter = `${confluentNamespace}.Enum`;
 const precisionParameter = "connect.decimal.precision";
 const precisionDefault = 64;
@@ -21,7 +22,11 @@ export interface AvroMappingOptions {
   /** `enhanced.avro.schema.support`: whether the Avro schema has enums where the Connect schema describes them, and names in unions with their namespaces. */
   readonly isEnhanced: boolean;
   /** Whether names that Avro does not take are changed, and different structs with the same name get names of their own. Default: such a schema is refused. */
-  readonly changesNames?: boolean;
+  readonly changesNames?: NameChange;
+  /** Whether maps and decimals are as in earlier releases: entries without defaults, and any precision. */
+  readonly isOlder?: boolean;
+  /** Whether Avro's logical types that Connect lacks are read with a name, such as `avro.timestamp-micros`. */
+  readonly namesUnits?: boolean;
 }
 
 type AvroJson = string | number | boolean | null | readonly AvroJson[] | { readonly [name: string]: AvroJson };
@@ -86,12 +91,13 @@ class AvroWriter {
     );
     const known = this.#defined.get(name);
     if (known === schema) return name;
-    if (known !== undefined && schema.name !== undefined && sameSchema(known, schema)) return name;
+    if (known !== undefined && schema.name !== undefined && sameFields(known, schema)) return name;
     this.#defined.set(name, schema);
-    const names = avroFieldNames(schema, this.#options.changesNames === true);
+    const { changesNames = false } = this.#options;
+    const names = avroFieldNames(schema, changesNames);
     const fields = schema.fields!.map((field, index) => ({
       name: names[index]!,
-      ...(names[index] === field.name ? {} : { [fieldNameAttribute]: field.name }),
+      ...(names[index] === field.name || changesNames === "scrub" ? {} : { [fieldNameAttribute]: field.name }),
       type: this.type(field.schema, depth + 1),
       ...(field.schema.doc === undefined ? {} : { doc: field.schema.doc }),
       ...defaultOf(field.schema),
@@ -115,16 +121,20 @@ class AvroWriter {
 
   /** Only strings can be the keys of an Avro map. All other maps become arrays of entries. */
   #map(schema: Schema, attributes: Readonly<Record<string, AvroJson>>, depth: number): AvroJson {
-    const value = this.type(schema.valueSchema!, depth + 1);
-    if (isPlainMap(schema)) return { type: "map", values: value, ...attributes };
-    const fields = [
-      { name: "key", type: this.type(schema.keySchema!, depth + 1) },
-      { name: "value", type: value },
-    ];
-    const name = this.#nameFor(schema, schema.name ?? `${confluentNamespace}.MapEntry`);
-    this.#defined.set(name, schema);
-    const entry = { type: "record", ...nameParts(name), fields, "connect.internal.type": "MapEntry" };
-    return { type: "array", items: entry, ...attributes };
+    if (isPlainMap(schema)) return { type: "map", values: this.type(schema.valueSchema!, depth + 1), ...attributes };
+    const { isOlder = false } = this.#options;
+    const parts = struct({ key: schema.keySchema!, value: schema.valueSchema! });
+    const name = this.#freeName(parts, this.#plainName(schema.name ?? mapEntryName));
+    if (this.#defined.has(name)) return { type: "array", items: name, ...attributes };
+    this.#defined.set(name, parts);
+    const fields = parts.fields!.map((field) => ({
+      name: field.name,
+      type: this.type(field.schema, depth + 1),
+      ...(isOlder ? {} : defaultOf(field.schema)),
+    }));
+    const mark: Record<string, string> =
+      isOlder || name !== mapEntryName ? { "connect.internal.type": "MapEntry" } : {};
+    return { type: "array", items: { type: "record", ...nameParts(name), fields, ...mark }, ...attributes };
   }
 
   /**
@@ -132,12 +142,24 @@ class AvroWriter {
    * has it.
    */
   #nameFor(schema: Schema, wanted: string): string {
-    if (this.#options.changesNames !== true) return wanted;
-    const plain = wanted.split(".").map(avroName).join(".");
+    return this.#options.changesNames ? this.#freeName(schema, this.#plainName(wanted)) : wanted;
+  }
+
+  #plainName(wanted: string): string {
+    const { changesNames } = this.#options;
+    return changesNames
+      ? wanted
+          .split(".")
+          .map((part) => avroName(part, changesNames))
+          .join(".")
+      : wanted;
+  }
+
+  #freeName(schema: Schema, plain: string): string {
     let name = plain;
     for (let count = 2; ; count++) {
       const known = this.#defined.get(name);
-      if (known === undefined || (schema.type === "struct" && sameSchema(known, schema))) return name;
+      if (known === undefined || (schema.type === "struct" && sameFields(known, schema))) return name;
       if (schema.type === "string" && sameSymbols(known, schema)) return name;
       name = `${plain}${count}`;
     }
@@ -149,7 +171,9 @@ class AvroWriter {
     const logical = isLogical(schema) ? logicalTypes.get(name) : undefined;
     if (isLogical(schema) && name === logicalNames.decimal) {
       found.scale = Number(parameters?.scale ?? 0);
-      found.precision = Number(parameters?.[precisionParameter] ?? precisionDefault);
+      found.precision = this.#options.isOlder
+        ? Number(parameters?.[precisionParameter] ?? precisionDefault)
+        : avroPrecision(schema);
     }
     if (this.#options.hasMetaData) {
       if (doc !== undefined && type !== "struct") found["connect.doc"] = doc;
@@ -166,13 +190,22 @@ class AvroWriter {
   }
 }
 
-const sameSchema = (one: Schema, other: Schema): boolean => one === other || schemaText(one) === schemaText(other);
+/** Whether one definition serves both structs. It does if only one of them is optional, for example. */
+const sameFields = (one: Schema, other: Schema): boolean =>
+  one === other || (one.type === other.type && fieldsText(one) === fieldsText(other));
 
 const sameSymbols = (one: Schema, other: Schema): boolean =>
   JSON.stringify(enumSymbols(one)) === JSON.stringify(enumSymbols(other));
 
-const schemaText = (schema: Schema): string =>
-  JSON.stringify(schema, (_, value: unknown) => (typeof value === "bigint" ? `${value}n` : value));
+const fieldsText = ({ fields = [] }: Schema): string =>
+  JSON.stringify(fields, (_, value: unknown) => (typeof value === "bigint" ? `${value}n` : value));
+
+/** Avro demands a precision of at least 1 and at least the scale. Databases report 0 for a number without one. */
+export function avroPrecision({ parameters }: Schema): number {
+  const [scale, precision] = [Number(parameters?.scale ?? 0), Number(parameters?.[precisionParameter])];
+  if (precision >= 1) return Math.max(precision, scale);
+  return scale > precisionDefault ? scale + precisionDefault : precisionDefault;
+}
 
 export const isPlainMap = ({ keySchema }: Schema): boolean => keySchema!.type === "string" && !keySchema!.isOptional;
 

@@ -6,7 +6,7 @@ import { dayMs } from "../data/day.ts";
 import type { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldReader, isFields, setField } from "../data/fields.ts";
 import { logicalNames, type Schema } from "../data/schema.ts";
-import { avroFieldNames } from "./avro-names.ts";
+import { avroFieldNames, type NameChange } from "./avro-names.ts";
 import { isPlainMap } from "./avro-schema.ts";
 
 export type AvroForm = (value: unknown) => unknown;
@@ -17,7 +17,7 @@ const same: AvroForm = (value) => value;
  * Returns a function that converts a Connect value of this schema to the form that Avro's codec encodes. The schema is examined only here, and not again for
  * each value. `changesNames` is the option with which the Avro schema was made.
  */
-export function avroForm(schema: Schema, changesNames = false): AvroForm {
+export function avroForm(schema: Schema, changesNames: NameChange = false): AvroForm {
   const form = requiredForm(schema, changesNames);
   const fallback = schema.defaultValue ?? null;
   return (value) => {
@@ -26,7 +26,7 @@ export function avroForm(schema: Schema, changesNames = false): AvroForm {
   };
 }
 
-function requiredForm(schema: Schema, changesNames: boolean): AvroForm {
+function requiredForm(schema: Schema, changesNames: NameChange): AvroForm {
   if (isLogical(schema)) return logicalForm(schema);
   switch (schema.type) {
     case "array": {
@@ -44,7 +44,11 @@ function requiredForm(schema: Schema, changesNames: boolean): AvroForm {
           }));
       return (value) => {
         const fields: Fields = {};
-        for (const [key, each] of value as ReadonlyMap<string, unknown>) setField(fields, key, valueForm(each));
+        for (const [key, each] of value as ReadonlyMap<unknown, unknown>) {
+          if (typeof key !== "string")
+            throw new DataError("a key of a map is null or no string, which an Avro map cannot hold");
+          setField(fields, key, valueForm(each));
+        }
         return fields;
       };
     }

@@ -27,16 +27,19 @@ const jsonTypes: Readonly<Record<SchemaType, string>> = {
 /** JSON Schema has one type for several of Connect's: int8 and int64 are both `integer`. For these types, the schema names Connect's type in `connect.type`. */
 const isHinted = /^(int|float|bytes|map)/;
 
-export function jsonSchemaOf(
-  schema: Schema,
-  decimalFormat: "BASE64" | "NUMERIC",
-  index?: number,
-  depth = 0,
-): JsonSchema {
+export interface JsonSchemaOptions {
+  readonly decimalFormat: "BASE64" | "NUMERIC";
+  /** `object.additional.properties=false`: whether a struct's schema forbids other properties. */
+  readonly isClosed?: boolean;
+  /** Whether maps are as in earlier releases: lists of pairs, and objects for all strings as keys. */
+  readonly isOlder?: boolean;
+}
+
+export function jsonSchemaOf(schema: Schema, options: JsonSchemaOptions, index?: number, depth = 0): JsonSchema {
   if (depth > depthMax) throw new DataError(`the schema is nested in more than ${depthMax} levels`);
   const { doc, name, parameters, type, version } = schema;
-  const inner = (each: Schema, place?: number): JsonSchema => jsonSchemaOf(each, decimalFormat, place, depth + 1);
-  const isNumeric = isLogical(schema) && name === logicalNames.decimal && decimalFormat === "NUMERIC";
+  const inner = (each: Schema, place?: number): JsonSchema => jsonSchemaOf(each, options, place, depth + 1);
+  const isNumeric = isLogical(schema) && name === logicalNames.decimal && options.decimalFormat === "NUMERIC";
   const own: Record<string, unknown> = { type: isNumeric ? "number" : jsonTypes[type] };
   if (name !== undefined) own.title = name;
   if (doc !== undefined) own.description = doc;
@@ -48,24 +51,40 @@ export function jsonSchemaOf(
   if (type === "array") own.items = inner(schema.valueSchema!);
   if (type === "struct")
     own.properties = Object.fromEntries(schema.fields!.map((field, place) => [field.name, inner(field.schema, place)]));
-  if (type === "map") Object.assign(own, mapParts(schema, inner));
+  if (type === "struct" && options.isClosed === true) own.additionalProperties = false;
+  if (type === "map") Object.assign(own, mapParts(schema, inner, options));
   const place = index === undefined ? {} : { "connect.index": index };
   return schema.isOptional ? { oneOf: [{ type: "null" }, own], ...place } : { ...own, ...place };
 }
 
-/** A map with strings as keys becomes a JSON object. Any other map becomes a list of pairs, because the names in a JSON object are always strings. */
-function mapParts(schema: Schema, inner: (schema: Schema) => JsonSchema): JsonSchema {
-  const value = inner(schema.valueSchema!);
-  if (schema.keySchema!.type === "string") return { additionalProperties: value };
-  const pair = { type: "array", items: [inner(schema.keySchema!), value] };
-  return { type: "array", items: pair };
+/** A map with strings as keys becomes a JSON object. Any other becomes a list of entries. */
+function mapParts(
+  { keySchema, valueSchema }: Schema,
+  inner: (schema: Schema, place?: number) => JsonSchema,
+  { isOlder = false }: JsonSchemaOptions,
+): JsonSchema {
+  if (keySchema!.type === "string" && (isOlder || !keySchema!.isOptional))
+    return { additionalProperties: inner(valueSchema!) };
+  const entry = isOlder
+    ? { type: "array", items: [inner(keySchema!), inner(valueSchema!)] }
+    : { type: "object", properties: { key: inner(keySchema!, 0), value: inner(valueSchema!, 1) } };
+  return { type: "array", items: entry };
 }
+
+export interface JsonReadingOptions {
+  /** `use.optional.for.nonrequired`: whether properties that a converter has described may be missing too. */
+  readonly hasOptionalNonRequired?: boolean;
+  /** Whether fields that may be missing, but not null, get the parameter `missingParameter`. */
+  readonly marksMissable?: boolean;
+}
+
+export const missingParameter = "json.missing.for.null";
 
 /**
  * Converts a JSON Schema to a Connect schema. The JSON Schema need not come from a Connect converter. Throws a DataError if it contains something for which
  * Connect has no type.
  */
-export function connectSchemaOf(json: unknown, depth = 0): Schema {
+export function connectSchemaOf(json: unknown, options: JsonReadingOptions = {}, depth = 0): Schema {
   if (depth > depthMax) throw new DataError(`the schema is nested in more than ${depthMax} levels`);
   if (typeof json !== "object" || json === null)
     throw new DataError("a schema without a type cannot become Connect data");
@@ -74,7 +93,7 @@ export function connectSchemaOf(json: unknown, depth = 0): Schema {
   if (choices !== undefined) {
     const others = choices.filter(({ type }) => type !== "null");
     if (others.length !== 1) throw new DataError("a choice of several types cannot become Connect data");
-    return { ...connectSchemaOf(others[0], depth + 1), isOptional: others.length < choices.length };
+    return { ...connectSchemaOf(others[0], options, depth + 1), isOptional: others.length < choices.length };
   }
   const type = typeOf(given);
   const schema: Schema = {
@@ -86,7 +105,7 @@ export function connectSchemaOf(json: unknown, depth = 0): Schema {
     ...(given["connect.parameters"] === undefined
       ? {}
       : { parameters: given["connect.parameters"] as Readonly<Record<string, string>> }),
-    ...innerSchemas(type, given, depth),
+    ...innerSchemas(type, given, options, depth),
   };
   if (given.default === undefined || given.default === null) return schema;
   const fallback = parseExactly(JSON.stringify(given.default));
@@ -114,11 +133,17 @@ function typeOf(given: JsonSchema): SchemaType {
   return plainTypes[type]!;
 }
 
-function innerSchemas(type: SchemaType, given: JsonSchema, depth: number): Partial<Schema> {
-  const inner = (json: unknown): Schema => connectSchemaOf(json, depth + 1);
+function innerSchemas(
+  type: SchemaType,
+  given: JsonSchema,
+  options: JsonReadingOptions,
+  depth: number,
+): Partial<Schema> {
+  const inner = (json: unknown): Schema => connectSchemaOf(json, options, depth + 1);
   if (type === "array") return { valueSchema: inner(given.items) };
   if (type === "map") {
-    const pair = (given.items as { readonly items?: readonly unknown[] } | undefined)?.items;
+    const entry = given.items as { readonly items?: readonly unknown[]; readonly properties?: JsonSchema } | undefined;
+    const pair = entry?.properties === undefined ? entry?.items : [entry.properties.key, entry.properties.value];
     if (pair !== undefined) return { keySchema: inner(pair[0]), valueSchema: inner(pair[1]) };
     return { keySchema: { type: "string", isOptional: false }, valueSchema: inner(given.additionalProperties) };
   }
@@ -131,8 +156,12 @@ function innerSchemas(type: SchemaType, given: JsonSchema, depth: number): Parti
     .map(([name, json]): Field => {
       const schema = inner(json);
       // In a schema that no Connect converter has written, `required` says which properties may be missing. Those that may be missing become optional.
-      const isMissable = json["connect.index"] === undefined && !required.has(name);
-      return { name, schema: isMissable ? { ...schema, isOptional: true } : schema };
+      const isMissable =
+        (options.hasOptionalNonRequired === true || json["connect.index"] === undefined) && !required.has(name);
+      if (!isMissable || schema.isOptional) return { name, schema };
+      const mark =
+        options.marksMissable === true ? { parameters: { ...schema.parameters, [missingParameter]: "" } } : {};
+      return { name, schema: { ...schema, isOptional: true, ...mark } };
     });
   return { fields };
 }

@@ -69,7 +69,7 @@ const value = {
 test("the registered file is the one for Connect's schema", async () => {
   await throughKafka(converter({ "optional.for.nullables": "true" }), "orders", { schema: order, value });
   expect(registered("orders").replaceAll(/\s+/g, " ")).toBe(
-    `syntax = "proto3"; package shop; import "confluent/meta.proto"; import "confluent/type/decimal.proto"; import "google/type/date.proto"; import "google/type/timeofday.proto"; import "google/protobuf/timestamp.proto"; message Order { int64 id = 1; int32 small = 2 [(confluent.field_meta) = { params: [ { key: "connect.type", value: "int8" } ] }]; double ratio = 3; bool is_paid = 4; optional string note = 5; confluent.type.Decimal price = 6 [(confluent.field_meta) = { params: [ { key: "scale", value: "2" } ] }]; google.type.Date day = 7; google.type.TimeOfDay at = 8; optional google.protobuf.Timestamp made = 9; repeated string tags = 10; map<int32, Address> stock = 11; Address home = 12; Address work = 13; bytes raw = 14; message Address { string street = 1; } } `,
+    `syntax = "proto3"; package shop; import "confluent/type/decimal.proto"; import "google/type/date.proto"; import "google/type/timeofday.proto"; import "google/protobuf/timestamp.proto"; message Order { int64 id = 1; int32 small = 2 [(confluent.field_meta) = { params: [ { value: "int8", key: "connect.type" } ] }]; double ratio = 3; bool is_paid = 4; optional string note = 5; confluent.type.Decimal price = 6 [(confluent.field_meta) = { params: [ { value: "2", key: "scale" } ] }]; google.type.Date day = 7; google.type.TimeOfDay at = 8; optional google.protobuf.Timestamp made = 9; repeated string tags = 10; repeated ConnectDefault1Entry stock = 11; Address home = 12; Address work = 13; bytes raw = 14; message ConnectDefault1Entry { int32 key = 1; Address value = 2; message Address { string street = 1; } } message Address { string street = 1; } } `,
   );
 });
 
@@ -85,12 +85,15 @@ test.each(["optional.for.nullables", "wrapper.for.nullables"])(
   },
 );
 
-test("a field that is no Protobuf optional is read as an optional field of Connect, and null as the type's zero", async () => {
+test("with optional.for.nullables=false, each field is read as optional, and null as the type's zero", async () => {
   const schema = struct(
     { note: schemaOf("string", { isOptional: true }), count: schemaOf("int32") },
     { name: "a.Note" },
   );
-  const back = await throughKafka(converter(), "notes", { schema, value: { note: null, count: 3 } });
+  const back = await throughKafka(converter({ "optional.for.nullables": "false" }), "notes", {
+    schema,
+    value: { note: null, count: 3 },
+  });
   expect(back).toEqual({
     schema: struct(
       {
@@ -171,11 +174,7 @@ describe("refused", () => {
   test.each([
     ["a list alone", arrayOf(schemaOf("string")), "HoistField"],
     ["a list of lists", struct({ a: arrayOf(arrayOf(schemaOf("string"))) }), "a value of type array"],
-    [
-      "a map with fractions as keys",
-      struct({ a: mapOf(schemaOf("float64"), schemaOf("string")) }),
-      "whose keys are float64",
-    ],
+    ["a list of maps", struct({ a: arrayOf(mapOf(schemaOf("string"), schemaOf("string"))) }), "a value of type map"],
     ["a name with a dash", struct({ "order-id": schemaOf("string") }), "scrub.invalid.names=true"],
   ])("%s", async (_, schema, reason) => {
     await expect(converter().prepareWrite?.({ schema, value: {} }, { topic: "refused" })).rejects.toThrow(reason);

@@ -1,5 +1,5 @@
 // io.confluent.connect.protobuf.ProtobufConverter: data as Protobuf, with .proto files in a Schema Registry.
-import { bool, medium } from "@blumfeld/core/model/settings";
+import { bool, low, medium, otherOptions } from "@blumfeld/core/model/settings";
 import { builtInVersion } from "../api/built-in-version.ts";
 import { defineConverter } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
@@ -19,7 +19,7 @@ const settings = definePluginSettings({
   "int.for.enums": pluginSetting(bool(false, medium), "Whether an enum's values are read as numbers, not as names."),
   "optional.for.nullables": pluginSetting(
     bool(false, medium),
-    "Whether fields that may be null are written as `optional`. Without this and the next setting, a null is read back as 0, false or an empty text.",
+    "True: fields that may be null are written as `optional`. False: a null is written as 0, false or an empty value. Not set: they become `optional` with the first null.",
   ),
   "wrapper.for.nullables": pluginSetting(
     bool(false, medium),
@@ -29,6 +29,31 @@ const settings = definePluginSettings({
     bool(true, medium),
     "Whether a record with the type `google.protobuf.Int32Value` is read as a number, not as a struct; the same for the other such types.",
   ),
+  "generate.index.for.unions": pluginSetting(
+    bool(true, low),
+    "Whether the field for a oneof has a number after its name.",
+  ),
+  "connect.meta.data": pluginSetting(
+    bool(true, low),
+    "Whether a field keeps the name of its type, such as `io.debezium.time.MicroTimestamp`, as an option.",
+  ),
+  ...otherOptions({
+    refused: {
+      "flatten.unions": ["remove it, and flatten the struct of a oneof with the transform Flatten", "false"],
+      "generalized.sum.type.support": [
+        "remove it: oneofs and enums keep the parameters of Protobuf's converter",
+        "false",
+      ],
+      "generate.struct.for.nulls": ["remove it, and a message that is absent is read as null", "false"],
+      "optional.for.proto2": ["remove it, and a field of proto2 that is absent is read as null", "true"],
+      "skip.known.types": ["remove it: the well-known types of Google and Confluent are never registered", "true"],
+    },
+    withoutEffect: {
+      "reference.*": "the converter's schemas refer to no others",
+      "derive.type": "Connect's data has no classes",
+      "specific.protobuf.*": "Connect's data has no classes",
+    },
+  }),
 });
 
 export const protobufConverter = defineConverter({
@@ -46,6 +71,12 @@ export const protobufConverter = defineConverter({
       hasOptionalFields: given.get("optional.for.nullables"),
       hasWrappers: given.get("wrapper.for.nullables"),
       isUnwrapped: given.get("wrapper.for.raw.primitives"),
+      omitsUnionIndex: !given.get("generate.index.for.unions"),
+      omitsTypeNames: !given.get("connect.meta.data"),
+      writesZeros:
+        given.isGiven("optional.for.nullables") &&
+        !given.get("optional.for.nullables") &&
+        !given.get("wrapper.for.nullables"),
     };
     return registryConverter(given, part, {
       type: "PROTOBUF",

@@ -33,7 +33,31 @@ export interface ProtobufMappingOptions {
   readonly hasWrappers: boolean;
   /** `scrub.invalid.names`: whether characters that Protobuf's names cannot have are replaced. */
   readonly isScrubbed: boolean;
+  /** `generate.index.for.unions=false`: the field for a oneof has the oneof's name, without a number. */
+  readonly omitsUnionIndex?: boolean;
 }
+
+/** How a .proto file differs from the one that Confluent's converter writes. */
+export interface ProtoVariant {
+  /** Whether maps are `map<…>`, as in earlier releases, and not lists of entries. */
+  readonly isOlder: boolean;
+  /** Whether a field keeps the name and the parameters of its type, such as Debezium's `MicroTimestamp`. */
+  readonly hasTypeNames: boolean;
+  /** Whether each list and map that may be null has a boolean field beside it that says so. */
+  readonly hasNullFlags: boolean;
+}
+
+/** The keys in the option `confluent.field_meta` that restore a Connect schema. */
+export const fieldParams = {
+  type: "connect.type",
+  name: "connect.name",
+  version: "connect.version",
+  parameterPrefix: "connect.parameters.",
+  /** Marks a null flag. The value is the name of the list or map. */
+  nullOf: "connect.null.of",
+} as const;
+
+export const nullFlagName = (field: string): string => `${field}__is_null`;
 
 /** Google's message types that hold a single value, by the type of that value in Connect. */
 const wrappers: Partial<Record<Schema["type"], string>> = {

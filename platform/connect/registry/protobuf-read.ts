@@ -4,7 +4,7 @@ import { DataError } from "../data/data-error.ts";
 import { Decimal } from "../data/decimal.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { date, decimal, type Field, type Schema, type SchemaType, time, timestamp } from "../data/schema.ts";
-import { type ProtobufMappingOptions, protobufParameters, unionPrefix } from "./protobuf-names.ts";
+import { fieldParams, type ProtobufMappingOptions, protobufParameters, unionPrefix } from "./protobuf-names.ts";
 
 type Message = ProtobufSchema["file"]["messages"][number];
 type ProtobufField = Message["fields"][number];
@@ -61,7 +61,7 @@ export function protobufReading(
 
 function scalarReading(scalar: number, params: Readonly<Record<string, string>> = {}): ProtobufReading {
   const { name, type } = scalars[scalar]!;
-  const small = params["connect.type"];
+  const small = params[fieldParams.type];
   const own = type === "int32" && (small === "int8" || small === "int16") ? small : type;
   const isPlain = own !== type || name === type || !/^(int32|int64)$/.test(type);
   const parameters = isPlain ? {} : { parameters: { [protobufParameters.type]: name } };
@@ -83,24 +83,41 @@ class ProtobufReader {
       throw new DataError(`the message type ${message.typeName} contains itself, which Connect cannot hold`);
     const inner = [...outer, message];
     const names = protobufPropertyNames(message);
+    const flags = new Map(message.fields.map((field) => [this.#file.paramsOf(field)[fieldParams.nullOf], field.name]));
+    flags.delete(undefined);
+    const isFlag = new Set(flags.values());
     const members = [
       ...message.oneofs.map((oneof, index) => ({
-        name: `${oneof.name}_${index}`,
+        name: this.#options.omitsUnionIndex === true ? oneof.name : `${oneof.name}_${index}`,
         property: names.get(oneof.name)!,
+        flag: undefined,
         ...this.#oneof(oneof, names, inner),
       })),
       ...message.fields
-        .filter(({ oneof }) => oneof === undefined)
-        .map((field) => ({ name: field.name, property: names.get(field.name)!, ...this.#field(field, inner) })),
+        .filter(({ name, oneof }) => oneof === undefined && !isFlag.has(name))
+        .map((field) => ({
+          name: field.name,
+          property: names.get(field.name)!,
+          flag: names.get(flags.get(field.name) ?? ""),
+          ...this.#field(field, inner),
+        })),
     ];
     const fields: readonly Field[] = members.map(({ name, schema }) => ({ name, schema }));
+    // Debezium's transforms recognise a change event by the end of its full name.
+    const isChangeEvent = message.name === "Envelope" && ["before", "after", "op"].every((each) => names.has(each));
     return {
-      schema: { type: "struct", isOptional: false, name: this.#nameOf(message), fields },
+      schema: {
+        type: "struct",
+        isOptional: false,
+        name: isChangeEvent ? message.typeName : this.#nameOf(message),
+        fields,
+      },
       read(value) {
         const struct: Fields = {};
-        for (const { name, property, read } of members) {
+        for (const { flag, name, property, read } of members) {
           const given = (value as Fields)[property];
-          setField(struct, name, given === undefined ? null : read(given));
+          const isNull = given === undefined || (flag !== undefined && (value as Fields)[flag] === true);
+          setField(struct, name, isNull ? null : read(given));
         }
         return struct;
       },
@@ -147,7 +164,17 @@ class ProtobufReader {
   }
 
   #shaped(field: ProtobufField, outer: readonly Message[]): ProtobufReading {
-    const { read, schema } = this.#single(field, outer);
+    const params = this.#file.paramsOf(field);
+    const { read, schema: plain } = this.#single(field, outer);
+    const schema = withTypeName(plain, params);
+    if (field.fieldKind === "list" && isEntry(field.message) && params[fieldParams.type] !== "array") {
+      const [keySchema, valueSchema] = schema.fields!.map((each) => each.schema);
+      const pairOf = (entry: unknown) => Object.values(read(entry) as Fields) as [unknown, unknown];
+      return {
+        schema: { type: "map", isOptional: false, name: this.#mapName(field), keySchema, valueSchema },
+        read: (value) => new Map((value as readonly unknown[]).map(pairOf)),
+      };
+    }
     if (field.fieldKind === "list")
       return {
         schema: { type: "array", isOptional: false, valueSchema: { ...schema, isOptional: true } },
@@ -184,7 +211,7 @@ class ProtobufReader {
     const logical = logicalReadings[message.typeName];
     if (logical !== undefined) return logical(this.#file.paramsOf(field));
     if (!isWrapper.test(message.typeName)) return this.message(message, outer);
-    const single = scalarReading(message.fields[0]!.scalar!);
+    const single = scalarReading(message.fields[0]!.scalar!, this.#file.paramsOf(field));
     if (this.#options.hasWrappers) return single;
     // This is one of Google's wrapper messages, such as Int32Value, and the codec returns only the value in it. Without `wrapper.for.nullables` such a message
     // is a struct in Connect, like any other message. So the value is put back into a struct.
@@ -210,6 +237,29 @@ class ProtobufReader {
       },
     };
   }
+}
+
+/** Whether a list of this message type stands for a map, as Confluent's converter writes it. */
+const isEntry = (message: Message | undefined): boolean =>
+  message?.name.endsWith("Entry") === true &&
+  message.oneofs.length === 0 &&
+  message.fields.map(({ name }) => name).join() === "key,value";
+
+/** Restores the name, the version and the parameters of a type from the params of its field. */
+function withTypeName(schema: Schema, params: Readonly<Record<string, string>>): Schema {
+  const { [fieldParams.name]: name, [fieldParams.version]: version } = params;
+  // A wrapper that is read as a struct is not the type that the name stands for.
+  if (name === undefined || (schema.type === "struct" && /Value$/.test(schema.name ?? ""))) return schema;
+  const { parameterPrefix } = fieldParams;
+  const own = Object.entries(params).flatMap(([key, value]) =>
+    key.startsWith(parameterPrefix) ? [[key.slice(parameterPrefix.length), value]] : [],
+  );
+  return {
+    ...schema,
+    name,
+    ...(version === undefined ? {} : { version: Number(version) }),
+    ...(own.length === 0 ? {} : { parameters: { ...schema.parameters, ...Object.fromEntries(own) } }),
+  };
 }
 
 const keyReaders: Partial<Record<SchemaType, (name: string) => unknown>> = {

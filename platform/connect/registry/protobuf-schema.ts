@@ -1,11 +1,14 @@
 // Writes the .proto file for a Connect schema, in the form of Confluent's ProtobufConverter.
 import { isLogical } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
-import { type Field, logicalNames, type Schema } from "../data/schema.ts";
+import { type Field, logicalNames, type Schema, struct } from "../data/schema.ts";
 import {
+  fieldParams,
   isUnion,
   messageTypes,
+  nullFlagName,
   type ProtobufMappingOptions,
+  type ProtoVariant,
   protobufParameters,
   scrubbed,
   unionPrefix,
@@ -13,6 +16,8 @@ import {
 } from "./protobuf-names.ts";
 
 const depthMax = 60;
+/** A null flag has the number of its field plus this, so that it takes no number that a later field needs. */
+const nullFlagOffset = 100_000;
 const wrappersPackage = "google.protobuf";
 
 /**
@@ -37,7 +42,7 @@ export interface ProtoText {
 }
 
 /** Returns the .proto file for this schema. Throws a DataError if the schema has something that Protobuf cannot express. */
-export function protoTextOf(schema: Schema, options: ProtobufMappingOptions): ProtoText {
+export function protoTextOf(schema: Schema, options: ProtobufMappingOptions & ProtoVariant): ProtoText {
   if (schema.type === "struct") return new ProtoWriter(options).file(schema);
   const message = wrapperOf(schema);
   if (message !== undefined) return { text: wrappersText, message };
@@ -57,7 +62,7 @@ interface Scope {
 }
 
 class ProtoWriter {
-  readonly #options: ProtobufMappingOptions;
+  readonly #options: ProtobufMappingOptions & ProtoVariant;
   readonly #imports = new Set<string>();
   #unnamedCount = 0;
   /**
@@ -66,7 +71,7 @@ class ProtoWriter {
    */
   #root = "";
 
-  constructor(options: ProtobufMappingOptions) {
+  constructor(options: ProtobufMappingOptions & ProtoVariant) {
     this.#options = options;
   }
 
@@ -123,21 +128,49 @@ class ProtoWriter {
   #field({ name, schema }: Field, numbers: ReadonlyMap<string, number>, scope: Scope, isInOneof = false): string {
     const own = this.#identifier(name);
     const params = new Map<string, string>();
-    const isList = schema.type === "array";
-    const type =
-      schema.type === "map"
-        ? `map<${this.#mapKey(schema.keySchema!)}, ${this.#type(schema.valueSchema!, scope, new Map())}>`
-        : this.#type(isList ? schema.valueSchema! : schema, scope, params);
-    const isOptional = this.#options.hasOptionalFields && schema.isOptional && schema.type !== "map" && !isInOneof;
-    const label = isList ? "repeated " : isOptional ? "optional " : "";
-    return `${label}${type} ${own} = ${numbers.get(name)}${this.#paramsText(params)};`;
+    const isRepeated = schema.type === "array" || schema.type === "map";
+    const isNativeMap = schema.type === "map" && this.#options.isOlder;
+    const single = isRepeated ? schema.valueSchema! : schema;
+    const type = isNativeMap
+      ? `map<${this.#mapKey(schema.keySchema!)}, ${this.#type(single, scope, new Map())}>`
+      : schema.type === "map"
+        ? this.#entry(schema, scope)
+        : this.#type(single, scope, params);
+    if (this.#options.hasTypeNames && (isNativeMap || schema.type !== "map")) addTypeName(single, isRepeated, params);
+    const isOptional = this.#options.hasOptionalFields && schema.isOptional && !isInOneof;
+    const label = isNativeMap ? "" : isRepeated ? "repeated " : isOptional ? "optional " : "";
+    const number = numbers.get(name)!;
+    const line = `${label}${type} ${own} = ${number}${this.#paramsText(params)};`;
+    if (!isRepeated || !schema.isOptional || !this.#options.hasNullFlags) return line;
+    const mark = this.#paramsText(new Map([[fieldParams.nullOf, own]]));
+    return `${line}\nbool ${nullFlagName(own)} = ${number + nullFlagOffset}${mark};`;
   }
 
   #paramsText(params: ReadonlyMap<string, string>): string {
     if (params.size === 0) return "";
-    this.#imports.add("confluent/meta.proto");
-    const entries = [...params].map(([key, value]) => `{ key: "${key}", value: ${JSON.stringify(value)} }`);
+    const { isOlder } = this.#options;
+    // Confluent's converter omits this import. A schema that differs from its schema anyway gets it, as protoc needs it.
+    if (isOlder || params.has(fieldParams.name) || params.has(fieldParams.nullOf))
+      this.#imports.add("confluent/meta.proto");
+    const entries = [...params].map((pair) => {
+      const [key, value] = pair.map(protoString);
+      return isOlder ? `{ key: ${key}, value: ${value} }` : `{ value: ${value}, key: ${key} }`;
+    });
     return ` [(${this.#root}confluent.field_meta) = { params: [${entries.join(", ")}] }]`;
+  }
+
+  /** Declares the message type for the entries of a map, and returns its name: `stock_by_item` gives `StockByItemEntry`. */
+  #entry(map: Schema, scope: Scope): string {
+    const given = this.#nameOf(map).replace(/^.*\./, "");
+    const name = given.includes("_")
+      ? given.toLowerCase().replace(/(?:^|_)(.?)/g, (_, first: string) => first.toUpperCase())
+      : given;
+    const untagged = ({ parameters, ...rest }: Schema): Schema => {
+      const { [protobufParameters.tag]: _, ...others } = parameters ?? {};
+      return { ...rest, parameters: others };
+    };
+    const entry = struct({ key: untagged(map.keySchema!), value: untagged(map.valueSchema!) });
+    return this.#inner("message", name, this.#body(entry, scope.depth + 1), scope, "Entry");
   }
 
   #mapKey(schema: Schema): string {
@@ -163,7 +196,7 @@ class ProtoWriter {
     const enumName = parameters[protobufParameters.enum];
     if (enumName !== undefined && (type === "string" || type === "int32"))
       return this.#inner("enum", enumName, this.#enumBody(parameters), scope);
-    if (type === "int8" || type === "int16") params.set("connect.type", type);
+    if (type === "int8" || type === "int16") params.set(fieldParams.type, type);
     if (!this.#options.hasWrappers || !schema.isOptional) return scalarOf(schema);
     this.#imports.add("google/protobuf/wrappers.proto");
     return `${this.#root}${wrapperOf(schema)}`;
@@ -196,11 +229,11 @@ class ProtoWriter {
    * Declares a type inside of the message, unless the message has declared the same type already. Returns the type's name, which gets a number if another type
    * has taken the name.
    */
-  #inner(kind: "message" | "enum", fullName: string, body: string, { fieldNames, inner }: Scope): string {
+  #inner(kind: "message" | "enum", fullName: string, body: string, { fieldNames, inner }: Scope, suffix = ""): string {
     const given = this.#identifier(fullName.slice(fullName.lastIndexOf(".") + 1));
-    const base = fieldNames.has(given) ? `${given}Message` : given;
+    const base = fieldNames.has(given + suffix) ? `${given}Message` : given;
     for (let count = 1; ; count++) {
-      const name = count === 1 ? base : `${base}${count}`;
+      const name = `${base}${count === 1 ? "" : count}${suffix}`;
       const known = inner.get(name);
       if (known?.kind === kind && known.body === body) return name;
       if (known !== undefined || fieldNames.has(name)) continue;
@@ -208,6 +241,27 @@ class ProtoWriter {
       return name;
     }
   }
+}
+
+/** A string as a .proto file has it, which knows other escapes than JSON. */
+function protoString(text: string): string {
+  const escaped = (character: string): string => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`;
+  return `"${text.replace(/["\\]|[^ -\uffff]/g, escaped)}"`;
+}
+
+/** Adds what says how a value is to be understood, such as the unit of a number, if Protobuf's type does not. */
+function addTypeName(schema: Schema, isElement: boolean, params: Map<string, string>): void {
+  const { fields, name = "", parameters = {}, type, version } = schema;
+  // Without this mark, a list of such structs would be read as a map.
+  if (isElement && name.endsWith("Entry") && fields?.map((field) => field.name).join() === "key,value")
+    params.set(fieldParams.type, "array");
+  const isValueType = type === "struct" ? /^io\.debezium\.(data|time)\./.test(name) : name !== "";
+  if (!isValueType || isLogical(schema) || parameters[protobufParameters.enum] !== undefined) return;
+  params.set(fieldParams.name, name);
+  if (version !== undefined) params.set(fieldParams.version, String(version));
+  for (const [key, value] of Object.entries(parameters))
+    if (key !== protobufParameters.tag && key !== protobufParameters.type)
+      params.set(fieldParams.parameterPrefix + key, value);
 }
 
 /** The fields' numbers by their names. Fields that were read from Protobuf keep theirs; if two have the same number, the second gets one that is free. */

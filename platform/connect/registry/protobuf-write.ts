@@ -6,18 +6,29 @@ import { DataError, typeOfValue } from "../data/data-error.ts";
 import { dayMs } from "../data/day.ts";
 import type { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldReader, setField } from "../data/fields.ts";
-import { logicalNames, type Schema } from "../data/schema.ts";
-import { isUnion, protobufParameters, scrubbed } from "./protobuf-names.ts";
+import { logicalNames, type Schema, struct } from "../data/schema.ts";
+import { isUnion, nullFlagName, protobufParameters, scrubbed } from "./protobuf-names.ts";
 
 type Message = ProtobufSchema["file"]["messages"][number];
+type ProtobufField = Message["fields"][number];
 type ProtobufForm = (value: unknown) => unknown;
 
+/** Where a value is written. */
+interface Target {
+  /** The value's message type. Null for a scalar. */
+  readonly message: Message | null;
+  /** Whether the field is a `map<…>`, and not a list of entries. */
+  readonly isNativeMap?: boolean;
+  /** Whether a null may become 0, false or something empty where the message type cannot hold it. */
+  readonly writesZeros: boolean;
+}
+
 /**
- * Returns a function that converts a Connect value to the form that the codec of its message type encodes. `message` is null for a value that is not a struct.
- * The schema is examined only here, and not again for each value.
+ * Returns a function that converts a Connect value to the form that the codec of its message type encodes. The schema
+ * is examined only here, and not again for each value.
  */
-export function protobufForm(schema: Schema, message: Message | null): ProtobufForm {
-  const form = requiredForm(schema, message);
+export function protobufForm(schema: Schema, target: Target): ProtobufForm {
+  const form = requiredForm(schema, target);
   const fallback = schema.defaultValue ?? null;
   return (value) => {
     const given = value ?? fallback;
@@ -27,26 +38,32 @@ export function protobufForm(schema: Schema, message: Message | null): ProtobufF
   };
 }
 
-function requiredForm(schema: Schema, message: Message | null): ProtobufForm {
-  const form = uncheckedForm(schema, message);
+function requiredForm(schema: Schema, target: Target): ProtobufForm {
+  const form = uncheckedForm(schema, target);
   return (value) => {
     if (isOfType(schema, value)) return form(value);
+    if (value === null)
+      throw new DataError("a list or a map contains null, which Protobuf cannot hold; use AvroConverter");
     throw new DataError(`a value is ${typeOfValue(value)}, which does not fit its schema`);
   };
 }
 
-function uncheckedForm(schema: Schema, message: Message | null): ProtobufForm {
+function uncheckedForm(schema: Schema, target: Target): ProtobufForm {
   if (isLogical(schema)) return logicalForms[schema.name!]!;
   switch (schema.type) {
     case "struct":
-      return structForm(schema, message!);
+      return structForm(schema, target);
     case "array": {
-      const inner = requiredForm(schema.valueSchema!, message);
+      const inner = requiredForm(schema.valueSchema!, target);
       return (value) => (value as readonly unknown[]).map(inner);
     }
     case "map": {
-      const keyForm = requiredForm(schema.keySchema!, null);
-      const valueForm = requiredForm(schema.valueSchema!, message);
+      if (target.isNativeMap !== true) {
+        const entryForm = structForm(struct({ key: schema.keySchema!, value: schema.valueSchema! }), target);
+        return (map) => [...(map as ReadonlyMap<unknown, unknown>)].map(([key, value]) => entryForm({ key, value }));
+      }
+      const keyForm = requiredForm(schema.keySchema!, { ...target, message: null });
+      const valueForm = requiredForm(schema.valueSchema!, target);
       return (value) => {
         const fields: Fields = {};
         for (const [key, each] of value as ReadonlyMap<unknown, unknown>)
@@ -68,15 +85,30 @@ function longForm(type: string | undefined): ProtobufForm {
   return (value) => value;
 }
 
-function structForm({ fields = [] }: Schema, message: Message): ProtobufForm {
+function structForm({ fields = [] }: Schema, outer: Target): ProtobufForm {
+  const { writesZeros } = outer;
+  const message = outer.message!;
   const names = protobufPropertyNames(message);
-  const written = fields.map(({ name, schema }) => {
+  const written = fields.map(({ name, schema }): ((value: Fields, target: Fields) => void) => {
     const find = fieldReader(name);
-    if (isUnion(schema)) return unionWriter(schema, message, names, find);
+    if (isUnion(schema)) return unionWriter(schema, outer, names, find);
     const field = fieldOf(message, name);
     const property = names.get(field.name)!;
-    const form = protobufForm(schema, field.message ?? null);
-    return (value: Fields, target: Fields): void => setField(target, property, form(find(value)));
+    const isNativeMap = field.fieldKind === "map";
+    const form = protobufForm(schema, { message: field.message ?? null, isNativeMap, writesZeros });
+    if (!schema.isOptional || writesZeros || hasPresence(field))
+      return (value, target) => setField(target, property, form(find(value)));
+    const isFlagged = !fields.some((each) => each.name === nullFlagName(name));
+    const flag = isFlagged ? names.get(nullFlagName(field.name)) : undefined;
+    return (value, target) => {
+      const given = form(find(value));
+      if (given !== undefined) setField(target, property, given);
+      else if (flag !== undefined) target[flag] = true;
+      else
+        throw new DataError(
+          `the field ${name} is null, which the subject's schema cannot hold; register a version in which it is optional, or set optional.for.nullables=false to write 0, false or an empty value`,
+        );
+    };
   });
   return (value) => {
     const target: Fields = {};
@@ -85,7 +117,11 @@ function structForm({ fields = [] }: Schema, message: Message): ProtobufForm {
   };
 }
 
-function fieldOf(message: Message, name: string): Message["fields"][number] {
+/** Whether the field can be absent, which is not the same as being 0 or empty. 2 is Protobuf's implicit presence. */
+const hasPresence = ({ fieldKind, presence }: ProtobufField): boolean =>
+  fieldKind === "message" || (fieldKind !== "list" && fieldKind !== "map" && presence !== 2);
+
+function fieldOf(message: Message, name: string): ProtobufField {
   const field = message.fields.find((each) => each.name === name || each.name === scrubbed(name));
   if (field === undefined) throw new Error(`the message type ${message.typeName} has no field ${name}`);
   return field;
@@ -94,17 +130,17 @@ function fieldOf(message: Message, name: string): Message["fields"][number] {
 /** Writes a oneof. In Connect it is a struct, in which only one field is not null. */
 function unionWriter(
   { fields = [] }: Schema,
-  message: Message,
+  { message, writesZeros }: Target,
   names: ReadonlyMap<string, string>,
   find: (value: Fields) => unknown,
 ): (value: Fields, target: Fields) => void {
   const members = fields.map(({ name, schema }) => {
-    const field = fieldOf(message, name);
+    const field = fieldOf(message!, name);
     return {
       property: names.get(field.oneof!.name)!,
       case: names.get(field.name)!,
       find: fieldReader(name),
-      form: requiredForm(schema, field.message ?? null),
+      form: requiredForm(schema, { message: field.message ?? null, writesZeros }),
     };
   });
   return (value, target) => {

@@ -1,93 +1,147 @@
-// What the converters with a Schema Registry have in common. Each record begins with the id of its schema. The registry is asked once for each schema and
-// topic; after that no record waits.
-import { RecentMap, RegistryCallError, type RegistryClient, refuseRules } from "@blumfeld/registry/client";
-import { payloadPrefix } from "@blumfeld/registry/framing";
-import type { Schema as RegisteredFormat, SchemaFormat } from "@blumfeld/schemas";
+// What the converters with a Schema Registry have in common. Each record carries the id of its schema. The registry is
+// asked once for each schema and topic; after that no record waits.
+import { systemClock } from "@blumfeld/host/process";
+import {
+  RecentMap,
+  RegistryCallError,
+  type RegistryClient,
+  refuseRules,
+  type StoredSchema,
+} from "@blumfeld/registry/client";
+import { type Framed, headerName, payloadPrefix, readFrame, type SchemaKey } from "@blumfeld/registry/framing";
+import type { Schema as ParsedSchema } from "@blumfeld/schemas";
 import type { ConverterContext, RecordPart, RunningConverter, SchemaAndValue } from "../api/conversion.ts";
+import { keepingNulls } from "../data/changed-schema.ts";
 import { checkValue } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
+import { perSchema } from "../data/per-schema.ts";
 import type { Schema } from "../data/schema.ts";
+import type { Encode, FormatMapping, LazyFormat, SchemaForm } from "./format-mapping.ts";
+import { projection } from "./projection.ts";
 import { RegistryAway } from "./registry-away.ts";
-import { type RegistryConverterSettings, registryClient, subjectNamer } from "./settings.ts";
-
-/** How Connect's schemas and data look in Avro, JSON Schema or Protobuf. */
-export interface FormatMapping {
-  readonly format: SchemaFormat;
-  /** Returns the schema's text, and the name of the record that it describes, if it has one. */
-  textOf(schema: Schema): { readonly text: string; readonly recordName: string | null };
-  /** Returns the function that encodes values of this Connect schema with the registered schema. */
-  writer(schema: Schema, written: RegisteredFormat): (value: unknown) => Uint8Array;
-  /** Returns the function that reads what follows the schema's id in a record. */
-  reader(written: RegisteredFormat): (payload: Buffer) => SchemaAndValue;
-}
-
-/**
- * A format that is loaded when the first record needs it. The libraries of all formats together are large, and most workers use one of them or none.
- */
-export interface LazyFormat {
-  readonly type: SchemaFormat["type"];
-  load(): Promise<FormatMapping>;
-}
+import {
+  type FixedSchema,
+  fixedSchemaOf,
+  type RegistryConverterSettings,
+  registryClient,
+  subjectNamer,
+} from "./settings.ts";
+import { fixedSchema, registeredForm } from "./subject-schemas.ts";
 
 interface Writer {
   readonly prefix: Buffer;
-  readonly encode: (value: unknown) => Uint8Array;
+  readonly encode: Encode;
+  /** The demand for which the schema was chosen. */
+  readonly demand: number;
+  /** Whether this value needs another writer. Null if none ever does. */
+  readonly isOutgrownBy: ((value: unknown) => boolean) | null;
 }
 type Reader = ReturnType<FormatMapping["reader"]>;
+
+const none = Buffer.alloc(0);
 
 export function registryConverter(
   settings: RegistryConverterSettings,
   part: RecordPart,
   format: LazyFormat,
 ): RunningConverter {
-  if (settings.get("use.latest.version"))
-    throw new Error("use.latest.version=true is not supported; remove it, and the schema of the data is used");
-  return new RegistryRunningConverter(settings, part, format);
+  return new RegistryRunningConverter(settings, part === "key" ? "key" : "value", format);
 }
 
 class RegistryRunningConverter implements RunningConverter {
   readonly #client: RegistryClient;
   readonly #settings: RegistryConverterSettings;
   readonly #subjectOf: (topic: string, recordName: string | null) => string;
-  readonly #part: RecordPart;
+  readonly #part: "key" | "value";
+  readonly #idHeader: string;
   readonly #format: LazyFormat;
+  readonly #fixed: FixedSchema | null;
+  /** Whether records are read into the subject's latest schema. Their readers then depend on the topic. */
+  readonly #readsLatest: boolean;
   readonly #writers = new WeakMap<Schema, Map<string, Writer>>();
-  readonly #readers: RecentMap<number, Reader>;
+  readonly #readers: RecentMap<SchemaKey, Reader>;
   readonly #waiting = new Map<unknown, Promise<void>>();
 
-  constructor(settings: RegistryConverterSettings, part: RecordPart, format: LazyFormat) {
+  constructor(settings: RegistryConverterSettings, part: "key" | "value", format: LazyFormat) {
     this.#client = registryClient(settings);
     this.#settings = settings;
     this.#subjectOf = subjectNamer(settings, part);
     this.#part = part;
+    this.#idHeader = headerName(part);
     this.#format = format;
+    this.#fixed = fixedSchemaOf(settings);
+    this.#readsLatest = this.#fixed !== null && typeof this.#fixed.which !== "number";
     this.#readers = new RecentMap(settings.get("schemas.cache.config"));
   }
 
-  prepareWrite({ schema, value }: SchemaAndValue, { topic }: ConverterContext): Promise<void> | null {
+  prepareWrite(data: SchemaAndValue, context: ConverterContext): Promise<void> | null {
+    const { schema, value } = data;
     if (schema === null || value === null) return null;
-    if (this.#writers.get(schema)?.has(topic) === true) return null;
-    return this.#once(schema, () => this.#makeWriter(schema, topic));
+    const { topic } = context;
+    const known = this.#writers.get(schema)?.get(topic);
+    if (known !== undefined && (known.isOutgrownBy === null || !known.isOutgrownBy(value))) return null;
+    // The request that is under way may be for another topic or value.
+    const running = this.#waiting.get(schema);
+    if (running !== undefined) return running.then(() => this.prepareWrite(data, context) ?? undefined);
+    return this.#once(schema, async () => {
+      const mapping = await this.#format.load();
+      const writer =
+        this.#fixed === null
+          ? await this.#ownWriter(mapping, schema, topic, value, known?.demand ?? 0)
+          : await this.#fixedWriter(mapping, schema, topic, this.#fixed);
+      this.#writers.set(schema, (this.#writers.get(schema) ?? new Map<string, Writer>()).set(topic, writer));
+    });
   }
 
-  async #makeWriter(schema: Schema, topic: string): Promise<void> {
-    const mapping = await this.#format.load();
-    const { recordName, text } = mapping.textOf(schema);
-    const subject = this.#subjectOf(topic, recordName);
-    const wanted = { type: this.#format.type, text, references: [] };
-    const normalize = this.#settings.get("normalize.schemas");
-    const registered = this.#settings.get("auto.register.schemas")
-      ? await this.#client.register(subject, wanted, { normalize })
-      : await this.#client.lookUp(subject, wanted, { normalize });
+  /** The schema by which values are written. */
+  #written(schema: Schema): Schema {
+    return this.#settings.get("ignore.default.for.nullables") || isChangeEvent(schema) ? keepingNulls(schema) : schema;
+  }
+
+  async #ownWriter(
+    mapping: FormatMapping,
+    schema: Schema,
+    topic: string,
+    value: unknown,
+    least: number,
+  ): Promise<Writer> {
+    const written = this.#written(schema);
+    const demand = Math.max(least, mapping.demandOf?.(written, least)?.(value) ?? 0);
+    const forms = mapping.formsOf(schema, demand);
+    const place = { subject: this.#subjectOf(topic, forms[0]!.recordName), type: this.#format.type };
+    const { form, registered } = await registeredForm(this.#client, this.#settings, place, forms);
     refuseRules(registered, "write");
-    // This prefix contains only the schema's id. In Protobuf, the message indexes follow the id, and `encode` writes these together with the payload.
-    const prefix = payloadPrefix(registered.id, Buffer.alloc(0));
-    const encode = mapping.writer(
-      isChangeEvent(schema) ? keepingNulls(schema) : schema,
-      mapping.format.parse(text, []),
-    );
-    const known = this.#writers.get(schema) ?? new Map<string, Writer>();
-    this.#writers.set(schema, known.set(topic, { prefix, encode }));
+    const demandOf = mapping.demandOf?.(written, demand) ?? null;
+    return {
+      // In Protobuf, the message indexes follow the id, and `encode` writes these together with the payload.
+      prefix: payloadPrefix(registered.id, none),
+      encode: mapping.writer(written, mapping.format.parse(form.text, []), form),
+      demand,
+      isOutgrownBy: demandOf === null ? null : (each) => demandOf(each) > demand,
+    };
+  }
+
+  async #fixedWriter(mapping: FormatMapping, schema: Schema, topic: string, fixed: FixedSchema): Promise<Writer> {
+    const subject = this.#subjectOf(topic, schema.name ?? null);
+    const registered = await fixedSchema(this.#client, subject, fixed);
+    refuseRules(registered, "write");
+    const parsed = await this.#parsed(mapping, registered);
+    if (fixed.strictSetting !== null) checkReadable(mapping, parsed, mapping.formsOf(schema, 0), subject, fixed);
+    const endMs = systemClock.monotonicMs() + fixed.keptMs;
+    return {
+      prefix: payloadPrefix(registered.id, none),
+      encode: mapping.writerFor(this.#written(schema), parsed),
+      demand: 0,
+      isOutgrownBy: Number.isFinite(endMs) ? () => systemClock.monotonicMs() >= endMs : null,
+    };
+  }
+
+  async #parsed({ format }: FormatMapping, stored: StoredSchema): Promise<ParsedSchema> {
+    if (stored.type !== format.type)
+      throw new DataError(
+        `the registered schema has the type ${stored.type}, and this converter is for ${format.type}`,
+      );
+    return format.parse(stored.text, await this.#client.resolve(stored.references), { isNew: false });
   }
 
   fromData({ schema, value }: SchemaAndValue, { topic }: ConverterContext): Uint8Array | null {
@@ -99,46 +153,73 @@ class RegistryRunningConverter implements RunningConverter {
     try {
       return Buffer.concat([writer.prefix, writer.encode(value)]);
     } catch (error) {
-      // If the value does not fit Connect's schema, `checkValue` throws an error that names the wrong field. Otherwise the error of the Avro, JSON Schema or
-      // Protobuf encoder is thrown.
+      // If the value does not fit Connect's schema, `checkValue` throws an error that names the wrong field.
       checkValue(schema, value);
       throw error;
     }
   }
 
-  prepareRead(bytes: Buffer | null, { topic }: ConverterContext): Promise<void> | null {
-    const id = bytes === null ? null : idOf(bytes);
-    if (id === null || this.#readers.get(id) !== undefined) return null;
-    return this.#once(id, async () => {
-      const stored = await this.#client.schema(id, `${topic}-${this.#part}`);
+  prepareRead(bytes: Buffer | null, context: ConverterContext): Promise<void> | null {
+    if (bytes === null) return null;
+    const { key } = this.#frameOf(bytes, context);
+    const readerKey = this.#readerKey(key, context);
+    if (this.#readers.get(readerKey) !== undefined) return null;
+    return this.#once(readerKey, async () => {
+      const stored = await this.#client.schema(key, `${context.topic}-${this.#part}`);
       refuseRules(stored, "read");
-      const { type } = this.#format;
-      if (stored.type !== type)
-        throw new DataError(`the record has a schema of type ${stored.type}, and this converter reads ${type}`);
-      const { format, reader } = await this.#format.load();
-      const references = await this.#client.resolve(stored.references);
-      this.#readers.set(id, reader(format.parse(stored.text, references, { isNew: false })));
+      const mapping = await this.#format.load();
+      const parsed = await this.#parsed(mapping, stored);
+      const read = mapping.reader(parsed);
+      this.#readers.set(readerKey, this.#readsLatest ? await this.#intoLatest(mapping, parsed, read, context) : read);
     });
   }
 
-  toData(bytes: Buffer | null): SchemaAndValue {
-    if (bytes === null) return { schema: null, value: null };
-    const reader = this.#readers.get(idOf(bytes));
-    if (reader === undefined) throw new Error("the record's schema is not there yet: wait for prepareRead first");
-    return reader(bytes.subarray(5));
+  /** Returns a reader that gives its records the subject's latest schema. */
+  async #intoLatest(
+    mapping: FormatMapping,
+    written: ParsedSchema,
+    read: Reader,
+    { topic }: ConverterContext,
+  ): Promise<Reader> {
+    const subject = this.#subjectOf(topic, mapping.schemaOf(written, undefined).name ?? null);
+    const stored = await fixedSchema(this.#client, subject, this.#fixed!);
+    refuseRules(stored, "read");
+    const latest = await this.#parsed(mapping, stored);
+    const projectionOf = perSchema((own) => projection(own, mapping.schemaOf(latest, own.name), { dropsFields: true }));
+    return (payload) => {
+      const data = read(payload);
+      const { project, schema } = projectionOf(data.schema!);
+      return { schema, value: project(data.value) };
+    };
   }
 
-  /**
-   * Calls `make`, which asks the registry for a schema. If a request for the same schema is already under way, returns the promise of that request instead.
-   */
+  toData(bytes: Buffer | null, context: ConverterContext): SchemaAndValue {
+    if (bytes === null) return { schema: null, value: null };
+    const { headerRest, key, start } = this.#frameOf(bytes, context);
+    const reader = this.#readers.get(this.#readerKey(key, context));
+    if (reader === undefined) throw new Error("the record's schema is not there yet: wait for prepareRead first");
+    return reader(headerRest === null ? bytes.subarray(start) : Buffer.concat([headerRest, bytes]));
+  }
+
+  #readerKey(key: SchemaKey, { topic }: ConverterContext): SchemaKey {
+    return this.#readsLatest ? `${key} ${topic}` : key;
+  }
+
+  /** Finds the schema's id, in a header or at the beginning of the key or value. Throws a DataError if there is none. */
+  #frameOf(bytes: Buffer, { headers }: ConverterContext): Framed {
+    const header = headers?.get(this.#idHeader);
+    if (!header && (bytes.length < 5 || bytes[0] !== 0))
+      throw new DataError("the record does not begin with the id of a schema; was it written with a Schema Registry?");
+    return readFrame(bytes, header);
+  }
+
+  /** Calls `make`, which asks the registry, unless a request with the same key is under way. */
   #once(key: unknown, make: () => Promise<void>): Promise<void> {
     const known = this.#waiting.get(key);
     if (known !== undefined) return known;
     const promise = make()
       .catch((error: unknown) => {
-        throw error instanceof RegistryCallError && error.isOutage
-          ? new RegistryAway(error.message, { cause: error })
-          : error;
+        throw isAboutConnection(error) ? new RegistryAway((error as Error).message, { cause: error }) : error;
       })
       .finally(() => this.#waiting.delete(key));
     this.#waiting.set(key, promise);
@@ -146,21 +227,24 @@ class RegistryRunningConverter implements RunningConverter {
   }
 }
 
+/** Whether a request has failed for a reason that says nothing about the record: an outage, a certificate or a login. */
+const isAboutConnection = (error: unknown): boolean =>
+  error instanceof RegistryCallError && (error.isOutage || error.isForeign || [0, 401].includes(error.status));
+
 const isChangeEvent = ({ fields = [], name = "" }: Schema): boolean =>
   name.endsWith("Envelope") && ["before", "after", "op"].every((each) => fields.some((field) => field.name === each));
 
-/**
- * Removes the defaults of optional fields, which would be written in place of null. In a change event, a default is that
- * of the database's column, and null means that the row has NULL there.
- */
-function keepingNulls(schema: Schema): Schema {
-  const fields = schema.fields?.map((field) => ({ ...field, schema: keepingNulls(field.schema) }));
-  return { ...schema, fields, ...(schema.isOptional && { defaultValue: undefined }) };
-}
-
-/** Reads the schema's id at the beginning of a key or value. Throws a DataError if there is none. */
-function idOf(bytes: Buffer): number {
-  if (bytes.length < 5 || bytes[0] !== 0)
-    throw new DataError("the record does not begin with the id of a schema; was it written with a Schema Registry?");
-  return bytes.readInt32BE(1);
+/** Throws unless the registered schema can read what one of the record's own forms describes. */
+function checkReadable(
+  { format }: FormatMapping,
+  registered: ParsedSchema,
+  forms: readonly SchemaForm[],
+  subject: string,
+  { setting, strictSetting }: FixedSchema,
+): void {
+  const faults = forms.map(({ text }) => registered.incompatibilitiesWith(format.parse(text, []))[0]);
+  if (faults.includes(undefined)) return;
+  throw new DataError(
+    `the schema of ${subject} that ${setting} names is not compatible with the record's: ${faults[0]!.description}; register one that is, or set ${strictSetting}=false to match the fields by name`,
+  );
 }

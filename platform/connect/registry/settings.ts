@@ -1,10 +1,44 @@
 // The settings that all converters with a Schema Registry have, under Confluent's names, and the registry client that is made from them.
-import { atLeast, bool, high, int, list, low, medium, password, required, string } from "@blumfeld/core/model/settings";
-import { RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
+import {
+  atLeast,
+  between,
+  bool,
+  high,
+  int,
+  list,
+  low,
+  medium,
+  otherOptions,
+  password,
+  required,
+  string,
+} from "@blumfeld/core/model/settings";
+import {
+  RegistryClient,
+  type RegistryConnection,
+  type RegistryLogin,
+  registryFromProperties,
+} from "@blumfeld/registry/client";
 import type { RecordPart } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting, type SettingsOf } from "../api/settings.ts";
+import { refused } from "../plugins/plugin-settings.ts";
+import { tlsOptions } from "../settings/tls-options.ts";
 
 const topicStrategy = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+
+/** Options that Confluent's client also reads after `schema.registry.`. */
+const withOptionalPrefix = [
+  "basic.auth.credentials.source",
+  "bearer.auth.token",
+  "proxy.host",
+  "proxy.port",
+  "http.read.timeout.ms",
+  "max.retries",
+];
+const staticToken = "give a token in bearer.auth.token, or a login in basic.auth.user.info";
+const idInPayload = "remove it, and the schema's id is written before the payload, where every reader looks for it";
+const idAnywhere = "remove it: the schema's id is found before the payload and in a header";
+const noRules = "rules such as the encryption of fields are not executed, so use a client that executes them";
 
 export const registrySettings = definePluginSettings({
   "schema.registry.url": pluginSetting(
@@ -17,7 +51,28 @@ export const registrySettings = definePluginSettings({
   ),
   "use.latest.version": pluginSetting(
     bool(false, low),
-    "Accepted only as false: a converter writes with the schema that the data has.",
+    "Whether records are written and read with the latest schema of their subject. No schema is registered then.",
+  ),
+  "use.latest.with.metadata": pluginSetting(
+    list([], low),
+    "The same for the latest schema whose metadata has these properties, as `NAME=VALUE,NAME=VALUE`.",
+  ),
+  "latest.compatibility.strict": pluginSetting(
+    bool(true, low),
+    "Whether the latest schema has to be backward compatible with that of the data. If not, fields are matched by name.",
+  ),
+  "latest.cache.ttl.sec": pluginSetting(
+    int(-1, low, atLeast(-1)),
+    "After how many seconds a writing converter asks for the latest schema again. -1: when its task restarts.",
+  ),
+  "use.schema.id": pluginSetting(
+    int(-1, low, atLeast(-1)),
+    "The id of the schema with which records are written. -1: none.",
+  ),
+  "id.compatibility.strict": pluginSetting(bool(true, low), "As `latest.compatibility.strict`, for `use.schema.id`."),
+  "ignore.default.for.nullables": pluginSetting(
+    bool(true, low),
+    "Whether a null stays null if its field has a default. If not, it becomes the default, except in change events.",
   ),
   "normalize.schemas": pluginSetting(
     bool(false, medium),
@@ -26,31 +81,154 @@ export const registrySettings = definePluginSettings({
   "schemas.cache.config": pluginSetting(int(1000, low, atLeast(1)), "How many schemas are kept."),
   "basic.auth.credentials.source": pluginSetting(
     string("URL", medium),
-    "Where the login is: URL (in the address), or USER_INFO (in `basic.auth.user.info`).",
+    "Where the login is: URL (in the address), USER_INFO (in `basic.auth.user.info`), or SASL_INHERIT (in the converter's `sasl.jaas.config`).",
   ),
   "basic.auth.user.info": pluginSetting(password("", medium), "The login, as `USER:PASSWORD`."),
   "schema.registry.basic.auth.user.info": pluginSetting(password("", medium), "An older name for the same."),
   "bearer.auth.token": pluginSetting(password("", medium), "A token in place of a login."),
   "key.subject.name.strategy": pluginSetting(string(topicStrategy, medium), "How the subjects of keys are named."),
   "value.subject.name.strategy": pluginSetting(string(topicStrategy, medium), "How the subjects of values are named."),
+  "proxy.host": pluginSetting(string("", low), "The HTTP proxy through which the registry is reached. Empty: none."),
+  "proxy.port": pluginSetting(int(-1, low, between(-1, 65_535)), "The proxy's port."),
+  "http.read.timeout.ms": pluginSetting(
+    int(10_000, low, atLeast(0)),
+    "The timeout of a request to the registry. 0: ten minutes.",
+  ),
+  "max.retries": pluginSetting(
+    int(3, low, atLeast(0)),
+    "How often a request is retried before the task waits and restarts.",
+  ),
+  ...tlsOptions("schema.registry."),
+  ...tlsOptions(""),
+  ...otherOptions({
+    renamed: Object.fromEntries([
+      ...withOptionalPrefix.map((name) => [`schema.registry.${name}`, name]),
+      ["schemas.cache.size", "schemas.cache.config"],
+    ]),
+    readElsewhere: {
+      "request.header.*": "registryClient",
+      "sasl.*": "registryClient",
+      "bearer.auth.logical.cluster": "registryClient",
+      "bearer.auth.identity.pool.id": "registryClient",
+    },
+    refused: {
+      "bearer.auth.credentials.source": [staticToken, "STATIC_TOKEN"],
+      "schema.registry.bearer.auth.credentials.source": [staticToken, "STATIC_TOKEN"],
+      "context.name.strategy": ["end schema.registry.url with /contexts/.NAME", "NullContextNameStrategy"],
+      "key.schema.id.serializer": [idInPayload, "PrefixSchemaIdSerializer"],
+      "value.schema.id.serializer": [idInPayload, "PrefixSchemaIdSerializer"],
+      "key.schema.id.deserializer": [idAnywhere, "DualSchemaIdDeserializer", "PrefixSchemaIdDeserializer"],
+      "value.schema.id.deserializer": [idAnywhere, "DualSchemaIdDeserializer", "PrefixSchemaIdDeserializer"],
+      "use.schema.guid": ["name the schema with use.schema.id"],
+      "propagate.schema.tags": ["register the tagged schema yourself, and set use.latest.version=true", "false"],
+      "rule.executors*": [noRules],
+      "rule.actions*": [noRules],
+      "csfle.enabled": [noRules, "false"],
+    },
+    withoutEffect: {
+      "bearer.auth.*": "it is for bearer.auth.credentials.source=OAUTHBEARER, which is refused",
+      "rule.service.loader.enable": "a schema with rules is refused",
+      "max.schemas.per.subject": "a subject may have any number of schemas",
+      "latest.cache.size": "the latest schema is kept as long as records need it",
+      "schema.format": "schemas are always sent as text",
+      "schema.reflection": "Connect's data has no classes",
+      "schemas.enable": "it is JsonConverter's; with a registry, records always have a schema",
+      "http.connect.timeout.ms": "http.read.timeout.ms includes the time to connect",
+      "retries.wait.ms": "retries use exponential backoff from 100 ms",
+      "retries.max.wait.ms": "retries use exponential backoff from 100 ms",
+      "missing.*": "answers about missing schemas are not cached",
+      "schema.registry.url.randomize": "the addresses are tried in their order",
+    },
+  }),
 });
 
 export type RegistryConverterSettings = SettingsOf<typeof registrySettings>;
 
+/** The headers with which Confluent Cloud finds the cluster and the identity pool of a token. */
+const cloudHeaders = {
+  "bearer.auth.logical.cluster": "target-sr-cluster",
+  "bearer.auth.identity.pool.id": "Confluent-Identity-Pool-Id",
+};
+
 export function registryClient(settings: RegistryConverterSettings): RegistryClient {
+  const after = (prefix: string): [string, string][] =>
+    [...settings.unknown].flatMap(([name, value]) =>
+      name.startsWith(prefix) ? [[name.slice(prefix.length), value]] : [],
+    );
+  const url = settings.get("schema.registry.url");
+  const isSecure = url.some((each) => /^https:/i.test(each));
+  const tls = [...(isSecure ? after("ssl.") : []), ...after("schema.registry.ssl.")];
+  const ofCloud = Object.entries(cloudHeaders).filter(([name]) => settings.unknown.has(name));
+  const token = settings.get("bearer.auth.token");
+  return new RegistryClient({
+    url,
+    tls: registryFromProperties(new Map(tls.map(([name, value]) => [`schema.registry.ssl.${name}`, value]))).tls,
+    login: loginOf(settings),
+    token: token === "" ? undefined : token,
+    proxy: proxyOf(settings),
+    headers: Object.fromEntries([
+      ...ofCloud.map(([name, header]) => [header, settings.unknown.get(name)!]),
+      ...after("request.header."),
+    ]),
+    timeoutMs: settings.get("http.read.timeout.ms") || 600_000,
+    retryCount: settings.get("max.retries"),
+  });
+}
+
+function loginOf(settings: RegistryConverterSettings): RegistryLogin | undefined {
+  const name = "basic.auth.credentials.source";
+  const source = settings.get(name).toUpperCase();
   const info = settings.get("basic.auth.user.info") || settings.get("schema.registry.basic.auth.user.info");
   const colon = info.indexOf(":");
-  const login = info === "" ? undefined : { user: info.slice(0, colon), password: info.slice(colon + 1) };
-  const token = settings.get("bearer.auth.token");
-  const { tls } = registryFromProperties(
-    new Map([...settings.unknown].filter(([name]) => name.startsWith("schema.registry.ssl."))),
-  );
-  return new RegistryClient({
-    tls,
-    url: settings.get("schema.registry.url"),
-    ...(login === undefined ? {} : { login }),
-    ...(token === "" ? {} : { token }),
-  });
+  if (colon >= 0) return { user: info.slice(0, colon), password: info.slice(colon + 1) };
+  if (info !== "") throw refused("basic.auth.user.info", null, "has no colon", "write USER:PASSWORD");
+  if (["", "URL", "USER_INFO"].includes(source)) return undefined;
+  const sasl = [...settings.unknown].filter(([each]) => each.startsWith("sasl."));
+  return registryFromProperties(new Map([...sasl, [name, source]])).login;
+}
+
+function proxyOf(settings: RegistryConverterSettings): RegistryConnection["proxy"] {
+  const [host, port] = [settings.get("proxy.host"), settings.get("proxy.port")];
+  if (host === "") return undefined;
+  if (port <= 0) throw refused("proxy.port", null, "is not set, and proxy.host is", "set the proxy's port");
+  return { host, port };
+}
+
+/** The registered schema that a converter is told to use in place of the schema of its data. */
+export interface FixedSchema {
+  /** The setting that names it. */
+  readonly setting: string;
+  /** The subject's latest schema, the one with this id, or the latest one whose metadata has these properties. */
+  readonly which: "latest" | number | Readonly<Record<string, string>>;
+  /** The setting that demands compatibility with the schema of the data. Null if it is turned off. */
+  readonly strictSetting: string | null;
+  /** For how long a writer uses the schema before it asks for it again. */
+  readonly keptMs: number;
+}
+
+/** Null if the converter uses the schema of its data. Throws SettingsRefused if it is also told to register that. */
+export function fixedSchemaOf(settings: RegistryConverterSettings): FixedSchema | null {
+  const chosen = chosenSchema(settings);
+  if (chosen === null) return null;
+  if (settings.isGiven("auto.register.schemas") && settings.get("auto.register.schemas"))
+    throw refused(chosen.setting, null, "has no effect with auto.register.schemas=true", "remove one of the two");
+  const isById = typeof chosen.which === "number";
+  const strict = isById ? "id.compatibility.strict" : "latest.compatibility.strict";
+  const seconds = settings.get("latest.cache.ttl.sec");
+  return {
+    ...chosen,
+    strictSetting: settings.get(strict) ? strict : null,
+    keptMs: isById || seconds < 0 ? Number.POSITIVE_INFINITY : seconds * 1000,
+  };
+}
+
+function chosenSchema(settings: RegistryConverterSettings): Pick<FixedSchema, "setting" | "which"> | null {
+  if (settings.get("use.schema.id") >= 0) return { setting: "use.schema.id", which: settings.get("use.schema.id") };
+  const setting = "use.latest.with.metadata";
+  const pairs = settings.get(setting).map((pair) => pair.split(/=(.*)/s, 2));
+  if (pairs.some((pair) => pair.length < 2)) throw refused(setting, null, "has an entry without =", "write NAME=VALUE");
+  if (pairs.length > 0) return { setting, which: Object.fromEntries(pairs) };
+  return settings.get("use.latest.version") ? { setting: "use.latest.version", which: "latest" } : null;
 }
 
 /** Returns the function that names the subject of a schema, by the configured subject name strategy. Throws if there is no such strategy. */

@@ -8,6 +8,8 @@ export interface RegistryFailure {
   readonly nextStep?: string;
   /** True: another attempt would fail in the same way. */
   readonly isFinal?: boolean;
+  /** True: the response is not that of a registry, so it may come from a proxy. */
+  readonly isForeign?: boolean;
 }
 
 export class RegistryCallError extends Error {
@@ -19,17 +21,21 @@ export class RegistryCallError extends Error {
   /** What the caller can do about the error. Empty if the message already says it. */
   readonly nextStep: string;
   readonly isFinal: boolean;
+  /** Whether the response is not that of a registry. It then says nothing about a schema or a subject. */
+  readonly isForeign: boolean;
 
   constructor(message: string, failure: RegistryFailure = {}) {
     super(message);
     this.status = failure.status ?? 0;
     this.code = failure.code ?? this.status;
     this.isFinal = failure.isFinal ?? false;
+    this.isForeign = failure.isForeign ?? false;
     this.nextStep = failure.nextStep ?? nextSteps[this.code] ?? nextSteps[this.status] ?? "";
   }
 
   /** Whether the registry is away or busy, so that the same request may succeed later. */
   get isOutage(): boolean {
+    if (this.isForeign && (this.status < 400 || this.status === 404 || this.status === 408)) return true;
     return !this.isFinal && (this.status === 0 || this.status === 429 || this.status >= 500);
   }
 }

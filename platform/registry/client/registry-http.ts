@@ -1,7 +1,7 @@
 // Sends requests to a Schema Registry over HTTP. Each address is tried in turn. When all have failed, they are tried again after a pause, because a registry
 // may be starting or overloaded. Errors never contain the login.
 import type { TlsOptions } from "@blumfeld/client";
-import { type HttpFetch, securedFetch } from "@blumfeld/host/http";
+import { type HttpFetch, type HttpProxy, proxiedFetch, securedFetch } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
 import { tlsForClient } from "@blumfeld/host/security";
@@ -27,6 +27,10 @@ export interface RegistryConnection {
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /** For https: a private certificate authority (`ca`), a client certificate (`cert`, `key`), or the `ssl.…` settings of Java's clients. */
   readonly tls?: TlsOptions | undefined;
+  /** An HTTP proxy through which the registry is reached. */
+  readonly proxy?: HttpProxy | undefined;
+  /** Further headers for each request. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** The timeout of one attempt at one address. Default: 10 seconds. */
   readonly timeoutMs?: number;
   /** How often all addresses are tried again after they have failed. Default: 3. */
@@ -50,7 +54,7 @@ export class RegistryHttp {
 
   constructor(connection: RegistryConnection) {
     this.#connection = connection;
-    this.#fetch = connection.fetch ?? (connection.tls === undefined ? globalThis.fetch : fetchWith(connection.tls));
+    this.#fetch = connection.fetch ?? fetchOf(connection);
     const texts = typeof connection.url === "string" ? connection.url.split(",") : connection.url;
     const urls = texts.map((text) => text.trim()).filter((text) => text !== "");
     if (urls.length === 0) throw notAnAddress();
@@ -91,6 +95,7 @@ export class RegistryHttp {
   async #askOnce(address: string, method: string, path: string, body: unknown): Promise<unknown> {
     const { timeoutMs = 10_000 } = this.#connection;
     const headers: Record<string, string> = { accept: `${contentType}, application/json` };
+    for (const [name, value] of Object.entries(this.#connection.headers ?? {})) headers[name.toLowerCase()] = value;
     if (body !== undefined) headers["content-type"] = contentType;
     const authorization = await this.#authorization();
     if (authorization !== null) headers.authorization = authorization;
@@ -141,9 +146,18 @@ const isWorthRetry = ({ isFinal, status }: RegistryCallError): boolean =>
 /** Whether a request failed with one of the codes with which Node.js refuses a server's certificate. */
 const isAboutCertificate = (reason: string): boolean => /CERT|_ISSUER_|LEAF_SIGNATURE/.test(reason);
 
+function fetchOf({ proxy, tls }: RegistryConnection): HttpFetch {
+  if (proxy !== undefined) return proxiedFetch(proxy, tls === undefined ? null : materialOf(tls));
+  return tls === undefined ? globalThis.fetch : fetchWith(tls);
+}
+
 export function fetchWith(options: TlsOptions): HttpFetch {
+  return securedFetch(materialOf(options));
+}
+
+function materialOf(options: TlsOptions): Parameters<typeof securedFetch>[0] {
   const tls = tlsForClient(options, { clock: systemClock, logger: silentLogger, what: "the registry's client" });
-  if (typeof tls === "function") return securedFetch(tls);
+  if (typeof tls === "function") return tls;
   throw new RegistryCallError(`${tls.setting} ${tls.problem}`, { nextStep: tls.nextStep });
 }
 
@@ -187,14 +201,15 @@ function read(text: string, status: number, address: string, request: string): u
       `${address} answered ${request} with status ${status} and ${excerpt}, which is no JSON`,
       {
         status,
+        isForeign: true,
         ...(isGood || status === 404 ? { nextStep: "is that a Schema Registry?" } : {}),
       },
     );
   }
-  if (isGood) return body;
+  if (isGood && body !== null) return body;
   const refusal = body as { readonly error_code?: number; readonly message?: string } | null;
   throw new RegistryCallError(
     `the Schema Registry refused ${request}: ${refusal?.message ?? `HTTP status ${status}`}`,
-    { status, ...(refusal?.error_code === undefined ? {} : { code: refusal.error_code }) },
+    { status, ...(refusal?.error_code === undefined ? { isForeign: true } : { code: refusal.error_code }) },
   );
 }

@@ -27,8 +27,12 @@ export function jsonReader(schema: Schema, options: JsonOptions): JsonReader {
 
 function nullable(schema: Schema, options: JsonOptions, depth: number): JsonReader {
   if (depth > schemaDepthMax) throw new DataError(`the schema is nested in more than ${schemaDepthMax} levels`);
-  const read = readerOf(schema, options, depth);
+  const read =
+    options.isExact === true ? exactReader(schema, readerOf(schema, options, depth)) : readerOf(schema, options, depth);
   const { defaultValue, isOptional } = schema;
+  if (defaultValue !== undefined && options.isExact === true && !options.isNullReplaced)
+    return (json) =>
+      json === undefined || (json === null && !isOptional) ? defaultValue : json === null ? null : read(json);
   if (defaultValue !== undefined && defaultValue !== null && options.isNullReplaced)
     return (json) => (json === null || json === undefined ? defaultValue : read(json));
   if (isOptional) return (json) => (json === null || json === undefined ? null : read(json));
@@ -37,6 +41,26 @@ function nullable(schema: Schema, options: JsonOptions, depth: number): JsonRead
       throw new DataError(`null for a ${schema.type} that is neither optional nor has a default`);
     return read(json);
   };
+}
+
+/** Refuses what `read` would change. The JSON must have been parsed exactly. */
+function exactReader(schema: Schema, read: JsonReader): JsonReader {
+  const { type } = schema;
+  const checked =
+    (fits: (json: Json | undefined) => boolean): JsonReader =>
+    (json) =>
+      fits(json) ? read(json) : misfit(`a value of the type ${type}`, json);
+  if (isLogical(schema) || type === "map" || type === "struct") return read;
+  if (type === "array") return checked(Array.isArray);
+  if (type === "boolean") return checked((json) => typeof json === "boolean");
+  if (type === "string" || type === "bytes") return checked((json) => typeof json === "string");
+  const isNumber = (json: unknown): boolean =>
+    typeof json === "number" || typeof json === "bigint" || json instanceof Decimal;
+  if (type.startsWith("float")) return checked((json) => isNumber(json) || nonFinite.has(json));
+  return checked((json) => {
+    const whole = read(json) as number | bigint;
+    return typeof json === "bigint" ? BigInt(whole) === json : isNumber(json) && float64Of(json) === Number(whole);
+  });
 }
 
 function readerOf(schema: Schema, options: JsonOptions, depth: number): JsonReader {
@@ -95,10 +119,14 @@ function refuseInexact(): never {
   throw inexactNumber;
 }
 
+/** The strings that stand for numbers which JSON lacks. */
+const nonFinite: ReadonlySet<unknown> = new Set(["NaN", "Infinity", "-Infinity"]);
+
 function float64Of(json: Json | undefined): number {
   // Java reads -0.0 as 0.0. The addition does the same, and changes no other number.
   if (typeof json === "number") return json + 0;
   if (typeof json === "bigint") return Number(json);
+  if (nonFinite.has(json)) return Number(json);
   return json instanceof Decimal ? json.toNumber() : 0;
 }
 
@@ -144,16 +172,18 @@ function wholeOf(json: Json | undefined): number {
 function mapReader(schema: Schema, options: JsonOptions, depth: number): JsonReader {
   const readKey = nullable(schema.keySchema!, options, depth + 1);
   const readValue = nullable(schema.valueSchema!, options, depth + 1);
-  if (schema.keySchema!.type === "string")
-    return (json) =>
-      isObject(json)
+  const hasStringKeys = schema.keySchema!.type === "string";
+  const { hasEntryObjects = false } = options;
+  return (json) => {
+    if (hasStringKeys && !(hasEntryObjects && Array.isArray(json)))
+      return isObject(json)
         ? new Map(Object.entries(json).map(([key, value]) => [key, readValue(value)]))
         : misfit("an object, because the map's keys are strings", json);
-  return (json) => {
     if (!Array.isArray(json)) return misfit("an array of pairs, because the map's keys are no strings", json);
     const map = new Map<unknown, unknown>();
-    for (const pair of json as readonly Json[]) {
-      if (!Array.isArray(pair) || pair.length !== 2) return misfit("a pair of key and value", pair);
+    for (const entry of json as readonly Json[]) {
+      const pair = hasEntryObjects && isObject(entry) ? [entry.key, entry.value] : entry;
+      if (!Array.isArray(pair) || pair.length !== 2) return misfit("a pair of key and value", entry);
       map.set(readKey(pair[0] as Json), readValue(pair[1] as Json));
     }
     return map;
@@ -165,7 +195,9 @@ function structReader(schema: Schema, options: JsonOptions, depth: number): Json
     name,
     type: own.type,
     isRequired: !own.isOptional,
-    find: fieldReader(name) as (json: Readonly<Fields>) => Json,
+    find: (options.isExact === true
+      ? (json: Readonly<Fields>) => (Object.hasOwn(json, name) ? json[name] : undefined)
+      : fieldReader(name)) as (json: Readonly<Fields>) => Json,
     read: nullable(own, options, depth + 1),
   }));
   return (json) => {

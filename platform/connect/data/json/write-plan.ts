@@ -110,12 +110,17 @@ function logicalWriter(schema: Schema, options: JsonOptions): JsonWriter | null 
 function mapWriter(schema: Schema, options: JsonOptions, depth: number): JsonWriter {
   const writeKey = nullable(schema.keySchema!, options, depth + 1);
   const writeValue = nullable(schema.valueSchema!, options, depth + 1);
-  const isObject = schema.keySchema!.type === "string";
+  const { hasEntryObjects = false } = options;
+  const isObject = schema.keySchema!.type === "string" && !(hasEntryObjects && schema.keySchema!.isOptional);
+  const [start, middle, end] = isObject
+    ? ["", ":", ""]
+    : hasEntryObjects
+      ? ['{"key":', ',"value":', "}"]
+      : ["[", ",", "]"];
   return (value) => {
     if (!(value instanceof Map)) return misfit(schema, value);
     const entries: string[] = [];
-    for (const [key, each] of value)
-      entries.push(isObject ? `${writeKey(key)}:${writeValue(each)}` : `[${writeKey(key)},${writeValue(each)}]`);
+    for (const [key, each] of value) entries.push(start + writeKey(key) + middle + writeValue(each) + end);
     return isObject ? `{${entries.join(",")}}` : `[${entries.join(",")}]`;
   };
 }
@@ -126,6 +131,13 @@ function structWriter(schema: Schema, options: JsonOptions, depth: number): Json
     read: fieldReader(field.name),
     write: nullable(field.schema, options, depth + 1),
   }));
+  const isOmitted = (schema.fields ?? []).map((field) => options.omitsNull?.(field.schema) === true);
+  if (isOmitted.includes(true))
+    return (value) => {
+      if (!isFields(value)) return misfit(schema, value);
+      const written = fields.filter(({ read }, index) => !isOmitted[index] || read(value) !== null);
+      return `{${written.map(({ read, start, write }) => start.slice(1) + write(read(value))).join(",")}}`;
+    };
   return (value) => {
     if (!isFields(value)) return misfit(schema, value);
     let text = "";

@@ -46,6 +46,8 @@ interface OpenFile extends BuiltFile {
 /** A text that matches this is a serialized FileDescriptorProto in base64. */
 const base64 = /^[A-Za-z0-9+/\r\n]+={0,2}\s*$/;
 
+const usesMeta = /\(\s*\.?confluent\.\w+_meta\s*\)/;
+
 export const nameByDefault = "default.proto";
 
 export function loadFile(text: string, references: readonly ResolvedReference[], name = nameByDefault): LoadedFile {
@@ -126,6 +128,9 @@ class Loader {
       }
     }
     for (const path of proto.optionDependency) this.#import(path, sources);
+    // Confluent's converter uses its options without importing them, and Confluent's registry accepts that.
+    if (usesMeta.test(text) && !proto.package.startsWith("confluent") && !this.#declaresMeta(visible))
+      for (const one of this.#import("confluent/meta.proto", sources)) visible.add(one);
     this.#seen.set(proto.name, own);
 
     this.#symbols.addFile(proto, sources);
@@ -133,6 +138,10 @@ class Loader {
     const open = { ...file, visible, ...(syntax === undefined ? {} : { syntax }) };
     this.#files.push(open);
     return open;
+  }
+
+  #declaresMeta(visible: ReadonlySet<string>): boolean {
+    return this.#symbols.find(".confluent.field_meta", "", visible, false) !== undefined;
   }
 
   #parse(text: string, sources: Sources): ProtoFile {
