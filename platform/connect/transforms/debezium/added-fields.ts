@@ -3,7 +3,7 @@
 import type { Header } from "../../api/record.ts";
 import { DataError } from "../../data/data-error.ts";
 import { type Fields, fieldOf } from "../../data/fields.ts";
-import type { Field, Schema } from "../../data/schema.ts";
+import { type Field, type Schema, schemaOf } from "../../data/schema.ts";
 import type { Envelope } from "./envelope.ts";
 
 export interface AddedField {
@@ -14,8 +14,9 @@ export interface AddedField {
   readonly field: string;
 }
 
-/** The fields that are in the envelope itself. If a user names any other field without a struct, it is taken from the struct `source`. */
+/** The fields that are in the envelope itself. Any other field without a struct is taken from `transaction` or `source`. */
 const ofEnvelope = new Set(["op", "ts_ms", "ts_us", "ts_ns"]);
+const ofTransaction = new Set(["id", "total_order", "data_collection_order"]);
 
 export function parseAddedFields(list: readonly string[], prefix: string): readonly AddedField[] {
   return list
@@ -27,7 +28,11 @@ export function parseAddedFields(list: readonly string[], prefix: string): reado
       const struct = dot < 0 ? null : path.slice(0, dot);
       const field = path.slice(dot + 1);
       const name = prefix + (alias ?? (struct === null ? field : `${struct}_${field}`));
-      return { name, field, struct: struct ?? (ofEnvelope.has(field) ? null : "source") };
+      return {
+        name,
+        field,
+        struct: struct ?? (ofEnvelope.has(field) ? null : ofTransaction.has(field) ? "transaction" : "source"),
+      };
     });
 }
 
@@ -50,4 +55,11 @@ export function addedValue(envelope: Envelope, { field, struct }: AddedField): u
 
 export function addedHeaders(fields: readonly AddedField[], schema: Schema, envelope: Envelope): readonly Header[] {
   return fields.map((field) => ({ ...addedSchema(schema, field), value: addedValue(envelope, field) }));
+}
+
+/** The headers for a tombstone. It has no envelope, so only its operation is known. */
+export function tombstoneHeaders(fields: readonly AddedField[]): readonly Header[] {
+  return fields
+    .filter(({ field }) => field === "op")
+    .map(({ name }) => ({ name, schema: schemaOf("string"), value: "d" }));
 }

@@ -1,6 +1,6 @@
 // ByLogicalTableRouter: sends the records of several tables to one topic. Adds a field to the records' keys, so that rows of different tables do not get the
 // same key.
-import { bool, int, low, string } from "@blumfeld/core/model/settings";
+import { bool, int, low, oneOfAnyCase, string } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
 import { type Fields, setField } from "../../data/fields.ts";
 import type { Schema } from "../../data/schema.ts";
@@ -8,6 +8,7 @@ import { schemaOf } from "../../data/schema.ts";
 import { regularExpression } from "../../java/regex-validator.ts";
 import { javaRegExp } from "../../java/regular-expression.ts";
 import { javaReplacement } from "../../java/replacement.ts";
+import { adjustedName, type NameAdjustment } from "./adjusted-name.ts";
 import { debeziumTransform } from "./envelope.ts";
 
 const optionalExpression = {
@@ -28,7 +29,14 @@ const settings = definePluginSettings({
     "A regular expression for the old topic's name, from which the field's value is made. Default: the value is the name.",
   ),
   "key.field.replacement": pluginSetting(string(null, low), "The value, with the groups of key.field.regex."),
-  "logical.table.cache.size": pluginSetting(int(16, low), "Accepted and ignored."),
+  "logical.table.cache.size": pluginSetting(
+    int(16, low),
+    "Accepted and without effect: schemas are kept while they are used.",
+  ),
+  "schema.name.adjustment.mode": pluginSetting(
+    string("none", low, oneOfAnyCase("none", "avro", "avro_unicode")),
+    "Whether the renamed schemas get names that fit Avro.",
+  ),
 });
 
 /**
@@ -47,6 +55,7 @@ export const byLogicalTableRouter = debeziumTransform("ByLogicalTableRouter", se
   const keyReplacement = given.get("key.field.replacement") ?? "";
   const fieldName = given.get("key.field.name");
   const isUnique = given.get("key.enforce.uniqueness");
+  const adjustment = given.get("schema.name.adjustment.mode").toLowerCase() as NameAdjustment;
   const changed = new WeakMap<Schema, Map<string, Schema>>();
   const remembered = (schema: Schema, topic: string, make: () => Schema): Schema => {
     const byTopic = changed.get(schema) ?? new Map<string, Schema>();
@@ -67,7 +76,7 @@ export const byLogicalTableRouter = debeziumTransform("ByLogicalTableRouter", se
       topic,
       valueSchema:
         valueSchema?.name?.endsWith(".Envelope") === true
-          ? remembered(valueSchema, topic, () => renamedEnvelope(valueSchema, topic))
+          ? remembered(valueSchema, topic, () => renamedEnvelope(valueSchema, adjustedName(topic, adjustment)))
           : valueSchema,
     };
     if (!isUnique || keySchema?.type !== "struct" || key === null) return renamed;
@@ -79,7 +88,7 @@ export const byLogicalTableRouter = debeziumTransform("ByLogicalTableRouter", se
       key: newKey,
       keySchema: remembered(keySchema, topic, () => ({
         ...keySchema,
-        name: `${topic}.Key`,
+        name: `${adjustedName(topic, adjustment)}.Key`,
         fields: [...keySchema.fields!, { name: fieldName, schema: schemaOf("string") }],
       })),
     };

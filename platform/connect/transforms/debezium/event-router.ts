@@ -1,6 +1,6 @@
 // EventRouter: services insert rows into an outbox table, and this transform turns each of these rows into a message. The row says to which topic the message
 // goes, and what its key and content are.
-import { bool, high, list, low, medium, oneOfAnyCase, string } from "@blumfeld/core/model/settings";
+import { bool, high, list, low, medium, oneOfAnyCase, otherOptions, string } from "@blumfeld/core/model/settings";
 import type { Header } from "../../api/record.ts";
 import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
 import { DataError } from "../../data/data-error.ts";
@@ -10,12 +10,21 @@ import { parseInstant } from "../../java/parse-instant.ts";
 import { regularExpression } from "../../java/regex-validator.ts";
 import { javaRegExp } from "../../java/regular-expression.ts";
 import { javaReplacement } from "../../java/replacement.ts";
+import { adjustedName, type NameAdjustment } from "./adjusted-name.ts";
 import { debeziumTransform, envelopeOf, rowSchemaOf } from "./envelope.ts";
 import { structFromJson } from "./struct-from-json.ts";
 
 const routedByValue = "$" + "{routedByValue}";
 
+const noTracing = "Accepted and without effect: the transform starts no tracing spans.";
+
 const settings = definePluginSettings({
+  ...otherOptions({
+    renamed: {
+      "debezium.op.invalid.behavior": "table.op.invalid.behavior",
+      "table.field.event.payload.id": "table.field.event.key",
+    },
+  }),
   "table.field.event.id": pluginSetting(
     string("id", low),
     "The column with the event's id, which becomes the header id.",
@@ -48,11 +57,15 @@ const settings = definePluginSettings({
   ),
   "table.expand.json.payload": pluginSetting(
     bool(false, medium),
-    "Whether a payload with JSON becomes a struct instead of a text.",
+    "Whether a payload with JSON becomes a struct. It stays a string if no struct can hold it unchanged.",
   ),
   "table.json.payload.null.behavior": pluginSetting(
     string("ignore", medium, oneOfAnyCase("ignore", "optional_bytes")),
     "What a null in such JSON becomes. ignore: the field is left out.",
+  ),
+  "field.name.adjustment.mode": pluginSetting(
+    string("none", low, oneOfAnyCase("none", "avro", "avro_unicode")),
+    "Whether the fields of such JSON get names that fit Avro.",
   ),
   "route.by.field": pluginSetting(string("aggregatetype", high), "The column that names the topic."),
   "route.topic.regex": pluginSetting(
@@ -67,9 +80,9 @@ const settings = definePluginSettings({
     bool(false, high),
     "Whether a row without a payload becomes a record without a value, by which compaction removes the key.",
   ),
-  "tracing.span.context.field": pluginSetting(string("tracingspancontext", high), "Accepted and ignored."),
-  "tracing.operation.name": pluginSetting(string("debezium-read", high), "Accepted and ignored."),
-  "tracing.with.context.field.only": pluginSetting(bool(false, high), "Accepted and ignored."),
+  "tracing.span.context.field": pluginSetting(string("tracingspancontext", high), noTracing),
+  "tracing.operation.name": pluginSetting(string("debezium-read", high), noTracing),
+  "tracing.with.context.field.only": pluginSetting(bool(false, high), noTracing),
 });
 
 interface Placement {
@@ -98,7 +111,11 @@ export const eventRouter = debeziumTransform("outbox.EventRouter", settings, (gi
   const routeColumn = given.get("route.by.field");
   const routes = javaRegExp(given.get("route.topic.regex"), { isWhole: true });
   const isMissingWrong = given.get("table.fields.additional.error.on.missing");
-  const hasNullBytes = given.get("table.json.payload.null.behavior").toLowerCase() === "optional_bytes";
+  const adjustment = given.get("field.name.adjustment.mode").toLowerCase() as NameAdjustment;
+  const expansion = {
+    hasNullBytes: given.get("table.json.payload.null.behavior").toLowerCase() === "optional_bytes",
+    fieldName: (name: string) => adjustedName(name, adjustment, true),
+  };
   const topicOf = (value: string): string => {
     const match = routes.exec(value);
     return match === null ? value : javaReplacement(given.get("route.topic.replacement"), match);
@@ -138,7 +155,7 @@ export const eventRouter = debeziumTransform("outbox.EventRouter", settings, (gi
     const isEmpty = written.value === null || String(written.value).trim() === "";
     const payload =
       given.get("table.expand.json.payload") && !isEmpty && typeof written.value === "string"
-        ? (structFromJson(written.value, hasNullBytes) ?? written)
+        ? (structFromJson(written.value, expansion) ?? written)
         : written;
     const version = versionColumn === null ? undefined : Number(columnOf(versionColumn).value);
     const content =

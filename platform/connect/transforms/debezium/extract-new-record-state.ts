@@ -1,11 +1,11 @@
 // ExtractNewRecordState: turns Debezium's envelopes into plain rows, for sinks that expect rows.
 import { bool, list, low, medium, oneOfAnyCase, string } from "@blumfeld/core/model/settings";
 import type { ConnectRecord } from "../../api/record.ts";
-import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
+import { definePluginSettings, pluginSetting, type SettingsOf } from "../../api/settings.ts";
 import { type Fields, fieldOf, setField } from "../../data/fields.ts";
 import { perSchema } from "../../data/per-schema.ts";
 import { type Field, type Schema, schemaOf } from "../../data/schema.ts";
-import { addedHeaders, addedSchema, addedValue, parseAddedFields } from "./added-fields.ts";
+import { addedHeaders, addedSchema, addedValue, parseAddedFields, tombstoneHeaders } from "./added-fields.ts";
 import { debeziumTransform, envelopeOf, rowSchemaOf } from "./envelope.ts";
 
 const settings = definePluginSettings({
@@ -16,6 +16,23 @@ const settings = definePluginSettings({
       oneOfAnyCase("drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"),
     ),
     "What a delete becomes. tombstone: a record without a value. rewrite: the old row, and each row tells in __deleted whether it was deleted. drop: nothing.",
+  ),
+  "delete.handling.mode": pluginSetting(
+    string(null, low),
+    "The older form of delete.tombstone.handling.mode: drop (its default), none (a record without a value) or rewrite.",
+  ),
+  "drop.tombstones": pluginSetting(
+    bool(true, low),
+    "Belongs to delete.handling.mode: whether the tombstone that follows each delete is dropped.",
+  ),
+  "replace.null.with.default": pluginSetting(
+    bool(false, low),
+    "Whether a null in a rewritten row becomes the default of its column.",
+  ),
+  "add.source.fields": pluginSetting(list([], low), "The older form of add.fields, for the fields of source."),
+  "operation.header": pluginSetting(
+    bool(false, low),
+    "The older form of add.headers=op. The header is called __debezium-operation.",
   ),
   "route.by.field": pluginSetting(string("", low), "A field of the row whose value becomes the topic."),
   "add.fields.prefix": pluginSetting(string("__", low), "What stands before the names of added fields."),
@@ -39,11 +56,40 @@ const settings = definePluginSettings({
 const deletedName = "__deleted";
 const deletedSchema = schemaOf("string", { isOptional: true });
 
+/** What becomes of a delete, and whether the tombstone after it is kept. */
+function deletesOf(given: SettingsOf<typeof settings>): { readonly mode: string; readonly hasTombstones: boolean } {
+  const names = new Set([...given.givenTexts()].map(([name]) => name));
+  if (
+    names.has("delete.tombstone.handling.mode") ||
+    !(names.has("delete.handling.mode") || names.has("drop.tombstones"))
+  ) {
+    const mode = given.get("delete.tombstone.handling.mode").toLowerCase();
+    // The modes `tombstone` and `delete-to-tombstone` make a tombstone of the delete itself, and need no second one.
+    return { mode, hasTombstones: mode === "rewrite-with-tombstone" };
+  }
+  const mode = given.get("delete.handling.mode")?.toLowerCase() || "drop";
+  if (!["drop", "none", "rewrite"].includes(mode))
+    throw new Error(
+      `delete.handling.mode is ${mode}; write drop, none or rewrite, or set delete.tombstone.handling.mode`,
+    );
+  return { mode: mode === "none" ? "tombstone" : mode, hasTombstones: !given.get("drop.tombstones") };
+}
+
 export const extractNewRecordState = debeziumTransform("ExtractNewRecordState", settings, (given) => {
-  const mode = given.get("delete.tombstone.handling.mode").toLowerCase();
+  const { hasTombstones, mode } = deletesOf(given);
   const isRewritten = mode.startsWith("rewrite");
-  const fields = parseAddedFields(given.get("add.fields"), given.get("add.fields.prefix"));
-  const headers = parseAddedFields(given.get("add.headers"), given.get("add.headers.prefix"));
+  const isNullReplaced = isRewritten && given.get("replace.null.with.default");
+  const present = parseAddedFields(given.get("add.fields"), given.get("add.fields.prefix"));
+  const older = parseAddedFields(
+    given.get("add.source.fields").map((name) => `source.${name}:${name}`),
+    "__",
+  );
+  const fields = [...present, ...older.filter(({ name }) => present.every((field) => field.name !== name))];
+  const headers = [
+    ...parseAddedFields(given.get("add.headers"), given.get("add.headers.prefix")),
+    ...parseAddedFields(given.get("operation.header") ? ["op:debezium-operation"] : [], "__"),
+  ];
+  const ofTombstone = tombstoneHeaders(headers);
   const routeField = given.get("route.by.field");
   const dropHeader = given.get("drop.fields.header.name");
   const isCompatible = given.get("drop.fields.keep.schema.compatible");
@@ -58,9 +104,7 @@ export const extractNewRecordState = debeziumTransform("ExtractNewRecordState", 
   });
   return (record) => {
     if (record.value === null && record.valueSchema === null)
-      // This is the tombstone, a record without a value, that Debezium sends after each delete. Only the mode `rewrite-with-tombstone` keeps it. Some other
-      // modes turn the delete itself into a tombstone, so this one would be the second.
-      return mode === "rewrite-with-tombstone" ? record : null;
+      return hasTombstones ? { ...record, headers: [...record.headers, ...ofTombstone] } : null;
     const envelope = envelopeOf(record);
     if (envelope === null) return record;
     const { after, before, op } = envelope;
@@ -71,14 +115,18 @@ export const extractNewRecordState = debeziumTransform("ExtractNewRecordState", 
     };
     const isDelete = op === "d";
     if (isDelete && mode === "drop") return null;
-    if (isDelete && !isRewritten) return { ...withHeaders, value: null, valueSchema: plan.row };
     const source = isDelete ? before : after;
+    const routed = routeField === "" || source === null ? null : fieldOf(source, routeField);
+    const topic = routed === null || routed === "" ? record.topic : String(routed);
+    if (isDelete && !isRewritten) return { ...withHeaders, topic, value: null, valueSchema: plan.row };
     // The record says that a table was truncated. It contains no row, so it is dropped.
     if (source === null) return null;
     const value: Fields = { ...source };
+    if (isNullReplaced)
+      for (const { name, schema } of plan.row.fields!)
+        setField(value, name, fieldOf(source, name) ?? schema.defaultValue ?? null);
     if (isRewritten) value[deletedName] = String(isDelete);
     for (const field of fields) setField(value, field.name, addedValue(envelope, field));
-    const topic = routeField === "" ? record.topic : String(fieldOf(source, routeField) ?? record.topic);
     const changed = { ...withHeaders, topic, value, valueSchema: plan.schema };
     return dropHeader === null
       ? changed

@@ -1,54 +1,115 @@
-// Converts JSON to data with a schema, for the payloads of an outbox table. Does no IO.
-import type { SchemaAndValue } from "../../api/conversion.ts";
+// Converts JSON to data with a schema, for the payloads of an outbox table. Never changes a value. Does no IO.
+import { DataError } from "../../data/data-error.ts";
+import { Decimal } from "../../data/decimal.ts";
 import { type Fields, setField } from "../../data/fields.ts";
-import { arrayOf, type Field, schemaOf } from "../../data/schema.ts";
-import { commonSchema } from "../../data/text/common-schema.ts";
+import { type Json, parseExactly } from "../../data/json/parse-json.ts";
+import { arrayOf, type Schema, schemaOf } from "../../data/schema.ts";
 
 const optional = { isOptional: true };
 
+export interface Expansion {
+  /** Whether a field that is always null has the type bytes. Otherwise it is left out. */
+  readonly hasNullBytes: boolean;
+  readonly fieldName: (name: string) => string;
+}
+
 /**
- * Converts a JSON object or array to data with a schema. Returns null for any other text. A null in the JSON is left out, or becomes an empty field of type
- * bytes if `hasNullBytes` is true. If the elements of an array have no common type, they become texts.
+ * Converts a JSON object or array to data with a schema. The objects of an array get one schema with the fields of all
+ * of them. Returns null for any other text, and if no schema can hold the values as they are: an array of strings and
+ * numbers, or a number that neither an int64 nor a float64 holds.
  */
 export function structFromJson(
   text: string,
-  hasNullBytes: boolean,
-): (SchemaAndValue & { readonly schema: NonNullable<SchemaAndValue["schema"]> }) | null {
-  let json: unknown;
+  expansion: Expansion,
+): { readonly schema: Schema; readonly value: unknown } | null {
+  if (!/^\s*[[{]/.test(text)) return null;
   try {
-    json = JSON.parse(text);
-  } catch {
-    // The text looks like JSON, but is not. The payload then stays a text.
-    return null;
+    // The exact parser would ignore what follows the value.
+    JSON.parse(text);
+    const json = parseExactly(text);
+    const schema = schemaFor([json], expansion)!;
+    return { schema, value: convert(json, schema, expansion) };
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof DataError) return null;
+    throw error;
   }
-  if (typeof json !== "object" || json === null) return null;
-  const converted = convert(json, hasNullBytes);
-  return converted === null ? null : { schema: converted.schema!, value: converted.value };
 }
 
-function convert(json: unknown, hasNullBytes: boolean): SchemaAndValue | null {
-  if (json === null) return hasNullBytes ? { schema: schemaOf("bytes", optional), value: null } : null;
-  if (typeof json === "string") return { schema: schemaOf("string", optional), value: json };
-  if (typeof json === "boolean") return { schema: schemaOf("boolean", optional), value: json };
-  if (typeof json === "number") {
-    if (!Number.isSafeInteger(json)) return { schema: schemaOf("float64", optional), value: json };
-    if ((json | 0) === json) return { schema: schemaOf("int32", optional), value: json };
-    return { schema: schemaOf("int64", optional), value: BigInt(json) };
+type JsonObject = Readonly<Record<string, Json>>;
+
+function kindOf(json: Json): string {
+  if (typeof json === "bigint" || json instanceof Decimal) return "number";
+  return Array.isArray(json) ? "array" : typeof json;
+}
+
+/** One schema for all these values. Null if they are all null and such fields are left out. Throws a DataError. */
+function schemaFor(all: readonly Json[], expansion: Expansion): Schema | null {
+  const values = all.filter((each) => each !== null);
+  if (values.length === 0) return expansion.hasNullBytes && all.length > 0 ? schemaOf("bytes", optional) : null;
+  const kind = kindOf(values[0]!);
+  if (values.some((each) => kindOf(each) !== kind)) throw new DataError("the values have different types");
+  if (kind === "string" || kind === "boolean") return schemaOf(kind, optional);
+  if (kind === "number") return schemaOf(numberType(values as (bigint | Decimal)[]), optional);
+  if (kind === "array")
+    return arrayOf(
+      schemaFor((values as unknown[][]).flat() as Json[], expansion) ?? schemaOf("string", optional),
+      optional,
+    );
+  const byField = new Map<string, { readonly written: string; readonly values: Json[] }>();
+  for (const object of values as JsonObject[])
+    for (const [written, value] of Object.entries(object)) {
+      const name = expansion.fieldName(written);
+      const found = byField.get(name) ?? { written, values: [] };
+      if (found.written !== written) throw new DataError("two names become the same field");
+      found.values.push(value);
+      byField.set(name, found);
+    }
+  const fields = [...byField].flatMap(([name, found]) => {
+    const schema = schemaFor(found.values, expansion);
+    return schema === null ? [] : [{ name, schema }];
+  });
+  return { type: "struct", isOptional: true, fields };
+}
+
+function numberType(numbers: readonly (bigint | Decimal)[]): "int32" | "int64" | "float64" {
+  const fit = (bits: number): boolean =>
+    numbers.every((each) => typeof each === "bigint" && BigInt.asIntN(bits, each) === each);
+  if (fit(32)) return "int32";
+  if (fit(64)) return "int64";
+  if (numbers.every(isDouble)) return "float64";
+  throw new DataError("a number has too many digits");
+}
+
+function doubleOf(number: bigint | Decimal): number {
+  return Number(typeof number === "bigint" ? number : `${number.unscaled}e${-number.scale}`);
+}
+
+/** Whether the nearest float64 is printed with the same digits. */
+function isDouble(number: bigint | Decimal): boolean {
+  const digitsOf = (text: string): string => text.replace(/e.*|\D/g, "").replace(/0+$/, "");
+  const double = doubleOf(number);
+  const written = String(typeof number === "bigint" ? number : number.unscaled);
+  return Number.isFinite(double) && digitsOf(double.toExponential()) === digitsOf(written);
+}
+
+function convert(json: Json, schema: Schema, expansion: Expansion): unknown {
+  if (json === null) return null;
+  switch (schema.type) {
+    case "int32":
+    case "float64":
+      return doubleOf(json as bigint | Decimal);
+    case "array":
+      return (json as readonly Json[]).map((each) => convert(each, schema.valueSchema!, expansion));
+    case "struct": {
+      const given = new Map(
+        Object.entries(json as JsonObject).map(([name, each]) => [expansion.fieldName(name), each]),
+      );
+      const value: Fields = {};
+      for (const field of schema.fields!)
+        setField(value, field.name, convert(given.get(field.name) ?? null, field.schema, expansion));
+      return value;
+    }
+    default:
+      return json;
   }
-  if (Array.isArray(json)) {
-    const elements = json.map((each) => convert(each, hasNullBytes)).filter((each) => each !== null);
-    const schema = commonSchema(elements) ?? schemaOf("string", optional);
-    const isMixed = elements.some((each) => each.schema?.type !== schema.type);
-    const values = elements.map(({ value }) => (isMixed && value !== null ? JSON.stringify(value) : value));
-    return { schema: arrayOf(isMixed ? schemaOf("string", optional) : schema, optional), value: values };
-  }
-  const fields: Field[] = [];
-  const value: Fields = {};
-  for (const [name, each] of Object.entries(json as object)) {
-    const converted = convert(each, hasNullBytes);
-    if (converted === null) continue;
-    fields.push({ name, schema: converted.schema! });
-    setField(value, name, converted.value);
-  }
-  return { schema: { type: "struct", isOptional: true, fields }, value };
 }
