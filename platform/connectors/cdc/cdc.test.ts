@@ -1,18 +1,21 @@
 // Tests what the recorded records of Debezium (`*.golden.ts`) do not cover in the code that all connectors for change data capture share. The expected hashes
 // are Debezium's.
-import { Decimal } from "@blumfeld/connect";
+import { Decimal, struct } from "@blumfeld/connect";
+import { refusedOptions, withPresentNames } from "@blumfeld/core/settings";
 import { expect, test } from "vitest";
 import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import { ColumnRules } from "./choice/column-rules.ts";
 import { textRuleOf } from "./choice/masks.ts";
 import { splitPatterns } from "./choice/patterns.ts";
 import { TableChoice } from "./choice/table-choice.ts";
-import { adjustedName } from "./records/names.ts";
+import { adjustedName, TopicNames } from "./records/names.ts";
+import { TableFormats } from "./records/table-format.ts";
 import { commonSettings } from "./settings/common.ts";
 import { commonProblems } from "./settings/rules.ts";
 import { parseSignal, parseSnapshotRequest } from "./signals/signal.ts";
 import type { Column } from "./table.ts";
 import { type ReaderRun, startChangeTask } from "./task/change-task.ts";
+import { Notices } from "./task/notices.ts";
 import { RecordQueue } from "./task/record-queue.ts";
 import { plainType, withScale } from "./types/plain-types.ts";
 import { dateText, daysOf, isoTimestamp } from "./types/time-text.ts";
@@ -85,7 +88,7 @@ test("wrong settings are named with what to do", () => {
   expect(messages({ "table.include.list": "a", "table.exclude.list": "b" })[0]).toContain("keep one of them");
   expect(messages({ "message.key.columns": "public.orders" })[0]).toContain("TABLE:COLUMN");
   expect(messages({ "column.mask.with.x.chars": "a" })[0]).toContain("column.mask.with.N.chars");
-  expect(messages({ converters: "isbn" })[0]).toContain("is not supported");
+  expect(refusedOptions(commonSettings, { converters: "isbn" })[0]!.message).toContain("is not supported");
   expect(messages({ "skipped.operations": "c,none" })[0]).toContain("write none alone");
 });
 
@@ -148,4 +151,45 @@ test("a task ends although its reader waits for room in the queue", async () => 
   stop.abort();
   await task.close?.();
   expect(isOver).toBe(true);
+});
+
+// The expected names are those that Debezium's classes return.
+test.each([
+  ["postgresql", "Schema", "my_p.s_1.______"],
+  ["postgresql", "Default", "my_p.______"],
+  ["postgresql", "SchemaUnicode", "my_u005fp.s_u005f1._u437_u0020_u00e9_u8ba2_ud83d_ude00"],
+  ["postgresql", "DefaultUnicode", "my_u005fp._u437_u0020_u00e9_u8ba2_ud83d_ude00"],
+  ["mysql", "DefaultUnicode", "my_u005fp.s_u005f1._u437_u0020_u00e9_u8ba2_ud83d_ude00"],
+])("%s names topics as the %sTopicNamingStrategy does", (connector, strategy, topic) => {
+  const config = {
+    "topic.prefix": "my_p",
+    "topic.naming.strategy": `io.debezium.schema.${strategy}TopicNamingStrategy`,
+  };
+  expect(commonProblems(config, "schema")).toEqual([]);
+  expect(new TopicNames(config, connector).ofTable({ namespace: "s_1", name: "з é订😀" })).toBe(topic);
+});
+
+const tableOf = (name: string, ...columns: string[]) => ({
+  id: { namespace: "zh", name },
+  keyColumns: [],
+  columns: columns.map(
+    (each): Column => ({ name: each, type: plainType("string"), isOptional: true, typeName: "TEXT" }),
+  ),
+});
+
+test("tables may share a topic with a notice, but columns never share a field", () => {
+  const [config, notices] = [{ "topic.prefix": "p", "sanitize.field.names": "true" }, new Notices()];
+  const formats = new TableFormats(config, struct({}), new TopicNames(config), notices);
+  expect(["订单", "用户"].map((name) => formats.of(tableOf(name, "id")).topic)).toEqual(["p.zh.__", "p.zh.__"]);
+  expect(notices.text).toContain("topic.naming.strategy=io.debezium.schema.SchemaUnicodeTopicNamingStrategy");
+  expect(() => formats.of(tableOf("t", "姓名", "地址"))).toThrow("set field.name.adjustment.mode=avro_unicode");
+});
+
+test("the older names of the lists keep tables and columns out, also beside a list with its present name", () => {
+  const older = { "table.whitelist": "zh.a.*", "table.exclude.list": "zh.ab", "column.blacklist": "zh.a.secret" };
+  const config = withPresentNames(commonSettings, older);
+  expect(commonProblems(config, "schema")).toEqual([]);
+  const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
+  expect(["a", "ab", "b"].filter((name) => choice.has({ namespace: "zh", name }))).toEqual(["a"]);
+  expect(new TableFormats(config, struct({})).of(tableOf("a", "id", "secret")).row(["1", "x"])).toEqual({ id: "1" });
 });

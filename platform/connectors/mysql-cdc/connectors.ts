@@ -48,7 +48,7 @@ function changeSource({ connector, javaClass, name, settings }: Kind): SourceCon
         nowMs: Date.now,
         nowNs: () => startNs + process.hrtime.bigint(),
       });
-      return startChangeTask({ reader, config, from: from ?? null, signal });
+      return startChangeTask({ reader, config, logger, from: from ?? null, signal });
     },
   });
 }

@@ -21,7 +21,7 @@ export const postgresCdc = defineSource({
     const unused = unusedSettings(config, unusedPostgresSettings);
     if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
     const reader = new PostgresReader({ config, logger, task, isDryRun });
-    return startChangeTask({ reader, config, from, signal });
+    return startChangeTask({ reader, config, logger, from, signal });
   },
   exactlyOnceSupport: () => true,
   checkOffsets(offsets) {

@@ -141,6 +141,7 @@ export class PostgresReader implements ChangeReader {
       choice: new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false }),
       records: new ChangeRecords({
         config,
+        notices: run.notices,
         source: source.block,
         task,
         partition: { server: config["topic.prefix"] },

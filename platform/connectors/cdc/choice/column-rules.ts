@@ -16,6 +16,7 @@ export class ColumnRules {
   readonly #excluded: NamePatterns;
   readonly #described: NamePatterns;
   readonly #describedTypes: NamePatterns;
+  readonly #hasComments: boolean;
   readonly #masks: readonly { readonly setting: string; readonly columns: NamePatterns }[];
 
   constructor(config: Config) {
@@ -23,6 +24,7 @@ export class ColumnRules {
     this.#excluded = NamePatterns.of(config["column.exclude.list"]);
     this.#described = NamePatterns.of(config["column.propagate.source.type"]);
     this.#describedTypes = NamePatterns.of(config["datatype.propagate.source.type"]);
+    this.#hasComments = config["include.schema.comments"]?.trim().toLowerCase() === "true";
     this.#masks = Object.keys(config)
       .filter((setting) => /^column\.(mask|truncate)\./.test(setting))
       .map((setting) => ({ setting, columns: NamePatterns.of(config[setting]) }));
@@ -39,24 +41,28 @@ export class ColumnRules {
       this.#describedTypes.matches(`${table.namespace}.${table.name}.${column.typeName}`) ||
       this.#describedTypes.matches(column.typeName);
     return {
-      isIncluded: this.#included.isEmpty ? !this.#excluded.matches(name) : this.#included.matches(name),
+      isIncluded: (this.#included.isEmpty || this.#included.matches(name)) && !this.#excluded.matches(name),
       texts,
       parameters: Object.assign(
         {},
         ...texts.map(({ parameters }) => parameters),
-        isDescribed ? descriptionOf(column) : {},
+        isDescribed ? descriptionOf(column, this.#hasComments) : {},
       ) as Readonly<Record<string, string>>,
     };
   }
 }
 
 /** What `column.propagate.source.type` adds to a column's schema, so that a sink can create the same column. */
-function descriptionOf({ length, name, scale, typeName }: Column): Readonly<Record<string, string>> {
+function descriptionOf(
+  { comment, length, name, scale, typeName }: Column,
+  hasComments: boolean,
+): Readonly<Record<string, string>> {
   const start = "__debezium.source.column.";
   return {
     [`${start}type`]: typeName,
     ...(length === undefined ? {} : { [`${start}length`]: String(length) }),
     ...(scale === undefined ? {} : { [`${start}scale`]: String(scale) }),
     [`${start}name`]: name,
+    ...(hasComments && comment !== undefined ? { [`${start}comment`]: comment } : {}),
   };
 }

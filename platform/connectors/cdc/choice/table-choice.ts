@@ -32,13 +32,12 @@ export class TableChoice {
   has(table: TableId): boolean {
     if (!this.hasNamespace(table.namespace)) return false;
     const name = tableText(table);
-    return this.#included.isEmpty ? !this.#excluded.matches(name) : this.#included.matches(name);
+    return (this.#included.isEmpty || this.#included.matches(name)) && !this.#excluded.matches(name);
   }
 
   hasNamespace(namespace: string): boolean {
     if (this.#isBuiltIn(namespace)) return false;
-    return this.#namespacesIncluded.isEmpty
-      ? !this.#namespacesExcluded.matches(namespace)
-      : this.#namespacesIncluded.matches(namespace);
+    if (this.#namespacesExcluded.matches(namespace)) return false;
+    return this.#namespacesIncluded.isEmpty || this.#namespacesIncluded.matches(namespace);
   }
 }

@@ -1,7 +1,9 @@
 // Makes Debezium's records of the changes that a database's connector hands over. One change may give several records: a delete also a tombstone, a change of
 // the key a delete and an insert.
 import { type Config, type Header, type Position, type SourceRecord, schemaOf } from "@blumfeld/connect";
+import { usesTransform } from "../settings/rules.ts";
 import { type Row, type Table, tableText } from "../table.ts";
+import { Notices } from "../task/notices.ts";
 import { contextHeaders } from "./context-headers.ts";
 import type { Fields } from "./fields.ts";
 import { TopicNames } from "./names.ts";
@@ -26,6 +28,8 @@ export interface Change {
   readonly source: Fields;
   /** The source offset with which a restarted connector continues after this change. */
   readonly offset: Position;
+  /** Set if the database has not told the row's key. The record then has no key, and a delete has no tombstone. */
+  readonly isKeyUnknown?: boolean;
 }
 
 export interface ChangeRecordsOptions {
@@ -38,6 +42,7 @@ export interface ChangeRecordsOptions {
   readonly partition: Position;
   /** The clock, in nanoseconds since 1970. */
   readonly nowNs: () => bigint;
+  readonly notices?: Notices;
 }
 
 const isOn = (value: string | undefined, fallback: boolean): boolean =>
@@ -57,11 +62,15 @@ export class ChangeRecords {
   readonly #skipped: ReadonlySet<string>;
   readonly #hasTombstones: boolean;
   readonly #skipsUnchanged: boolean;
+  readonly #notices: Notices;
+  /** Why consumers do not learn of a TRUNCATE although the user has not asked to skip it. Null if they do. */
+  readonly #truncateLoss: string | null;
   #offset: Position | null = null;
 
-  constructor({ config, nowNs, partition, source, task }: ChangeRecordsOptions) {
-    this.names = new TopicNames(config);
-    this.formats = new TableFormats(config, source.schema);
+  constructor({ config, notices = new Notices(), nowNs, partition, source, task }: ChangeRecordsOptions) {
+    this.names = new TopicNames(config, source.connector);
+    this.formats = new TableFormats(config, source.schema, this.names, notices);
+    this.#notices = notices;
     this.partition = partition;
     this.transactions = isOn(config["provide.transaction.metadata"], false)
       ? new TransactionMetadata(this.names.transactions, partition)
@@ -69,8 +78,19 @@ export class ChangeRecords {
     if (this.transactions !== null) this.positions.push(this.transactions.position.bind(this.transactions));
     this.headers = contextHeaders(config, source.connector, task, Number(nowNs() / 1_000_000n));
     this.#nowNs = nowNs;
-    const skipped = (config["skipped.operations"] ?? "t").split(",").map((each) => each.trim());
-    this.#skipped = new Set(skipped.includes("none") ? [] : skipped);
+    const written = config["skipped.operations"];
+    const formerly = config["truncate.handling.mode"]?.trim().toLowerCase();
+    const skipped = (written ?? "t").split(",").map((each) => each.trim());
+    this.#skipped = new Set(skipped.filter((op) => op !== "t" || written !== undefined || formerly !== "include"));
+    if (this.#skipped.has("t"))
+      this.#truncateLoss =
+        written === undefined && formerly === undefined
+          ? "by default it gives no record (skipped.operations=none sends one)"
+          : null;
+    else
+      this.#truncateLoss = usesTransform(config, "ExtractNewRecordState")
+        ? "ExtractNewRecordState drops its record"
+        : null;
     this.#hasTombstones = isOn(config["tombstones.on.delete"], true);
     this.#skipsUnchanged = isOn(config["skip.messages.without.change"], false);
   }
@@ -83,7 +103,7 @@ export class ChangeRecords {
     const { after, before, op, table } = change;
     const format = this.formats.of(table);
     const records: SourceRecord[] = [];
-    if (op === "u" && before !== null && after !== null) {
+    if (op === "u" && before !== null && after !== null && change.isKeyUnknown !== true) {
       const [oldKey, newKey] = [format.key(before), format.key(after)];
       if (oldKey !== null && !sameKey(format, oldKey, newKey!)) {
         this.#keyChange(records, change, format, oldKey, newKey!);
@@ -91,10 +111,16 @@ export class ChangeRecords {
       }
       if (this.#skipsUnchanged && format.isSame(before, after)) return records;
     }
+    if (op === "t" && this.#truncateLoss !== null)
+      this.#notices.set(
+        `truncate ${tableText(table.id)}`,
+        `${tableText(table.id)} was emptied by TRUNCATE, but consumers of ${format.topic} still have its rows: ${this.#truncateLoss}. Remove the rows there, and use DELETE in future. With skipped.operations=t this is not reported.`,
+      );
     if (this.#skipped.has(op)) return records;
-    const key = op === "t" ? null : format.key((after ?? before)!);
+    const key = op === "t" || change.isKeyUnknown === true ? null : format.key((after ?? before)!);
     records.push(this.#envelope(change, format, key, this.headers));
-    if (op === "d" && this.#hasTombstones) records.push(this.#record(format, key, null, this.headers));
+    if (op === "d" && this.#hasTombstones && change.isKeyUnknown !== true)
+      records.push(this.#record(format, key, null, this.headers));
     return this.#placed(records, change.offset);
   }
 
@@ -152,6 +178,11 @@ export class ChangeRecords {
       sourcePartition: this.partition,
       sourceOffset: this.#offset ?? {},
     };
+  }
+
+  /** Whether `skipped.operations` leaves out this kind of change. */
+  skips(op: Operation): boolean {
+    return this.#skipped.has(op);
   }
 
   /** The offset of the last change. */

@@ -2,30 +2,59 @@
 import type { Config } from "@blumfeld/connect";
 import type { TableId } from "../table.ts";
 
-export type NameAdjustment = "none" | "avro" | "avro_unicode";
+export { adjustedName, type NameAdjustment } from "@blumfeld/connect";
 
 /** The characters that a topic's name may not have. Each becomes `_`. */
 const strangeInTopics = /[^a-zA-Z0-9._-]/g;
 
+const topicLengthMax = 249;
+
+/** The values of `topic.naming.strategy`. The first is the default. */
+export const namingStrategies = ["Schema", "Default", "SchemaUnicode", "DefaultUnicode"].map(
+  (name) => `io.debezium.schema.${name}TopicNamingStrategy`,
+);
+
+/** Debezium's escape for one UTF-16 code unit. It pads only codes below 0x100, so `з` is `_u437`. */
+function escaped(character: string): string {
+  const hex = character.charCodeAt(0).toString(16);
+  return `_u${hex.length <= 2 ? "00" : ""}${hex}`;
+}
+
 export class TopicNames {
   readonly prefix: string;
+  /** The value of `topic.naming.strategy` that keeps the parts of the names, and gives each table its own topic. */
+  readonly unicodeStrategy: string;
   readonly #delimiter: string;
   readonly #config: Config;
+  readonly #isUnicode: boolean;
+  readonly #hasNamespace: boolean;
 
-  constructor(config: Config) {
+  /** `connector`: as in the field `source.connector`. */
+  constructor(config: Config, connector = "postgresql") {
     this.prefix = config["topic.prefix"] ?? "";
     this.#delimiter = config["topic.delimiter"] ?? ".";
     this.#config = config;
+    const strategy = config["topic.naming.strategy"]?.trim() || namingStrategies[0]!;
+    // The strategies named Schema… put the table's schema into the name, and those named Default… its database.
+    // Debezium knows only the one or the other for a table.
+    const withNamespace = `io.debezium.schema.${connector === "postgresql" ? "Schema" : "Default"}`;
+    this.#hasNamespace = strategy === namingStrategies[0] || strategy.startsWith(withNamespace);
+    this.#isUnicode = strategy.includes("Unicode");
+    this.unicodeStrategy = `${withNamespace}UnicodeTopicNamingStrategy`;
   }
 
   /** The topic for the changes of a table, such as `shop.public.orders`. */
   ofTable({ name, namespace }: TableId): string {
-    return this.#named(namespace, name);
+    const text = [this.prefix, ...(this.#hasNamespace ? [namespace] : []), name].join(this.#delimiter);
+    const topic = this.#isUnicode ? text.replaceAll(/[^a-zA-Z0-9.-]/g, escaped) : text.replaceAll(strangeInTopics, "_");
+    return topic.slice(0, topicLengthMax);
   }
 
   /** The topic with a record for the beginning and for the end of each transaction. */
   get transactions(): string {
-    return this.#named(this.#config["topic.transaction"] ?? "transaction");
+    const [end, whole] = [this.#config["topic.transaction"], this.#config["transaction.topic"]?.trim()];
+    if (end !== undefined || !whole) return this.#named(end ?? "transaction");
+    return whole.replaceAll(/\$\{(database\.server\.name|topic\.prefix)\}/g, () => this.prefix);
   }
 
   /** The topic for the records of CREATE TABLE, ALTER TABLE and other changes of tables' definitions. */
@@ -44,23 +73,7 @@ export class TopicNames {
     return `${start}${this.#delimiter}${this.prefix}`.replaceAll(strangeInTopics, "_");
   }
 
-  #named(...parts: readonly string[]): string {
-    return [this.prefix, ...parts].join(this.#delimiter).replaceAll(strangeInTopics, "_");
+  #named(name: string): string {
+    return [this.prefix, name].join(this.#delimiter).replaceAll(strangeInTopics, "_");
   }
-}
-
-/** Makes a name fit for Avro, for `schema.name.adjustment.mode` and `field.name.adjustment.mode`. A schema's name may have dots, a field's may not. */
-export function adjustedName(name: string, mode: NameAdjustment, isField = false): string {
-  if (mode === "none") return name;
-  const isUnicode = mode === "avro_unicode";
-  let adjusted = "";
-  for (const [index, character] of [...name].entries()) {
-    const isPlain = /[A-Za-z]/.test(character) || (character === "_" && !isUnicode) || (character === "." && !isField);
-    if (isPlain || (index > 0 && /\d/.test(character))) adjusted += character;
-    else if (!isUnicode) adjusted += /\d/.test(character) ? `_${character}` : "_";
-    else
-      for (let at = 0; at < character.length; at++)
-        adjusted += `_u${character.charCodeAt(at).toString(16).padStart(4, "0")}`;
-  }
-  return adjusted;
 }

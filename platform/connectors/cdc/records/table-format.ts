@@ -4,6 +4,7 @@ import { type Config, DataError, type Field, type Schema, schemaOf, struct } fro
 import { ColumnRules } from "../choice/column-rules.ts";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { type Column, type Row, type Table, type TableId, tableText, unavailable } from "../table.ts";
+import { Notices } from "../task/notices.ts";
 import { placeholderOf, zeroOf } from "../types/stand-ins.ts";
 import { type Fields, setField } from "./fields.ts";
 import { adjustedName, type NameAdjustment, TopicNames } from "./names.ts";
@@ -12,6 +13,10 @@ export interface TableFormat {
   readonly topic: string;
   /** The columns that make up a record's key, in order. */
   readonly keyColumns: readonly string[];
+  /** The columns whose values appear in the key or the value of a record. */
+  readonly usedColumns: ReadonlySet<string>;
+  /** The indexes of those of them whose types cannot hold `unavailable.value.placeholder`. */
+  readonly unmarkable: readonly number[];
   /** The schema of a record's key. Null if the table has no key. */
   readonly keySchema: Schema | null;
   /** The schema of a row. */
@@ -36,6 +41,9 @@ export class TableFormats {
   readonly #placeholder: Buffer;
   readonly #schemaNames: NameAdjustment;
   readonly #fieldNames: NameAdjustment;
+  readonly #notices: Notices;
+  /** `event.converting.failure.handling.mode`. */
+  readonly #convertingMode: string;
   readonly #known = new WeakMap<Table, TableFormat>();
   /**
    * The table that each topic belongs to, for finding two tables that would share a topic. This can happen if their names differ only in characters that topic
@@ -43,14 +51,18 @@ export class TableFormats {
    */
   readonly #topics = new Map<string, TableId>();
 
-  constructor(config: Config, sourceSchema: Schema) {
-    this.#names = new TopicNames(config);
+  constructor(config: Config, sourceSchema: Schema, names = new TopicNames(config), notices = new Notices()) {
+    const lower = (name: string, fallback: string): string => config[name]?.trim().toLowerCase() || fallback;
+    this.#names = names;
+    this.#notices = notices;
+    this.#convertingMode = lower("event.converting.failure.handling.mode", "fail");
     this.#rules = new ColumnRules(config);
     this.#keys = new KeyChoice(config["message.key.columns"]);
     this.#sourceSchema = sourceSchema;
     this.#placeholder = placeholderBytes(config["unavailable.value.placeholder"] ?? "__debezium_unavailable_value");
-    this.#schemaNames = (config["schema.name.adjustment.mode"] ?? "none") as NameAdjustment;
-    this.#fieldNames = (config["field.name.adjustment.mode"] ?? "none") as NameAdjustment;
+    this.#schemaNames = lower("schema.name.adjustment.mode", "none") as NameAdjustment;
+    const formerly = lower("sanitize.field.names", "false") === "true" ? "avro" : "none";
+    this.#fieldNames = lower("field.name.adjustment.mode", formerly) as NameAdjustment;
   }
 
   of(table: Table): TableFormat {
@@ -66,19 +78,25 @@ export class TableFormats {
     const topic = this.#names.ofTable(table.id);
     const owner = this.#topics.get(topic);
     if (owner !== undefined && tableText(owner) !== tableText(table.id))
-      throw new Error(
-        `the tables ${tableText(owner)} and ${tableText(table.id)} would share the topic ${topic}; leave one out with table.exclude.list`,
+      this.#notices.set(
+        `topic ${topic}`,
+        `The tables ${tableText(owner)} and ${tableText(table.id)} share the topic ${topic}, so their rows can have the same keys. Set topic.naming.strategy=${this.#names.unicodeStrategy} to give each its own.`,
       );
-    this.#topics.set(topic, table.id);
+    else this.#topics.set(topic, table.id);
     const schemaName = (end: string): string => adjustedName(`${topic}.${end}`, this.#schemaNames);
     const keyNames = this.#keys.of(table);
     const keys = keyNames.map((name) => this.#keyPart(table, name));
     const values = table.columns.flatMap((column, index) => this.#valuePart(table, column, index) ?? []);
+    checkFieldNames(table, keys);
+    checkFieldNames(table, values);
+    const used = [...keys, ...values];
     const rowSchema = structOf(values, { isOptional: true, name: schemaName("Value") });
     const optionalInt64 = schemaOf("int64", { isOptional: true });
     return {
       topic,
       keyColumns: keyNames,
+      usedColumns: new Set(used.map(({ index }) => table.columns[index]!.name)),
+      unmarkable: values.filter(({ leftOut, nothing }) => leftOut === nothing).map(({ index }) => index),
       keySchema: keys.length === 0 ? null : structOf(keys, { isOptional: false, name: schemaName("Key") }),
       rowSchema,
       envelopeSchema: struct(
@@ -117,11 +135,43 @@ export class TableFormats {
     const { isIncluded, parameters, texts } = this.#rules.of(table.id, column);
     if (!isIncluded || column.isHidden === true) return null;
     const name = adjustedName(column.name, this.#fieldNames, true);
-    const part = partOf(column, index, name, schemaOfColumn(column, parameters), this.#placeholder);
+    const strict = partOf(column, index, name, schemaOfColumn(column, parameters), this.#placeholder);
+    const part = this.#convertingMode === "fail" || !column.isOptional ? strict : this.#lenient(table, column, strict);
     if (texts.length === 0 || column.isText !== true) return part;
     const change = (value: unknown): unknown =>
       texts.reduce<unknown>((text, rule) => rule.change(text as string | null), value);
     return { ...part, nothing: change(part.nothing), convert: (value) => change(part.convert(value)) };
+  }
+
+  /** Makes null of a value that cannot be converted. */
+  #lenient(table: Table, column: Column, part: Part): Part {
+    const name = `${tableText(table.id)}.${column.name}`;
+    const convert = (value: unknown): unknown => {
+      try {
+        return part.convert(value);
+      } catch (error) {
+        if (this.#convertingMode === "warn")
+          this.#notices.set(
+            `conversion ${name}`,
+            `A value of ${name} was sent as null (event.converting.failure.handling.mode=warn): ${(error as Error).message}.`,
+          );
+        return null;
+      }
+    };
+    return { ...part, convert };
+  }
+}
+
+/** Throws if two columns get the same field, because one value would replace the other. */
+function checkFieldNames({ columns, id }: Table, parts: readonly Part[]): void {
+  const owners = new Map<string, number>();
+  for (const { index, name } of parts) {
+    const owner = owners.get(name) ?? index;
+    if (owner !== index)
+      throw new Error(
+        `the columns ${columns[owner]!.name} and ${columns[index]!.name} of ${tableText(id)} would both become the field ${name}; set field.name.adjustment.mode=avro_unicode`,
+      );
+    owners.set(name, index);
   }
 }
 

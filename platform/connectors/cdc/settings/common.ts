@@ -16,6 +16,7 @@ import {
   string,
 } from "@blumfeld/core/settings";
 import { timePrecisionModes } from "../types/time-types.ts";
+import { otherCommonOptions } from "./other-options.ts";
 
 type Display = Parameters<typeof declare>[2];
 export const display = (
@@ -73,6 +74,7 @@ export const timePrecisionSetting = (fallback: (typeof timePrecisionModes)[numbe
   );
 
 export const commonSettings = definePluginSettings({
+  ...otherCommonOptions,
   "topic.prefix": pluginSetting(
     string(required, high),
     "The beginning of all topics' names. It also names the connector in its records and offsets, so do not change it later.",
@@ -126,7 +128,7 @@ export const commonSettings = definePluginSettings({
   ),
   "skipped.operations": pluginSetting(
     list(["t"], low),
-    "Which changes give no record: c (insert), u (update), d (delete), t (truncate). none: all give one.",
+    "Which changes give no record: c (insert), u (update), d (delete), t (truncate). none: all give one. Unless this is set, the status reports a skipped truncate.",
     choice("Skipped Operations", "SHORT"),
   ),
   "skip.messages.without.change": pluginSetting(
@@ -176,7 +178,7 @@ export const commonSettings = definePluginSettings({
   ),
   "include.schema.comments": pluginSetting(
     bool(false, medium),
-    "Whether records of schema changes have the comments of tables and columns.",
+    "Whether records of schema changes, and schemas with column.propagate.source.type, have the comments of tables and columns.",
     format("Include Table and Column Comments"),
   ),
   "column.propagate.source.type": pluginSetting(
@@ -201,7 +203,7 @@ export const commonSettings = definePluginSettings({
   ),
   "topic.naming.strategy": pluginSetting(
     className("io.debezium.schema.SchemaTopicNamingStrategy", medium),
-    "Accepted for Debezium's SchemaTopicNamingStrategy and DefaultTopicNamingStrategy. For other names use the transform RegexRouter.",
+    "How topics are named. SchemaUnicodeTopicNamingStrategy (PostgreSQL) and DefaultUnicodeTopicNamingStrategy (MySQL) escape the characters that a topic's name cannot have, instead of replacing them with underscores.",
     format("Topic naming strategy class"),
   ),
   "snapshot.delay.ms": pluginSetting(
@@ -313,6 +315,11 @@ export const commonSettings = definePluginSettings({
     string("fail", medium, oneOfAnyCase("fail", "warn", "skip", "ignore")),
     "What happens to a change that cannot be read. fail: the task fails. warn: it is logged and left out. skip, ignore: it is left out.",
     engine("Event deserialization failure handling"),
+  ),
+  "event.converting.failure.handling.mode": pluginSetting(
+    string("fail", medium, oneOfAnyCase("fail", "warn", "skip")),
+    "What happens to a value that cannot be converted, in a column that may be null. fail: its change cannot be read. skip: it becomes null. warn: the status says so too.",
+    engine("Event converting failure handling"),
   ),
   "retriable.restart.connector.wait.ms": pluginSetting(
     long(10_000, low, atLeast(0)),

@@ -1,11 +1,11 @@
 // Looks up each setting that Debezium's connectors list. Blumfeld's connectors must support the setting, refuse it, or report that it has no effect, so that no
 // user relies on it in vain.
+import { optionRuleFor, optionRulesOf } from "@blumfeld/core/settings";
 import { expect, test } from "vitest";
 import { goldenLines, missingGolden } from "../../../../testing/golden/index.ts";
 import { sourceConnectorSettings } from "../../../connect/settings/connector-settings.ts";
 import { mariadbSettings, unusedMysqlSettings } from "../../mysql-cdc/reader/settings.ts";
 import { postgresSettings, unusedPostgresSettings } from "../../postgres-cdc/base/settings.ts";
-import { commonProblems } from "./rules.ts";
 import { unusedSettings } from "./unused-settings.ts";
 
 const file = "connect/plugin-settings.tsv";
@@ -29,6 +29,6 @@ test.skipIf(missingGolden(file)).each([
     name in sourceConnectorSettings ||
     besides.test(name) ||
     unusedSettings({ [name]: "another value" }, unused)[name] !== undefined ||
-    commonProblems({ [name]: "another value" }, "schema").some((problem) => problem.name === name);
+    optionRuleFor(optionRulesOf(settings), name) !== null;
   expect(names.filter((name) => !isKnown(name))).toEqual([]);
 });

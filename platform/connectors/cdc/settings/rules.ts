@@ -1,9 +1,9 @@
-// Finds settings that do not fit together, among those that all connectors for change data capture have. Also names each setting of Debezium that this project
-// does not support, so that nobody relies on it.
+// Finds settings that do not fit together, among those that all connectors for change data capture have.
 import type { Config, ConfigProblem } from "@blumfeld/connect";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { textRuleOf } from "../choice/masks.ts";
 import { NamePatterns } from "../choice/patterns.ts";
+import { namingStrategies } from "../records/names.ts";
 
 const patternLists = [
   "table.include.list",
@@ -16,29 +16,13 @@ const patternLists = [
 ];
 
 const operations = ["c", "u", "d", "t", "none"];
-const namingStrategies = ["SchemaTopicNamingStrategy", "DefaultTopicNamingStrategy"].map(
-  (name) => `io.debezium.schema.${name}`,
-);
 
-/** Settings of Debezium that this project does not support, each with what to use instead. */
-const missing: readonly {
-  readonly name: string;
-  readonly isSet: (value: string) => boolean;
-  readonly nextStep: string;
-}[] = [
-  { name: "converters", isSet: (value) => value !== "", nextStep: "remove it, and change values with a transform" },
-  {
-    name: "post.processors",
-    isSet: (value) => value !== "",
-    nextStep: "remove it, and change records with a transform",
-  },
-  { name: "openlineage.integration.enabled", isSet: (value) => value === "true", nextStep: "remove it" },
-  {
-    name: "notification.enabled.channels",
-    isSet: (value) => value !== "" && value !== "log",
-    nextStep: "remove it; the worker's log tells how snapshots go on",
-  },
-];
+/** Whether the connector has a transform of this class. `name`: the class without its package. */
+export function usesTransform(config: Config, name: string): boolean {
+  return (config.transforms ?? "")
+    .split(",")
+    .some((alias) => config[`transforms.${alias.trim()}.type`]?.trim().split(".").at(-1) === name);
+}
 
 /**
  * Returns what is wrong with the settings that all connectors for change data capture have. `namespaceWord`: the word for a namespace in the names of this
@@ -61,9 +45,12 @@ export function commonProblems(
   };
   for (const name of [...patternLists, `${namespaceWord}.include.list`, `${namespaceWord}.exclude.list`])
     tried(name, () => void NamePatterns.of(config[name]));
-  for (const part of ["table", "column", namespaceWord])
-    if (set(`${part}.include.list`) && set(`${part}.exclude.list`))
+  for (const part of ["table", "column", namespaceWord]) {
+    // With an older name, both lists apply: configurations with such a pair have always been accepted.
+    const isOlder = set(`${part}.whitelist`) || set(`${part}.blacklist`);
+    if (set(`${part}.include.list`) && set(`${part}.exclude.list`) && !isOlder)
       add(`${part}.exclude.list`, `cannot be set together with ${part}.include.list; keep one of them`);
+  }
   tried("message.key.columns", () => void new KeyChoice(config["message.key.columns"]));
   for (const name of Object.keys(config)) {
     const rule = textRuleOf(name, 0);
@@ -88,9 +75,7 @@ export function commonProblems(
   if (naming !== undefined && naming !== "" && !namingStrategies.includes(naming))
     add(
       "topic.naming.strategy",
-      `is ${naming}, which does not exist here; remove it, and use the transform RegexRouter`,
+      `is ${naming}, which does not exist here; write one of ${namingStrategies.join(", ")}, or use the transform ByLogicalTableRouter`,
     );
-  for (const { isSet, name, nextStep } of missing)
-    if (isSet((config[name] ?? "").trim().toLowerCase())) add(name, `is not supported; ${nextStep}`);
   return problems;
 }

@@ -8,8 +8,7 @@ import type { Config } from "@blumfeld/connect";
  */
 export type UnusedSettings = Readonly<Record<string, readonly [fallback: string, why: string]>>;
 
-const ofAll: UnusedSettings = {
-  "snapshot.query.mode": ["select_all", "use snapshot.select.statement.overrides"],
+export const unusedCommonSettings: UnusedSettings = {
   "snapshot.max.threads.multiplier": ["1", "tables are read one after another"],
   "query.fetch.size": ["0", "rows are read as fast as the records are sent"],
   "executor.shutdown.timeout.ms": [
@@ -18,22 +17,21 @@ const ofAll: UnusedSettings = {
   ],
   "custom.metric.tags": ["", "metrics have the worker's labels"],
   "custom.sanitize.pattern": ["", "the configuration is not logged"],
-  "sourceinfo.struct.maker": ["", "use a transform to change the field source"],
-  "transaction.metadata.factory": ["", "the records of transactions always have Debezium's usual form"],
+  "custom.retriable.exception": ["", "the worker restarts a task after any failure"],
+  "topic.cache.size": ["10000", "the name of each table's topic is kept"],
+  "signal.kafka.poll.timeout.ms": ["0", "signals are read as soon as they arrive"],
 };
 
-/**
- * Matches the Java classes that Debezium uses by default for `sourceinfo.struct.maker` and `transaction.metadata.factory`. These settings have no effect here,
- * which is reported. But a configuration that names the default class loses nothing, so nothing is reported for it.
- */
-const usualClass =
-  /^io\.debezium\.(connector\.\w+\.\w+SourceInfoStructMaker|pipeline\.txmetadata\.DefaultTransactionMetadataFactory)$/i;
+/** The reasons of these settings, for `otherOptions({ withoutEffect })`. */
+export function reasonsOf(unused: UnusedSettings): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(unused).map(([name, [, why]]) => [name, why]));
+}
 
 /** Those settings in `config` that have no effect, each with the reason. `own`: the settings without effect that only this connector has. */
 export function unusedSettings(config: Config, own: UnusedSettings): Readonly<Record<string, string>> {
-  const found = Object.entries({ ...ofAll, ...own }).filter(([name, [fallback]]) => {
+  const found = Object.entries({ ...unusedCommonSettings, ...own }).filter(([name, [fallback]]) => {
     const value = (config[name] ?? "").trim();
-    return value !== "" && value.toLowerCase() !== fallback && !usualClass.test(value);
+    return value !== "" && value.toLowerCase() !== fallback;
   });
-  return Object.fromEntries(found.map(([name, [, why]]) => [name, why]));
+  return reasonsOf(Object.fromEntries(found));
 }

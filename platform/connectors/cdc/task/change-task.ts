@@ -1,6 +1,8 @@
 // The source task of all connectors for change data capture: runs a reader in the background, gives its records to the Connect worker, and tells the reader
 // which offsets Kafka has stored.
 import type { Config, Position, SourceOffset, SourceRecord, SourceTask, TaskReport } from "@blumfeld/connect";
+import type { Logger } from "@blumfeld/core/base";
+import { Notices } from "./notices.ts";
 import { RecordQueue } from "./record-queue.ts";
 
 /** Reads the changes of a database. The connector for each database has its own implementation. */
@@ -21,6 +23,7 @@ export interface ChangeReader {
 
 export interface ReaderRun {
   readonly queue: RecordQueue;
+  readonly notices: Notices;
   readonly from: Position | null;
   readonly signal: AbortSignal;
   /**
@@ -33,6 +36,8 @@ export interface ReaderRun {
 export interface ChangeTaskOptions {
   readonly reader: ChangeReader;
   readonly config: Config;
+  /** Gets the notices of the reader. */
+  readonly logger?: Logger;
   /** The stored offset after which to continue; null if there is none. */
   readonly from: Position | null;
   /** Aborts when the task has to end. */
@@ -51,6 +56,7 @@ export function startChangeTask(options: ChangeTaskOptions): SourceTask {
 class ChangeTask implements SourceTask {
   readonly #options: ChangeTaskOptions;
   readonly #queue: RecordQueue;
+  readonly #notices: Notices;
   #from: Position | null;
   #run: { readonly stop: AbortController; readonly done: Promise<void>; readonly connected: Promise<void> } | null =
     null;
@@ -60,6 +66,7 @@ class ChangeTask implements SourceTask {
     const { config, from } = options;
     this.#options = options;
     this.#from = from;
+    this.#notices = new Notices(options.logger);
     const number = (name: string, fallback: number): number => Number(config[name]?.trim() || fallback);
     this.#queue = new RecordQueue({
       batchMax: number("max.batch.size", 2048),
@@ -93,7 +100,9 @@ class ChangeTask implements SourceTask {
   }
 
   report(): TaskReport {
-    return this.#options.reader.report?.() ?? { notice: null, measures: [] };
+    const report = this.#options.reader.report?.() ?? { notice: null, measures: [] };
+    const { text } = this.#notices;
+    return text === null ? report : { ...report, notice: report.notice === null ? text : `${report.notice}\n${text}` };
   }
 
   async close(): Promise<void> {
@@ -119,7 +128,7 @@ class ChangeTask implements SourceTask {
     if (signal.aborted) end();
     signal.addEventListener("abort", end, { once: true });
     const done = reader
-      .run({ queue: this.#queue, from: this.#from, signal: stop.signal, connected })
+      .run({ queue: this.#queue, notices: this.#notices, from: this.#from, signal: stop.signal, connected })
       .catch((error: unknown) => {
         if (!stop.signal.aborted) this.#failure = { error };
       })

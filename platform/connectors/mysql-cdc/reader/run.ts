@@ -91,7 +91,14 @@ export class Run {
     this.#partition = { server: settings.get("topic.prefix") };
     this.#choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     this.#source = new SourceFields(connector, settings.get("topic.prefix"));
-    this.#records = new ChangeRecords({ config, source: this.#source.block, task, partition: this.#partition, nowNs });
+    this.#records = new ChangeRecords({
+      notices: run.notices,
+      config,
+      source: this.#source.block,
+      task,
+      partition: this.#partition,
+      nowNs,
+    });
     this.#schemaRecords = settings.get("include.schema.changes")
       ? new SchemaChangeRecords(this.#records, connector, this.#source.block.schema)
       : null;

@@ -32,6 +32,7 @@ import {
   type UnusedSettings,
 } from "../../cdc/index.ts";
 import { historyClientSettings } from "../history/history-topic.ts";
+import { olderMysqlOptions } from "./older-options.ts";
 
 const connection = (name: string) => display("Connection", name);
 const snapshot = (name: string) => display("Snapshot", name);
@@ -58,6 +59,7 @@ function tlsModeSetting(fallback: (typeof tlsModes)[number]) {
 }
 
 const ownSettings = definePluginSettings({
+  ...olderMysqlOptions,
   "database.port": pluginSetting(int(3306, high, between(1, 65_535)), "The database's port.", connection("Port")),
   "database.server.id": pluginSetting(
     long(null, high, between(1, 4_294_967_295)),

@@ -23,8 +23,10 @@ import {
   signalChannelSettings,
   type TimePrecisionMode,
   timePrecisionSetting,
-  type UnusedSettings,
 } from "../../cdc/index.ts";
+import { otherPostgresOptions } from "./other-options.ts";
+
+export { unusedPostgresSettings } from "./other-options.ts";
 
 /** The settings that decide how values appear in records. */
 export interface ValueModes {
@@ -56,6 +58,7 @@ export const snapshotModes = [
 export const postgresSettings = definePluginSettings({
   ...commonSettings,
   ...signalChannelSettings,
+  ...otherPostgresOptions,
   "database.port": pluginSetting(int(5432, high, between(0, 65_535)), "The database's port.", connection("Port")),
   "database.dbname": pluginSetting(string(null, high), "The name of the database.", connection("Database")),
   "database.sslmode": pluginSetting(
@@ -174,6 +177,26 @@ export const postgresSettings = definePluginSettings({
     "When the tables' rows are read. initial: once. always: at each start. initial_only: once, and no changes. no_data: never. when_needed: also if the log that comes next is gone.",
     display("Snapshot", "Snapshot mode"),
   ),
+  "snapshot.locking.mode": pluginSetting(
+    string("shared", low),
+    "shared: a snapshot locks all its tables against ALTER TABLE and TRUNCATE when it begins. none: it locks each when it reads it, and begins again if one was altered before. Writers are never blocked.",
+    display("Snapshot", "Snapshot locking mode"),
+  ),
+  "read.only": pluginSetting(
+    bool(false, low),
+    "Whether incremental snapshots mark their chunks by logical messages instead of rows in the signal table (PostgreSQL 14).",
+    connection("Read only connection"),
+  ),
+  "offset.mismatch.strategy": pluginSetting(
+    string("no_validation", low, oneOfAnyCase("no_validation", "trust_offset", "trust_slot", "trust_greater_lsn")),
+    "What happens if the slot is ahead of the stored offset. trust_slot, trust_greater_lsn: the connector continues at the slot. Otherwise it treats the changes between them as lost.",
+    replication("Offset mismatch strategy"),
+  ),
+  "money.fraction.digits": pluginSetting(
+    int(null, low, between(0, 10)),
+    "The scale of money in records. Default: 2, or more if the currency of the database's lc_monetary has more digits.",
+    display("Records", "Money fraction digits"),
+  ),
   "time.precision.mode": timePrecisionSetting("adaptive"),
   "hstore.handling.mode": pluginSetting(
     string("json", low, oneOfAnyCase("json", "map")),
@@ -206,20 +229,6 @@ export const postgresSettings = definePluginSettings({
     display("Outbox", "Outbox table"),
   ),
 });
-
-/** Settings of Debezium's connector that have no effect here (see `unusedSettings`). */
-export const unusedPostgresSettings: UnusedSettings = {
-  "xmin.fetch.interval.ms": ["0", "the field source.xmin is always null"],
-  "lsn.flush.timeout.ms": ["30000", "the connector does not wait while it confirms its place"],
-  "lsn.flush.timeout.action": ["fail", "the connector does not wait while it confirms its place"],
-  "snapshot.isolation.mode": ["serializable", "snapshots are read in one transaction with REPEATABLE READ"],
-  "snapshot.locking.mode": ["none", "snapshots lock no table"],
-  "snapshot.lock.timeout.ms": ["10000", "snapshots lock no table"],
-  "schema.refresh.mode": ["columns_diff", "columns are read anew after each change of a table"],
-  "include.schema.comments": ["false", "there are no records of schema changes"],
-  "database.sslfactory": ["", "use database.sslrootcert and database.sslcert"],
-  "database.tcpKeepAlive": ["true", "connections are always kept alive"],
-};
 
 /** Whether the connector tells the database which part of the write-ahead log is no longer needed. The database may then remove this part. */
 export function isConfirmed(config: Config): boolean {
