@@ -165,6 +165,7 @@ export {
   type FromProperties,
   type PropertiesSource,
   producerOptionsFromProperties,
+  propertyNamesOf,
   propertyTexts,
   type SharedSettings,
   settingsFor,

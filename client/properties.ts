@@ -293,3 +293,9 @@ export function shareConsumerOptionsFromProperties(source: PropertiesSource): Fr
 export function adminOptionsFromProperties(source: PropertiesSource): FromProperties<ClientOptions> {
   return convert(adminDefinitions, clientMapping, pairsIn(source, adminDefinitions));
 }
+
+/** For each option of this client that a Java property sets, the name of that property. */
+export function propertyNamesOf(kind: "admin" | "producer" | "consumer"): ReadonlyMap<string, string> {
+  const mapping = { admin: clientMapping, producer: producerMapping, consumer: consumerMapping }[kind];
+  return new Map(Object.entries(mapping).map(([property, [option]]) => [option, property]));
+}

@@ -1,5 +1,6 @@
 // Keeps a connector's secrets out of logs, status and dead letters, also if another program's error message repeats them.
 import type { Logger } from "@blumfeld/core/base";
+import { inConnectTerms } from "../errors/client-terms.ts";
 
 /** The length of the shortest secret that is hidden in texts. To hide shorter ones would also hide parts of ordinary words. */
 const secretCharactersMin = 4;
@@ -30,7 +31,7 @@ export class Secrets {
       if (depth === 0 && typeof nextStep === "string" && !text.includes(nextStep)) lines.push(nextStep);
       cause = cause instanceof Error ? cause.cause : undefined;
     }
-    return this.hide(lines.join("\n"));
+    return inConnectTerms(this.hide(lines.join("\n")));
   }
 
   /** Returns a logger that removes secrets from the lines that it writes. */

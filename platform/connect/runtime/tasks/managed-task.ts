@@ -7,6 +7,7 @@ import { type Config, RecordFailure } from "../../api/connector.ts";
 import { pause, type TaskControl, TaskSuperseded } from "../base/task-control.ts";
 import type { ResolvedConfig } from "../config/resolved-config.ts";
 import { Secrets } from "../config/secrets.ts";
+import { inConnectTerms } from "../errors/client-terms.ts";
 import type { Restarts } from "../errors/restarts.ts";
 import type { RuntimeListener, TaskId } from "../runtime.ts";
 
@@ -163,7 +164,7 @@ export class ManagedTask implements TaskControl {
   }
 
   #tell(state: "RUNNING" | "PAUSED" | "FAILED", trace: string | null): void {
-    if (!this.givenUp.aborted) this.#options.listener.onTaskState(this.id, state, trace);
+    if (!this.givenUp.aborted) this.#options.listener.onTaskState(this.id, state, trace && inConnectTerms(trace));
   }
 
   #wakeAll(): void {
