@@ -14,6 +14,8 @@ export type UploadId = string;
 /** Headers for new objects, with the names of S3's API, such as `ServerSideEncryption`. */
 export type ObjectHeaders = Readonly<Record<string, string>>;
 
+const foreignAnswer = (): Error => new Error("the response is not that of an S3 server; a proxy may have sent it");
+
 export class S3Objects {
   readonly place: string;
   private readonly connection: S3Connection;
@@ -27,14 +29,23 @@ export class S3Objects {
   put(key: string, bytes: Uint8Array, headers: ObjectHeaders = {}): Promise<void> {
     return this.connection.run("write", key, async ({ client, library, stop }) => {
       const command = new library.PutObjectCommand({ ...headers, ...this.connection.named(key), Body: bytes });
-      await client.send(command, { abortSignal: stop.signal });
+      const { ETag } = await client.send(command, { abortSignal: stop.signal });
+      if (ETag === undefined) await this.expectStored(key, bytes.length);
     });
+  }
+
+  /** Throws unless the bucket lists the object with this size. Confirms a response that a proxy may have sent. */
+  private async expectStored(key: string, bytes: number): Promise<void> {
+    const [found] = await this.list(key, null);
+    if (found?.key !== key || found.bytes !== bytes) throw foreignAnswer();
   }
 
   startUpload(key: string, headers: ObjectHeaders = {}): Promise<UploadId> {
     return this.connection.run("write", key, async ({ client, library, stop }) => {
       const command = new library.CreateMultipartUploadCommand({ ...headers, ...this.connection.named(key) });
-      return (await client.send(command, { abortSignal: stop.signal })).UploadId!;
+      const { UploadId } = await client.send(command, { abortSignal: stop.signal });
+      if (UploadId === undefined) throw foreignAnswer();
+      return UploadId;
     });
   }
 
@@ -43,16 +54,20 @@ export class S3Objects {
     return this.connection.run("write", key, async ({ client, library, stop }) => {
       const target = { ...this.connection.named(key), UploadId: upload, PartNumber: part };
       const command = new library.UploadPartCommand({ ...target, Body: bytes });
-      return (await client.send(command, { abortSignal: stop.signal })).ETag!;
+      const { ETag } = await client.send(command, { abortSignal: stop.signal });
+      if (ETag === undefined) throw foreignAnswer();
+      return ETag;
     });
   }
 
-  /** Completes an upload: the server makes the object from its parts. `tags` are what `putPart` returned for the parts, in order. */
-  complete(key: string, upload: UploadId, tags: readonly string[]): Promise<void> {
+  /** Completes an upload: the server makes the object from its parts. `tags` are what `putPart` returned for the parts, in order, and `bytes` is their size. */
+  complete(key: string, upload: UploadId, tags: readonly string[], bytes: number): Promise<void> {
     return this.connection.run("complete", key, async ({ client, library, stop }) => {
       const Parts = tags.map((ETag, index) => ({ ETag, PartNumber: index + 1 }));
       const target = { ...this.connection.named(key), UploadId: upload, MultipartUpload: { Parts } };
-      await client.send(new library.CompleteMultipartUploadCommand(target), { abortSignal: stop.signal });
+      const command = new library.CompleteMultipartUploadCommand(target);
+      const { ETag } = await client.send(command, { abortSignal: stop.signal });
+      if (ETag === undefined) await this.expectStored(key, bytes);
     });
   }
 
@@ -91,7 +106,15 @@ export class S3Objects {
     const body = await this.connection.run("read", key, async ({ client, library, stop }) => {
       const range = position === 0 ? {} : { Range: `bytes=${position}-` };
       const command = new library.GetObjectCommand({ ...this.connection.named(key), ...range });
-      return (await client.send(command, { abortSignal: stop.signal })).Body as Readable;
+      const { Body, ContentLength, ContentType, ETag } = await client.send(command, { abortSignal: stop.signal });
+      try {
+        if (ETag === undefined && ContentLength !== undefined) await this.expectStored(key, position + ContentLength);
+        else if (ETag === undefined && ContentType?.includes("html") === true) throw foreignAnswer();
+      } catch (error) {
+        (Body as Readable).destroy();
+        throw error;
+      }
+      return Body as Readable;
     });
     try {
       for await (const chunk of body) yield chunk as Buffer;

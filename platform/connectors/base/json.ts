@@ -43,12 +43,12 @@ export class JsonText {
     return write(value);
   }
 
-  /** As in the Java connectors, a null becomes its schema's default. */
+  /** A null becomes its schema's default only where it is not allowed. */
   #writer(schema: Schema, level: number): Write {
     if (level > levelsMax) throw new TypeError(`the schema is nested in more than ${levelsMax} levels`);
     const write = this.#writerOfType(schema, level);
-    const { defaultValue } = schema;
-    const absent = defaultValue === undefined || defaultValue === null ? "null" : write(defaultValue);
+    const { defaultValue, isOptional } = schema;
+    const absent = isOptional || defaultValue === undefined || defaultValue === null ? "null" : write(defaultValue);
     return (value) => (value === null || value === undefined ? absent : write(value));
   }
 

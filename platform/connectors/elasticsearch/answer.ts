@@ -33,6 +33,24 @@ export function fateOf(operation: Pick<Operation, "kind" | "isVersioned">, { err
   return status === 400 || status === 404 || status === 413 ? "refused" : "failed";
 }
 
+/** Whether an error has the form of the cluster's own. Any other may come from a proxy before it. */
+export const isOfCluster = ({ error }: ItemAnswer): boolean => /_exception$/.test(String(error?.type));
+
+/** Errors with which the cluster refuses a whole request because of one operation, such as an id that is too long. */
+const ofOneOperation = /^(action_request_validation|x_content_parse|json_parse)_exception$/;
+
+/**
+ * What an answer without an item for each operation means. It never says that a document is written or deleted.
+ * `refused`: the cluster itself has found one of the operations wrong.
+ */
+export function fateOfRequest(answer: ItemAnswer): Exclude<Fate, "written"> {
+  const { error, status } = answer;
+  if (!isOfCluster(answer) || mayPass.test(error!.type!)) return "retry";
+  if (status === 400 && (ofOneOperation.test(error!.type!) || /\bline \[\d+\]/.test(error!.reason ?? "")))
+    return "refused";
+  return status === 401 || status === 403 ? "failed" : "retry";
+}
+
 /** The cluster's explanation, such as `mapper_parsing_exception: failed to parse field [age]: For input string: "old"`. */
 export function explanation({ error, status }: ItemAnswer): string {
   const parts = [error?.type, error?.reason, error?.caused_by?.reason].filter((part) => part !== undefined);

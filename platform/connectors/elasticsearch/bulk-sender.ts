@@ -3,7 +3,7 @@
 import type { Logger } from "@blumfeld/core/base";
 import { Change } from "../base/change.ts";
 import { retryWaitMs } from "../base/retry-wait.ts";
-import { explanation, type ItemAnswer, type Outcome, outcomeOf } from "./answer.ts";
+import { explanation, fateOfRequest, type ItemAnswer, isOfCluster, type Outcome, outcomeOf } from "./answer.ts";
 import type { Indices } from "./indices.ts";
 import type { Operation } from "./operation.ts";
 import type { SearchClient } from "./search-client.ts";
@@ -107,8 +107,8 @@ export class BulkSender {
   }
 
   /**
-   * Sends the operations in one request. Returns `split` if the cluster refuses the whole request, because it is too large or because one of the operations is
-   * wrong. The caller then sends the operations in smaller requests.
+   * Sends the operations in one request. Returns `split` if the request is too large, or if the cluster refuses it because one of the operations is wrong. The
+   * caller then sends the operations in smaller requests.
    */
   async #attempt(operations: readonly Operation[]): Promise<Outcome | "split"> {
     let status: number;
@@ -122,18 +122,32 @@ export class BulkSender {
     } catch (error) {
       return { retry: operations, refused: [], failed: [], retryReason: (error as Error).message };
     }
-    if (status === 200 && answer.items !== undefined) {
+    if (status === 200 && Array.isArray(answer.items)) {
       if (answer.errors === false) return { retry: [], refused: [], failed: [], retryReason: "" };
-      const items = answer.items.map((item) => Object.values(item)[0] ?? { status: 500 });
+      const items = answer.items.map((item): ItemAnswer => Object.values<ItemAnswer>(item ?? {})[0] ?? { status: 500 });
       return this.#withIndices(outcomeOf(operations, items), items);
     }
-    const error = typeof answer.error === "string" ? { reason: answer.error } : answer.error;
-    const whole: ItemAnswer = { status: status === 200 ? 500 : status, ...(error === undefined ? {} : { error }) };
-    if ((status === 400 || status === 413) && operations.length > 1) return "split";
-    return outcomeOf(
-      operations,
-      operations.map(() => whole),
-    );
+    const whole = wholeAnswer(status, answer);
+    const fate = fateOfRequest(whole);
+    if ((fate === "refused" || status === 413) && operations.length > 1) return "split";
+    const reason = explanation(whole);
+    if (fate !== "retry")
+      return {
+        retry: [],
+        refused: [],
+        failed: [],
+        retryReason: "",
+        [fate]: operations.map((operation) => ({ operation, reason })),
+      };
+    this.#parts.client.changeNode();
+    const advice =
+      status === 413 ? "; raise the limit on the size of requests, in the cluster or in the proxy before it" : "";
+    return {
+      retry: operations,
+      refused: [],
+      failed: [],
+      retryReason: `the request got no answer about its documents: ${reason}${advice}`,
+    };
   }
 
   #withIndices(outcome: Outcome, items: readonly ItemAnswer[]): Outcome {
@@ -153,17 +167,18 @@ export class BulkSender {
       if (kind === "delete" || indices.isKnown(index)) continue;
       const refusal = await indices.ensure(index, record);
       if (refusal === null) continue;
-      const reason = explanation({ status: refusal.status, ...errorOf(refusal.text) });
-      if (refusal.status < 500 && refusal.status !== 429)
+      const whole = wholeAnswer(refusal.status, parsed(refusal.text));
+      const reason = explanation(whole);
+      if (isOfCluster(whole) && refusal.status < 500 && refusal.status !== 429)
         this.#parts.onFailed(`the index ${index} cannot be created: ${reason}`);
       throw new Error(`the index ${index} cannot be created: ${reason}`);
     }
   }
 }
 
-function errorOf(text: string): Pick<ItemAnswer, "error"> {
-  const { error } = parsed(text);
-  return error === undefined ? {} : { error: typeof error === "string" ? { reason: error } : error };
+function wholeAnswer(status: number, { error }: BulkAnswer): ItemAnswer {
+  if (error === undefined || error === null) return { status };
+  return { status, error: typeof error === "string" ? { reason: `status ${status}: ${error}` } : error };
 }
 
 /** Parses a response. If it is not JSON, returns the beginning of its text as the error: a proxy before the cluster may have answered with a page. */

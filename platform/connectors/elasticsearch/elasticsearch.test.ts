@@ -253,3 +253,51 @@ test("a login in connection.url is used, and no error shows it", async () => {
     "connection.url=http://[hidden]@127.0.0.1:port is no address",
   );
 });
+
+test("an answer to a whole request says nothing about a document, unless the cluster names one", async () => {
+  await using double = await SearchDouble.start();
+  const make = recordMaker("t");
+  const own = {
+    "connection.url": double.url,
+    "behavior.on.null.values": "delete",
+    "behavior.on.malformed.documents": "warn",
+  };
+  await using lab = await startSink(elasticsearchSink, { ...own, "retry.backoff.ms": "1" }, { hasDeadLetters: true });
+  const pages = [200, 302, 400, 401, 403, 404, 409, 413, 502].map((status) => ({ status }));
+  const parameter = '{"error":{"type":"illegal_argument_exception","reason":"unrecognized parameter"}}';
+  for (const fault of [...pages, { status: 200, body: "{}" }, { status: 400, body: parameter }]) {
+    double.faults.push(fault);
+    await lab.put([make({}, { key: "a" })]);
+    expect([...double.documents.keys()], JSON.stringify(fault)).toEqual(["t/a"]);
+    double.faults.push(fault);
+    await lab.put([make(null, { key: "a" })]);
+    expect([...double.documents.keys()], JSON.stringify(fault)).toEqual([]);
+  }
+  expect(lab.reported).toEqual([]);
+  const tooLong = {
+    status: 400,
+    body: '{"error":{"type":"action_request_validation_exception","reason":"id is too long"}}',
+  };
+  double.faults.push(tooLong, tooLong);
+  await lab.put(["long", "b"].map((key) => make({}, { key })));
+  expect([lab.reported.map(({ record }) => record.key), [...double.documents.keys()]]).toEqual([["long"], ["t/b"]]);
+});
+
+test("a proxy's answers about an index are not taken for the cluster's", async () => {
+  const statuses = [404, 404, 404, 200, 403, 403, 404];
+  const created: string[] = [];
+  await using server = await startHttpServer(({ method, url }, response) => {
+    const status = statuses.shift();
+    if (status !== undefined) return void response.writeHead(status).end("<html>no route</html>");
+    if (method === "PUT") created.push(url!);
+    response.end('{"errors":false,"items":[{"index":{"status":201}}]}');
+  });
+  await using sink = await startSink(elasticsearchSink, { "connection.url": server.url, "retry.backoff.ms": "1" });
+  await sink.put([recordMaker("t")({}, { key: "a" })]);
+  expect(created).toEqual(["/t"]);
+});
+
+test("a null stays null in a field that has a default", () => {
+  const schema = struct({ a: schemaOf("int32", { isOptional: true, defaultValue: 5 }) });
+  expect(linesOf(recordMaker("t")({ a: null }, { key: "k", schema }))[1]).toEqual({ a: null });
+});

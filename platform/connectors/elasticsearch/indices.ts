@@ -39,11 +39,14 @@ export class Indices {
         mapping === null ? "{}" : JSON.stringify({ mappings: mapping }),
       );
       // This error means that another task has created the index in the meantime.
-      if (created.status !== 200 && !created.text.includes("resource_already_exists_exception")) return created;
-    } else if (found.status !== 200) return found;
-    else if (mapping !== null && (await this.#hasNoMapping(path))) {
+      if (!isDone(created) && !created.text.includes("resource_already_exists_exception")) return created;
+    } else if (found.status !== 200) {
+      // The response to HEAD has no body, which would tell the cluster's refusal from that of a proxy.
+      const answer = await this.#client.request("GET", path);
+      return answer.status === 200 ? found : answer;
+    } else if (mapping !== null && (await this.#hasNoMapping(path))) {
       const answer = await this.#client.request("PUT", `${path}/_mapping`, JSON.stringify(mapping));
-      if (answer.status !== 200) return answer;
+      if (!isDone(answer)) return answer;
     }
     this.#known.add(index);
     return null;
@@ -54,8 +57,13 @@ export class Indices {
    */
   async #hasNoMapping(path: string): Promise<boolean> {
     const { status, text } = await this.#client.request("GET", `${path}/_mapping`);
-    if (status !== 200) return false;
+    // A user who may write to an index need not have the permission to see its mapping.
+    if (status === 403 && text.includes("security_exception")) return false;
+    if (!isDone({ status, text })) throw new Error(`the mapping of ${path} cannot be read: status ${status}`);
     const indices = Object.values(JSON.parse(text) as Record<string, { readonly mappings?: object }>);
     return indices.length === 1 && Object.keys(indices[0]!.mappings ?? {}).length === 0;
   }
 }
+
+/** Whether the cluster has done what was asked. A proxy's page may have the status 200 too. */
+const isDone = ({ status, text }: SearchAnswer): boolean => status === 200 && /^\s*\{/.test(text);

@@ -43,9 +43,14 @@ export class SearchClient {
         isWholeNeeded: true,
       });
     } catch (error) {
-      this.#node = (this.#node + 1) % urls.length;
+      this.changeNode();
       throw new Error(`${node.origin} does not answer: ${(error as Error).message}`, { cause: error });
     }
+  }
+
+  /** Sends the next requests to the next node. */
+  changeNode(): void {
+    this.#node = (this.#node + 1) % this.#options.urls.length;
   }
 
   close(): void {

@@ -264,3 +264,24 @@ test("wrong settings are all named", async () => {
     [500, 599],
   ]);
 });
+
+test.each([302, 401, 403, 404])(
+  "the status %i for a fixed URL sends no record to the dead letter queue",
+  async (status) => {
+    await using server = await startServer(() => ({ status }));
+    await using sink = await startHttp(
+      { "http.api.url": server.url, "max.retries": "0", "errors.tolerance": "all" },
+      true,
+    );
+    await expect(sink.put([recordMaker("t")("a")])).rejects.toThrow("the server is away");
+    expect(sink.reported).toEqual([]);
+  },
+);
+
+test("a batch that is too large is sent in smaller ones", async () => {
+  await using server = await startServer(({ body }) => (body.length > 3 ? { status: 413 } : {}));
+  await using sink = await startHttp({ "http.api.url": server.url, "batch.max.size": "4" });
+  const make = recordMaker("t");
+  await sink.put(["a", "b", "c", "d"].map((value) => make(value)));
+  expect(server.seen.map(({ body }) => body)).toEqual(["a,b,c,d", "a,b", "c,d"]);
+});

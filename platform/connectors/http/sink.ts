@@ -81,7 +81,9 @@ interface Failure {
 }
 
 /** The statuses with which a server, or a gateway before it, says that it takes no requests now. They say nothing about the records. */
-const outageStatuses: readonly number[] = [429, 502, 503, 504];
+const outageStatuses: readonly number[] = [401, 407, 408, 429, 502, 503, 504];
+/** These are about the URL, and so about a record only if the URL is made from it. */
+const urlStatuses: readonly number[] = [301, 302, 303, 307, 308, 403, 404, 405];
 
 class HttpSinkTask implements SinkTask {
   readonly #context: Context;
@@ -107,12 +109,16 @@ class HttpSinkTask implements SinkTask {
     const rest = await this.#withValues(records.filter((record) => !this.#done.has(record)));
     const { refused, requests } = planRequests(rest, this.#rules);
     for (const { error, record } of refused) await this.#refuse([record], error.message);
+    await this.#sendAll(requests);
+    this.#done = new Set();
+  }
+
+  async #sendAll(requests: readonly PlannedRequest[]): Promise<void> {
     for (const request of requests) {
       await this.#send(request);
       for (const record of request.records) this.#done.add(record);
       this.#failures = 0;
     }
-    this.#done = new Set();
   }
 
   /** The records to send. Those without a value are treated as `behavior.on.null.values` says. */
@@ -132,6 +138,11 @@ class HttpSinkTask implements SinkTask {
     const { settings } = this.#context;
     const outcome = await this.#attempt(request);
     if (outcome === null) return;
+    const { records } = request;
+    if (outcome.status === 413 && records.length > 1) {
+      const halves = [records.slice(0, records.length >> 1), records.slice(records.length >> 1)];
+      return await this.#sendAll(halves.flatMap((half) => planRequests(half, this.#rules).requests));
+    }
     // If the task has to end, its request is aborted. This does not mean that the server refuses the records, so the next task must send them.
     if (outcome.mayRetry && this.#context.signal.aborted) throw new RetriableError(outcome.message);
     const retriesMax = settings.get("max.retries");
@@ -140,7 +151,8 @@ class HttpSinkTask implements SinkTask {
       const tries = outcome.mayRetry ? ` (after max.retries=${retriesMax})` : "";
       const { message, status } = outcome;
       // Records are not given up because the server is away, unless the user has asked for that. The task fails, starts again by itself, and sends them then.
-      const isAway = status === null || outageStatuses.includes(status);
+      const isUrlFixed = !settings.get("http.api.url").includes("${");
+      const isAway = status === null || outageStatuses.includes(status) || (isUrlFixed && urlStatuses.includes(status));
       if (isAway && settings.get("behavior.on.error").toLowerCase() === "fail")
         throw new Error(`the server is away: ${message}${tries}`);
       return await this.#refuse(request.records, message + tries, status !== null && status >= 500);

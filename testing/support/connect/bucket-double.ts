@@ -11,9 +11,9 @@ export class BucketDouble {
   readonly uploads = new Map<string, Buffer[]>();
   /**
    * Decides for each request whether it is refused with status 500 (`refused`), carried out without an answer (`lost`), or answered only with the first half of
-   * the body (`half`).
+   * the body (`half`), or answered by a proxy with a page and the status 200 (`page`).
    */
-  fault: (request: string) => "refused" | "lost" | "half" | null = () => null;
+  fault: (request: string) => "refused" | "lost" | "half" | "page" | null = () => null;
   #server!: TestServer;
   #uploadCount = 0;
 
@@ -24,6 +24,8 @@ export class BucketDouble {
     double.#server = await startHttpServer((request, response, sent) => {
       const fault = double.fault(`${request.method} ${request.url}`);
       if (fault === "refused") return void response.writeHead(500).end("<Error><Code>InternalError</Code></Error>");
+      if (fault === "page")
+        return void response.writeHead(200, { "content-type": "text/html" }).end("<html>Sign in</html>");
       const { body = "", headers = {}, status = 200 } = double.#answer(request, sent);
       if (fault === "lost") request.socket.destroy();
       else if (fault === "half")
@@ -60,8 +62,10 @@ export class BucketDouble {
     }
     if (upload !== null) return this.#part(method!, key, upload, Number(query.get("partNumber")), body);
     if (method === "PUT" && query.has("tagging")) this.tags.set(key, body.toString());
-    else if (method === "PUT") this.objects.set(key, body);
-    else if (key === "") return this.#list(query.get("prefix") ?? "", query.get("start-after") ?? "");
+    else if (method === "PUT") {
+      this.objects.set(key, body);
+      return { headers: { etag: '"whole"' } };
+    } else if (key === "") return this.#list(query.get("prefix") ?? "", query.get("start-after") ?? "");
     else if (method === "GET") {
       const found = this.objects.get(key);
       if (found === undefined) return { status: 404, body: "<Error><Code>NoSuchKey</Code></Error>" };

@@ -4,7 +4,10 @@
 import { startHttpServer, type TestServer } from "../http-server.ts";
 
 /** What to do with the next bulk request: refuse it with a status, close the connection, or answer some operations with a status of their own. */
-export type Fault = { readonly status: number } | "close" | { readonly items: Readonly<Record<number, number>> };
+export type Fault =
+  | { readonly status: number; readonly body?: string }
+  | "close"
+  | { readonly items: Readonly<Record<number, number>> };
 
 interface Action {
   readonly _index: string;
@@ -30,7 +33,8 @@ export class SearchDouble {
       await new Promise((done) => setTimeout(done, 5));
       const fault = double.faults.shift();
       if (fault === "close") request.socket.destroy();
-      else if (fault !== undefined && "status" in fault) response.writeHead(fault.status).end("<html>busy</html>");
+      else if (fault !== undefined && "status" in fault)
+        response.writeHead(fault.status).end(fault.body ?? "<html>busy</html>");
       else response.end(JSON.stringify(double.#bulk(body.toString(), fault?.items ?? {})));
     });
     return double;

@@ -72,7 +72,7 @@ export class ObjectUpload {
    */
   async #complete(upload: UploadId): Promise<void> {
     try {
-      await this.#objects.complete(this.key, upload, this.#tags);
+      await this.#objects.complete(this.key, upload, this.#tags, this.#bytes);
     } catch (error) {
       if (!(error instanceof RemoteStorageError) || !error.message.includes("NoSuchUpload")) throw error;
       const [found] = await this.#objects.list(this.key, null);

@@ -136,3 +136,16 @@ test("an object of another format is named", async () => {
   await using source = await startSource(s3Source, { ...bucket.settings, "format.class": "AvroFormat" });
   await expect(source.read(1)).rejects.toThrow("orders+0+0000000000.avro is no Avro container file");
 });
+
+test("a proxy's page is taken neither for a stored object nor for an object's content", async () => {
+  await using bucket = await BucketDouble.start();
+  const pages = [/^PUT/, /^GET .*\.json/];
+  bucket.fault = (request) => (pages[0]?.test(request) === true && pages.shift() ? "page" : null);
+  const config = { ...bucket.settings, "format.class": "JsonFormat" };
+  await using sink = await startSink(s3Sink, { ...config, "flush.size": "1" });
+  await sink.put([recordMaker("t")("a")]);
+  await expect.poll(() => sink.put([]).then(() => bucket.objects.size)).toBe(1);
+  await using source = await startSource(s3Source, config);
+  expect(valuesOf(await source.read(1))).toEqual(["t a"]);
+  expect(pages).toEqual([]);
+});
