@@ -25,11 +25,11 @@ export function avroMapping(options: AvroOptions): FormatMapping {
         isOlder,
       })),
     writer: (schema, written, { isOlder }) =>
-      encoder(written as AvroSchema, avroForm(isOlder ? schema : shaped(schema), options.changesNames)),
+      encoder(written as AvroSchema, avroForm(isOlder ? schema : shaped(schema), options)),
     writerFor(schema, registered) {
       const wanted = avroReading((registered as AvroSchema).root, { ...options, namesUnits: true }).schema;
       const { project } = projection(schema, wanted);
-      const form = avroForm(keepingNulls(wanted), true);
+      const form = avroForm(keepingNulls(wanted), { changesNames: true });
       return encoder(registered as AvroSchema, (value) => form(project(value)));
     },
     reader(written) {

@@ -256,6 +256,13 @@ function defaultOf(schema: Schema, json: NonNullable<AvroDefault> | null): unkno
     case "array":
       return (json as readonly never[]).map((each) => defaultOf(schema.valueSchema!, each));
     case "map":
+      if (Array.isArray(json))
+        return new Map(
+          (json as readonly ReadonlyMap<string, never>[]).map((entry) => [
+            defaultOf(schema.keySchema!, entry.get("key") ?? null),
+            defaultOf(schema.valueSchema!, entry.get("value") ?? null),
+          ]),
+        );
       return new Map(
         [...(json as ReadonlyMap<string, never>)].map(([key, each]) => [key, defaultOf(schema.valueSchema!, each)]),
       );

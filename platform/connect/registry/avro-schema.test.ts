@@ -1,6 +1,7 @@
 import { parseAvro } from "@blumfeld/schemas";
 import { Type } from "avsc";
 import { expect, test } from "vitest";
+import { mapOf, schemaOf, struct } from "../data/schema.ts";
 import { avroReading } from "./avro-read.ts";
 import { avroTextOf } from "./avro-schema.ts";
 
@@ -20,4 +21,16 @@ test("an enum that several fields have is defined once, so that other readers of
     expect(Type.forSchema(JSON.parse(text), { wrapUnions: true }).isValid(value)).toBe(true);
     expect(avroReading(parseAvro(text).root, options).schema).toEqual(schema);
   }
+});
+
+test("defaults keep all their digits, and one that JSON cannot state is left out", () => {
+  const options = { hasMetaData: false, isEnhanced: false };
+  const defaults = [2n ** 63n - 1n, new Map([[1, "a"]]), Number.NaN];
+  const schema = struct({
+    last: schemaOf("int64", { defaultValue: defaults[0] }),
+    names: mapOf(schemaOf("int32"), schemaOf("string"), { defaultValue: defaults[1] }),
+    ratio: schemaOf("float64", { defaultValue: defaults[2] }),
+  });
+  const { fields } = avroReading(parseAvro(avroTextOf(schema, options)).root, options).schema;
+  expect(fields!.map((field) => field.schema.defaultValue)).toEqual([defaults[0], defaults[1], undefined]);
 });

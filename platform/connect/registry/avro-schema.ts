@@ -29,11 +29,25 @@ export interface AvroMappingOptions {
   readonly namesUnits?: boolean;
 }
 
-type AvroJson = string | number | boolean | null | readonly AvroJson[] | { readonly [name: string]: AvroJson };
+type AvroJson = string | number | bigint | boolean | null | readonly AvroJson[] | { readonly [name: string]: AvroJson };
 
 export function avroTextOf(schema: Schema, options: AvroMappingOptions): string {
-  return JSON.stringify(new AvroWriter(options).type(schema, 0));
+  return jsonText(new AvroWriter(options).type(schema, 0));
 }
+
+/** As `JSON.stringify`, but with all digits of a bigint. */
+function jsonText(json: AvroJson): string {
+  if (typeof json === "bigint") return String(json);
+  if (typeof json !== "object" || json === null) return JSON.stringify(json);
+  if (Array.isArray(json)) return `[${json.map(jsonText).join(",")}]`;
+  return `{${Object.entries(json)
+    .map(([name, each]) => `${JSON.stringify(name)}:${jsonText(each)}`)
+    .join(",")}}`;
+}
+
+/** Whether the schema has a default that Avro can state. Its JSON has no NaN and no infinities. */
+const hasDefault = ({ defaultValue = null }: Schema): boolean =>
+  defaultValue !== null && (typeof defaultValue !== "number" || Number.isFinite(defaultValue));
 
 const primitives: Partial<Record<Schema["type"], string>> = {
   int8: "int",
@@ -68,7 +82,7 @@ class AvroWriter {
     const base = this.#base(schema, depth);
     if (!schema.isOptional) return base;
     // In Avro, the default of a field must have the first type of the union. So null comes first unless there is another default.
-    return schema.defaultValue === undefined || schema.defaultValue === null ? ["null", base] : [base, "null"];
+    return hasDefault(schema) ? [base, "null"] : ["null", base];
   }
 
   #base(schema: Schema, depth: number): AvroJson {
@@ -204,7 +218,7 @@ const fieldsText = ({ fields = [] }: Schema): string =>
 export function avroPrecision({ parameters }: Schema): number {
   const [scale, precision] = [Number(parameters?.scale ?? 0), Number(parameters?.[precisionParameter])];
   if (precision >= 1) return Math.max(precision, scale);
-  return scale > precisionDefault ? scale + precisionDefault : precisionDefault;
+  return scale >= precisionDefault ? scale + precisionDefault : precisionDefault;
 }
 
 export const isPlainMap = ({ keySchema }: Schema): boolean => keySchema!.type === "string" && !keySchema!.isOptional;
@@ -221,8 +235,7 @@ function nameParts(fullName: string): { readonly name: string; readonly namespac
 
 /** An optional field without a default gets the default null, so that data that was written without the field can be read too. */
 function defaultOf(schema: Schema): { readonly default?: AvroJson } {
-  if (schema.defaultValue !== undefined && schema.defaultValue !== null)
-    return { default: defaultJson(schema, schema.defaultValue) };
+  if (hasDefault(schema)) return { default: defaultJson(schema, schema.defaultValue) };
   return schema.isOptional ? { default: null } : {};
 }
 
@@ -231,8 +244,12 @@ function defaultJson(schema: Schema, value: unknown): AvroJson {
   if (value instanceof Decimal) return value.toBytes().toString("latin1");
   if (value instanceof Date) return schema.name === logicalNames.date ? value.getTime() / dayMs : value.getTime();
   if (value instanceof Uint8Array) return Buffer.from(value).toString("latin1");
-  if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map((each) => defaultJson(schema.valueSchema!, each));
+  if (value instanceof Map && !isPlainMap(schema))
+    return [...value].map(([key, each]) => ({
+      key: defaultJson(schema.keySchema!, key),
+      value: defaultJson(schema.valueSchema!, each),
+    }));
   if (value instanceof Map)
     return Object.fromEntries([...value].map(([key, each]) => [String(key), defaultJson(schema.valueSchema!, each)]));
   if (schema.type === "struct")

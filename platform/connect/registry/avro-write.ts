@@ -11,14 +11,21 @@ import { isPlainMap } from "./avro-schema.ts";
 
 export type AvroForm = (value: unknown) => unknown;
 
+export interface AvroFormOptions {
+  /** The option with which the Avro schema was made. */
+  readonly changesNames?: NameChange | undefined;
+  /** Returns the form for a logical type, or null for the usual one. */
+  readonly logicalForm?: (schema: Schema) => AvroForm | null;
+}
+
 const same: AvroForm = (value) => value;
 
 /**
  * Returns a function that converts a Connect value of this schema to the form that Avro's codec encodes. The schema is examined only here, and not again for
- * each value. `changesNames` is the option with which the Avro schema was made.
+ * each value.
  */
-export function avroForm(schema: Schema, changesNames: NameChange = false): AvroForm {
-  const form = requiredForm(schema, changesNames);
+export function avroForm(schema: Schema, options: AvroFormOptions = {}): AvroForm {
+  const form = requiredForm(schema, options);
   const fallback = schema.defaultValue ?? null;
   return (value) => {
     const given = value ?? fallback;
@@ -26,16 +33,16 @@ export function avroForm(schema: Schema, changesNames: NameChange = false): Avro
   };
 }
 
-function requiredForm(schema: Schema, changesNames: NameChange): AvroForm {
-  if (isLogical(schema)) return logicalForm(schema);
+function requiredForm(schema: Schema, options: AvroFormOptions): AvroForm {
+  if (isLogical(schema)) return options.logicalForm?.(schema) ?? logicalForm(schema);
   switch (schema.type) {
     case "array": {
-      const inner = avroForm(schema.valueSchema!, changesNames);
+      const inner = avroForm(schema.valueSchema!, options);
       return (value) => (Array.isArray(value) ? value.map(inner) : value);
     }
     case "map": {
-      const keyForm = avroForm(schema.keySchema!, changesNames);
-      const valueForm = avroForm(schema.valueSchema!, changesNames);
+      const keyForm = avroForm(schema.keySchema!, options);
+      const valueForm = avroForm(schema.valueSchema!, options);
       if (!isPlainMap(schema))
         return (value) =>
           [...(value as ReadonlyMap<unknown, unknown>)].map(([key, each]) => ({
@@ -53,11 +60,11 @@ function requiredForm(schema: Schema, changesNames: NameChange): AvroForm {
       };
     }
     case "struct": {
-      const names = avroFieldNames(schema, changesNames);
+      const names = avroFieldNames(schema, options.changesNames ?? false);
       const fields = schema.fields!.map(({ name, schema: own }, index) => ({
         name: names[index]!,
         find: fieldReader(name),
-        form: avroForm(own, changesNames),
+        form: avroForm(own, options),
       }));
       return (value) => {
         if (!isFields(value)) return value;

@@ -1,8 +1,10 @@
 // Writes the values of records into Avro container files.
-import type { Schema } from "@blumfeld/connect";
+import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { type AvroMappingOptions, avroForm, avroTextOf } from "@blumfeld/connect/avro";
+import { changedSchema, dayMs, isLogical, keepingNulls } from "@blumfeld/connect/data";
 import { type AvroCodec, parseAvro } from "@blumfeld/schemas";
 import { type AvroCompression, ContainerWriter } from "../../avro-container/index.ts";
+import { storedDecimal } from "./decimals.ts";
 import { type ObjectEncoder, type ObjectFormat, UnfitValue } from "./format.ts";
 
 /**
@@ -34,10 +36,37 @@ interface Prepared {
   readonly convert: (value: unknown) => unknown;
 }
 
+const stored = (schema: Schema) => storedDecimal(schema, 64, Number.POSITIVE_INFINITY);
+
+/** Refuses the values at which readers stop reading a file, or which they round. */
+function logicalForm(schema: Schema): ((value: unknown) => unknown) | null {
+  if (schema.name === logicalNames.time)
+    return (value) => {
+      const ms = (value as Date).getTime();
+      if (ms >= 0 && ms < dayMs) return ms;
+      throw new UnfitValue("has a Time of 24:00 or outside the day, which Avro cannot hold; cast the field to int32");
+    };
+  if (schema.name !== logicalNames.decimal) return null;
+  const { scale, unscaled } = stored(schema);
+  return (value) => new Decimal(unscaled(value), scale).toBytes();
+}
+
+/** Gives a decimal with a negative scale, which Avro does not have, the scale 0. */
+function withoutNegativeScale(part: Schema): Schema {
+  if (!isLogical(part) || part.name !== logicalNames.decimal || Number(part.parameters?.scale ?? 0) >= 0) return part;
+  const { precision, unscaled } = stored(part);
+  return {
+    ...part,
+    parameters: { ...part.parameters, scale: "0", "connect.decimal.precision": String(precision) },
+    ...(part.defaultValue instanceof Decimal && { defaultValue: new Decimal(unscaled(part.defaultValue), 0) }),
+  };
+}
+
 function prepare(schema: Schema): Prepared {
   try {
-    const text = avroTextOf(schema, avroMapping);
-    return { text, codec: parseAvro(text).codec({ logicalTypes: false }), convert: avroForm(schema, true) };
+    const text = avroTextOf(changedSchema(schema, withoutNegativeScale), avroMapping);
+    const convert = avroForm(keepingNulls(schema), { changesNames: true, logicalForm });
+    return { text, codec: parseAvro(text).codec({ logicalTypes: false }), convert };
   } catch (error) {
     throw new UnfitValue(`has a schema that Avro cannot hold: ${(error as Error).message}`);
   }

@@ -3,7 +3,15 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Schema } from "@blumfeld/connect";
-import { DataError, type JsonOptions, jsonWriter, perSchema, plainToJson, UnparsedJson } from "@blumfeld/connect/data";
+import {
+  DataError,
+  type JsonOptions,
+  jsonWriter,
+  keepingNulls,
+  perSchema,
+  plainToJson,
+  UnparsedJson,
+} from "@blumfeld/connect/data";
 import { type ObjectEncoder, type ObjectFormat, UnfitValue } from "./format.ts";
 import { PieceBuffer } from "./piece-buffer.ts";
 
@@ -20,7 +28,7 @@ export function jsonFormat(
   { extension, gzipLevel }: LineOptions,
   decimalFormat: JsonOptions["decimalFormat"],
 ): ObjectFormat {
-  const writers = perSchema((schema) => jsonWriter(schema, { decimalFormat, isNullReplaced: true }));
+  const writers = perSchema((schema) => jsonWriter(keepingNulls(schema), { decimalFormat, isNullReplaced: true }));
   const addLine: AddLine = (piece, value, schema) => {
     if (value instanceof UnparsedJson) {
       piece.addBytes(value.bytes, value.length);

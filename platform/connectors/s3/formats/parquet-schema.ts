@@ -1,8 +1,9 @@
 // Converts Connect's schemas to Parquet's, and the values to those that the Parquet library takes. Lists and maps have the three levels that Parquet's
 // specification asks for.
-import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
+import { logicalNames, type Schema } from "@blumfeld/connect";
 import { isLogical } from "@blumfeld/connect/data";
 import type { SchemaElement } from "hyparquet";
+import { storedDecimal } from "./decimals.ts";
 import { UnfitValue } from "./format.ts";
 
 /** The most digits of a decimal that readers of Parquet accept. They fit into 16 bytes. */
@@ -67,11 +68,7 @@ function elements(name: string, schema: Schema, isOptional: boolean): SchemaElem
 function columnOf(schema: Schema): Column {
   switch (isLogical(schema) ? schema.name : undefined) {
     case logicalNames.decimal: {
-      const precision = Math.min(
-        decimalDigitsMax,
-        Number(schema.parameters?.["connect.decimal.precision"] ?? decimalDigitsMax),
-      );
-      const scale = scaleOf(schema);
+      const { precision, scale } = storedDecimal(schema, decimalDigitsMax, decimalDigitsMax);
       return { type: "FIXED_LEN_BYTE_ARRAY", type_length: decimalBytes, converted_type: "DECIMAL", precision, scale };
     }
     case logicalNames.date:
@@ -87,11 +84,13 @@ function columnOf(schema: Schema): Column {
 
 type Convert = (value: unknown) => unknown;
 
-/** Returns the function that converts values of the schema. A null becomes the schema's default. */
+/** Returns the function that converts values of the schema. A null becomes the default only where it is not allowed. */
 export function parquetValues(schema: Schema): Convert {
   const convert = converterOf(schema);
   const absent =
-    schema.defaultValue === undefined || schema.defaultValue === null ? null : convert(schema.defaultValue);
+    schema.isOptional || schema.defaultValue === undefined || schema.defaultValue === null
+      ? null
+      : convert(schema.defaultValue);
   return (value) => {
     if (value !== null && value !== undefined) return convert(value);
     if (absent === null && !schema.isOptional)
@@ -100,17 +99,10 @@ export function parquetValues(schema: Schema): Convert {
   };
 }
 
-const unscaledMax = 10n ** BigInt(decimalDigitsMax);
-
 function converterOf(schema: Schema): Convert {
   switch (isLogical(schema) ? schema.name : undefined) {
     case logicalNames.decimal:
-      return (value) => {
-        const unscaled = unscaledValue(value, scaleOf(schema));
-        if (unscaled >= unscaledMax || unscaled <= -unscaledMax)
-          throw new UnfitValue(`has a Decimal of more than ${decimalDigitsMax} digits, the most that Parquet holds`);
-        return unscaled;
-      };
+      return storedDecimal(schema, decimalDigitsMax, decimalDigitsMax).unscaled;
     case logicalNames.time:
       return (value) => (value instanceof Date ? value.getTime() : value);
     case logicalNames.date:
@@ -134,7 +126,10 @@ function converterOf(schema: Schema): Convert {
       return (value) => (value as readonly unknown[]).map(convert);
     }
     case "map": {
-      const [convertKey, convert] = [parquetValues(schema.keySchema!), parquetValues(schema.valueSchema!)];
+      const [convertKey, convert] = [
+        parquetValues({ ...schema.keySchema!, isOptional: false }),
+        parquetValues(schema.valueSchema!),
+      ];
       return (value) =>
         [...(value as ReadonlyMap<unknown, unknown>)].map(([key, each]) => ({
           key: convertKey(key),
@@ -144,15 +139,4 @@ function converterOf(schema: Schema): Convert {
     default:
       return (value) => value;
   }
-}
-
-function scaleOf(schema: Schema): number {
-  return Number(schema.parameters?.scale ?? 0);
-}
-
-function unscaledValue(value: unknown, scale: number): bigint {
-  if (!(value instanceof Decimal)) throw new UnfitValue(`has a ${typeof value} where its schema has a Decimal`);
-  if (value.scale !== scale)
-    throw new UnfitValue(`has a Decimal with ${value.scale} digits after the point, and its schema has ${scale}`);
-  return value.unscaled;
 }
