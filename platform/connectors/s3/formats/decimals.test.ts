@@ -9,8 +9,9 @@ const currency = schemaOf("string", { isOptional: true, defaultValue: "EUR" });
 
 async function fileOf(format: ObjectFormat, precision: number, price: Decimal): Promise<Buffer> {
   const parameters = { "connect.decimal.precision": String(precision) };
-  const encoder = format.encoder(struct({ price: decimal(price.scale, { parameters }), currency }), "seed");
-  encoder.add({ price, currency: null });
+  const schema = struct({ price: decimal(price.scale, { parameters }), currency });
+  const encoder = format.encoder(schema, "seed");
+  encoder.add({ price, currency: null }, schema);
   return Buffer.concat(await encoder.finish());
 }
 
