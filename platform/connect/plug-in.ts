@@ -4,4 +4,5 @@ export * from "./api/index.ts";
 export type { ConnectPlugin } from "./api/plug-in.ts";
 export { DataError } from "./data/data-error.ts";
 export * from "./harness/index.ts";
+export { tlsOptions } from "./settings/tls-options.ts";
 export { type ConnectOptions, startConnect } from "./start-connect.ts";

@@ -26,6 +26,8 @@ export interface Service<D extends ServiceDefinitions = ServiceDefinitions> {
   readonly settings: D;
   /** The present name for each earlier name of a setting. Existing files still use the earlier ones. */
   readonly olderNames?: Readonly<Record<string, string>>;
+  /** The older settings for the host and the port of the listener. They apply if `listeners` is not set. */
+  readonly olderListener?: { readonly host: string; readonly port: string };
   /** The prefix of the settings for the service's Kafka clients, such as `kafkastore.`; empty if they have none. */
   readonly clusterPrefix: string;
   /**

@@ -100,7 +100,7 @@ export async function startService<D extends ServiceDefinitions>(
   const cluster: ClientOptions = { ...own, ...read.cluster, ...options.client };
   const ports = { clock: systemClock, timers: systemTimers, random: systemRandom, logger };
   const usualPort = usualPortOf(service, http);
-  const place = placeOf(usualPort, options);
+  const place = placeOf(usualPort, options, olderPlaceOf(service, settings.unknown));
   const listeners = listenersFrom(http, place, ports, service.protocol);
   const metrics = options.metrics ?? new MetricRegistry();
   const closers: (() => Promise<unknown> | unknown)[] = [];
@@ -240,17 +240,27 @@ function sourcesOf(prefix: string, options: ServiceOptions): SettingsSources {
  * The host and port to listen on. `isGiven`: whether they override the setting `listeners` from the file `propertiesFile`. They do if the caller has given
  * `host` or `port`, unless the option `properties` has `listeners` too.
  */
-function placeOf(usualPort: number, { beside, host, port, properties, propertiesFile }: ServiceOptions) {
+function placeOf(
+  usualPort: number,
+  { beside, host, port, properties, propertiesFile }: ServiceOptions,
+  older: Pick<ServiceOptions, "host" | "port">,
+) {
   if (beside !== undefined) {
     const [first = usualPort, ...otherPorts] = beside.ports.map((one) => (one === "usual" ? usualPort : one));
     return { host: beside.host, port: first, otherPorts, isGiven: false };
   }
   return {
     otherPorts: [],
-    host: host ?? (propertiesFile === undefined ? "127.0.0.1" : "0.0.0.0"),
-    port: port ?? usualPort,
+    host: host ?? older.host ?? (propertiesFile === undefined ? "127.0.0.1" : "0.0.0.0"),
+    port: port ?? older.port ?? usualPort,
     isGiven: (host !== undefined || port !== undefined) && properties?.listeners === undefined,
   };
+}
+
+/** Where the service's older settings say that it listens. Kubernetes may set the port's variable to a URL. */
+function olderPlaceOf({ olderListener }: Pick<Service, "olderListener">, given: ReadonlyMap<string, string>) {
+  const [host, port] = [olderListener?.host, olderListener?.port].map((name) => given.get(name ?? "")?.trim() ?? "");
+  return { host: host || undefined, port: /^\d+$/.test(port!) ? Number(port) : undefined };
 }
 
 /** The default port of a service. If the service speaks another protocol than HTTP, the port depends on whether there is a key for TLS. */

@@ -16,7 +16,8 @@
 // 2. Make each option a setting, or declare it in the table of settings with `...otherOptions({ … })` from
 //    core/settings/other-options.ts, as `renamed`, `refused`, `withoutEffect` or `readElsewhere`. Nothing else has to
 //    be called. A refused option lists the original's default as a harmless value. A service's `olderNames` count as
-//    renamed, and a setting whose text begins with "Accepted and without effect: " counts as without effect.
+//    renamed, its `partPrefixes` as read elsewhere, and a setting whose text begins
+//    with "Accepted and without effect: " counts as without effect.
 //
 // An option that bears on encryption or on which data is sent may not be without effect: make it work, or refuse it.
 import { readdirSync, readFileSync } from "node:fs";
@@ -71,8 +72,10 @@ const tables = new Map<string, Table>([
 ]);
 for (const { name, settings } of [...connectors, ...builtInPlugins]) tables.set(name.replace(/\$.*/, ""), settings);
 for (const row of serviceTable.filter(({ name }) => lists.has(`service:${name}`))) {
-  const { olderNames = {}, settings } = await row.load();
-  tables.set(`service:${row.name}`, { ...httpSettings, ...settings, ...otherOptions({ renamed: olderNames }) });
+  const { olderNames = {}, partPrefixes = [], settings } = await row.load();
+  const readElsewhere = Object.fromEntries(partPrefixes.map((prefix) => [`${prefix}*`, "a part of the service"]));
+  const declared = otherOptions({ renamed: olderNames, readElsewhere });
+  tables.set(`service:${row.name}`, { ...declared, ...httpSettings, ...settings });
 }
 
 test("each list belongs to a component", () => {

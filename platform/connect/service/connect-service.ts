@@ -44,6 +44,7 @@ export function connectServiceWith(
       ...["producer.", "consumer.", "admin."],
       ...["config.storage.", "offset.storage.", "status.storage."],
     ],
+    olderListener: { host: "rest.host.name", port: "rest.port" },
     listenerPrefix: "listeners.https.",
     groupSetting: "group.id",
     environmentPrefix: "CONNECT_",

@@ -13,8 +13,10 @@ import {
   low,
   medium,
   oneOf,
+  otherOptions,
   short,
   string,
+  type Validator,
 } from "@blumfeld/core/model/settings";
 import { defineServiceSettings, setting } from "@blumfeld/service";
 import { signatureAlgorithms } from "../rest/session-signature.ts";
@@ -23,6 +25,16 @@ import { runtimeSettings } from "../settings/runtime-settings.ts";
 const needless = "Accepted and without effect: this program has no such part.";
 const json = "org.apache.kafka.connect.json.JsonConverter";
 const intMax = 0x7fff_ffff;
+const internalJson = "remove it: the worker's own topics always hold JSON without schemas";
+
+const withoutLogin: Validator = {
+  text: "",
+  meaning: "",
+  check: (classes) =>
+    (classes as readonly string[]).some((name) => /auth|security/i.test(name))
+      ? { complaint: "would check logins, and is not loaded", nextStep: "set authentication.method=BASIC instead" }
+      : null,
+};
 
 export const connectSettings = defineServiceSettings({
   ...runtimeSettings,
@@ -117,9 +129,21 @@ export const connectSettings = defineServiceSettings({
   "metrics.sample.window.ms": setting(long(30_000, low), needless),
   "plugin.discovery": setting(string("hybrid_warn", low), needless),
   "response.http.headers.config": setting(string("", low), needless),
-  "rest.extension.classes": setting(list([], low), needless),
+  "rest.extension.classes": setting(
+    list([], low, withoutLogin),
+    "Java's extensions are not loaded. One that checks logins is refused: use `authentication.method`.",
+  ),
   "value.converter.plugin.version": setting(string(null, low), needless),
   "worker.sync.timeout.ms": setting(int(3_000, medium), needless),
   "worker.unsync.backoff.ms": setting(int(300_000, medium), needless),
+  ...otherOptions({
+    refused: {
+      "internal.key.converter": [internalJson, "JsonConverter"],
+      "internal.value.converter": [internalJson, "JsonConverter"],
+      "internal.*.converter.schemas.enable": [internalJson, "false"],
+    },
+    readElsewhere: { "rest.host.name": "placeOf", "rest.port": "placeOf" },
+    withoutEffect: { "auto.include.jmx.reporter": "metrics are served over HTTP" },
+  }),
 });
 export type ConnectSettings = typeof connectSettings;

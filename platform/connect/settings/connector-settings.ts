@@ -14,6 +14,7 @@ import {
   medium,
   oneOf,
   oneOfAnyCase,
+  otherOptions,
   required,
   short,
   string,
@@ -91,7 +92,7 @@ const commonSettings = definePluginSettings({
   ),
   "key.converter.plugin.version": pluginSetting(
     string(null, low),
-    "Accepted and ignored.",
+    "Accepted and ignored: this worker has one version of each plug-in.",
     common("Key converter version", "SHORT"),
   ),
   "value.converter": pluginSetting(
@@ -101,7 +102,7 @@ const commonSettings = definePluginSettings({
   ),
   "value.converter.plugin.version": pluginSetting(
     string(null, low),
-    "Accepted and ignored.",
+    "Accepted and ignored: this worker has one version of each plug-in.",
     common("Value converter version", "SHORT"),
   ),
   "header.converter": pluginSetting(
@@ -111,7 +112,7 @@ const commonSettings = definePluginSettings({
   ),
   "header.converter.plugin.version": pluginSetting(
     string(null, low),
-    "Accepted and ignored.",
+    "Accepted and ignored: this worker has one version of each plug-in.",
     common("Header converter version", "SHORT"),
   ),
   transforms: pluginSetting(list([], low, distinct), "Names for the transforms, in their order.", {
@@ -154,6 +155,14 @@ const commonSettings = definePluginSettings({
     "Whether these log lines say which record it was: topic, partition, offset and timestamp.",
     errors("Log Error Details", "SHORT"),
   ),
+  ...otherOptions({
+    readElsewhere: {
+      "*.converter.*": "recordConverters",
+      "transforms.*": "transformSteps",
+      "predicates.*": "transformSteps",
+      "*.override.*": "clientSettings",
+    },
+  }),
 });
 
 /** The settings of every source connector. The settings of a topic creation group have the prefix `topic.creation.GROUP.` and are declared separately. */
@@ -189,6 +198,7 @@ export const sourceConnectorSettings = definePluginSettings({
     width: "LONG",
   }),
   ...restartSettings,
+  ...otherOptions({ readElsewhere: { "topic.creation.*": "topicCreationSettings" } }),
 });
 
 /** The settings of every sink connector. */

@@ -80,3 +80,25 @@ describe("a configuration with placeholders", () => {
     expect(errors).toEqual([expect.stringMatching(/^batch\.size has .* does not contain this key/)]);
   });
 });
+
+test("refused options of a connector and of its converter are named with their prefixes", async () => {
+  const { configs } = await validateConfig(
+    table,
+    {},
+    {
+      name: "hook",
+      "connector.class": "HttpSink",
+      topics: "orders",
+      "http.api.url": "http://127.0.0.1:1",
+      "http.proxy.host": "secret",
+      "value.converter": "AvroConverter",
+      "value.converter.schema.registry.url": "http://127.0.0.1:1",
+      "value.converter.rule.executors": "secret",
+    },
+  );
+  expect(configs.flatMap(({ value }) => value.errors)).toEqual([
+    expect.stringMatching(/^http\.proxy\.host is not supported; /),
+    expect.stringMatching(/^value\.converter\.rule\.executors is not supported; /),
+  ]);
+  expect(JSON.stringify(configs.map(({ value }) => [value.value, value.errors]))).not.toContain('"secret"');
+});

@@ -125,9 +125,13 @@ function checkSteps(check: ConfigCheck, table: PluginTable, list: keyof typeof s
         displayName: `${title} type for ${name}`,
         width: "LONG",
       }),
-      "plugin.version": pluginSetting(string(null, low), "Accepted and ignored.", {
-        displayName: `${title} version for ${name}`,
-      }),
+      "plugin.version": pluginSetting(
+        string(null, low),
+        "Accepted and ignored: this worker has one version of each plug-in.",
+        {
+          displayName: `${title} version for ${name}`,
+        },
+      ),
     });
     const display = { prefix, group: `${group}: ${name}`, recommended: { type: namesOf(table, role) } };
     const isValid = check.add({ ...own, ...plugin?.settings }, display);

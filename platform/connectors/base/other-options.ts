@@ -1,7 +1,7 @@
 // Options that the original Java connectors have and this project's connectors do not have. An option that changes nothing here is accepted. One that would
 // change what happens to the records is refused, because the connector would otherwise do something else than the configuration says.
 import { type Config, type ConfigProblem, type PluginSetting, pluginSetting } from "@blumfeld/connect";
-import { low, string } from "@blumfeld/core/settings";
+import { low, otherOptions, string } from "@blumfeld/core/settings";
 
 /** Makes settings that are accepted and without effect. `reasons` says for each why it has none. */
 export function needlessSettings<const Name extends string>(
@@ -34,8 +34,11 @@ const encryption = "decrypt the fields before they get here, or remove it";
 export const confluentOptions: RefusedOptions = { "csfle.enabled": [encryption, "false"] };
 
 /** Settings with which Confluent's paid connectors look for their licence. */
-export const licenceSettings = needlessSettings({
-  "confluent.license": "no licence is needed",
-  "confluent.topic.bootstrap.servers": "no licence is needed",
-  "confluent.topic.replication.factor": "no licence is needed",
-});
+export const licenceSettings = {
+  ...needlessSettings({
+    "confluent.license": "no licence is needed",
+    "confluent.topic.bootstrap.servers": "no licence is needed",
+    "confluent.topic.replication.factor": "no licence is needed",
+  }),
+  ...otherOptions({ withoutEffect: { "confluent.topic*": "no licence is needed, so no client connects for one" } }),
+};

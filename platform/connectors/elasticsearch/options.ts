@@ -162,7 +162,7 @@ function commonOptions(own: CommonSettings, config: Config, isCompressed: boolea
     connection: {
       urls,
       authorization: apiKey === null ? basic : `ApiKey ${apiKey}`,
-      tls: tlsFrom(config, tlsPrefix),
+      tls: tlsFrom(config, tlsPrefix) ?? tlsFrom(config, "connection."),
       isCompressed,
       connectMsMax: own.get("connection.timeout.ms"),
       silentMsMax: own.get("read.timeout.ms"),
@@ -206,7 +206,11 @@ export function problemsOf(own: CommonSettings, config: Config): ConfigProblem[]
   const add = (name: string, message: string): void => void problems.push({ name, message: `${name}${message}` });
   for (const text of own.get("connection.url")) {
     try {
-      addressOf(text);
+      if (addressOf(text).protocol !== "https:" && config["elastic.security.protocol"]?.trim().toUpperCase() === "SSL")
+        add(
+          "elastic.security.protocol",
+          "=SSL asks for TLS, and connection.url does not; begin each address with https://",
+        );
     } catch {
       add(
         "connection.url",
@@ -224,7 +228,7 @@ export function problemsOf(own: CommonSettings, config: Config): ConfigProblem[]
     );
   if (user && apiKey) add("connection.api.key", " is set beside connection.username; remove one of the two");
   try {
-    tlsFrom(config, tlsPrefix);
+    for (const prefix of [tlsPrefix, "connection."]) tlsFrom(config, prefix);
   } catch (error) {
     add(`${tlsPrefix}ssl`, `: ${(error as Error).message}`);
   }

@@ -1,6 +1,6 @@
 // The settings of the Elasticsearch sink and the OpenSearch sink, with the names and defaults of the Java connectors that they replace. `options.ts` converts
 // the settings of both sinks to one form.
-import { definePluginSettings, pluginSetting } from "@blumfeld/connect";
+import { definePluginSettings, pluginSetting, tlsOptions } from "@blumfeld/connect";
 import {
   atLeast,
   between,
@@ -17,6 +17,7 @@ import {
   string,
 } from "@blumfeld/core/settings";
 import { needlessSettings } from "../base/other-options.ts";
+import { otherElasticsearchOptions, otherOpenSearchOptions } from "./other-options.ts";
 
 const connection = { group: "Connection" };
 const requests = { group: "Requests" };
@@ -118,7 +119,7 @@ export const elasticsearchSettings = definePluginSettings({
   "connection.compression": pluginSetting(bool(false, low), "Whether to compress requests with gzip.", connection),
   "elastic.security.protocol": pluginSetting(
     string("PLAINTEXT", medium, oneOfAnyCase("PLAINTEXT", "SSL")),
-    "`SSL`: use the settings `elastic.https.ssl.…`, which have the names and meanings of Kafka's `ssl.…`. An address that begins with `https` always uses TLS.",
+    "`SSL`: use the settings `elastic.https.ssl.…`, which have the names and meanings of Kafka's `ssl.…`. It needs addresses that begin with `https`, which always use TLS.",
     connection,
   ),
   "bulk.size.bytes": pluginSetting(
@@ -198,6 +199,8 @@ export const elasticsearchSettings = definePluginSettings({
     "type.name": "Elasticsearch 7 and later have no types",
     "auto.create.indices.at.start": "an index is created before its first document",
   }),
+  ...tlsOptions(tlsPrefix),
+  ...otherElasticsearchOptions,
 });
 
 export const openSearchSettings = definePluginSettings({
@@ -242,4 +245,7 @@ export const openSearchSettings = definePluginSettings({
     "behavior.on.version.conflict":
       "a conflict means that the index has a newer version of the document, which stays there",
   }),
+  ...tlsOptions(tlsPrefix),
+  ...tlsOptions("connection."),
+  ...otherOpenSearchOptions,
 });

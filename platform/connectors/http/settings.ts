@@ -1,11 +1,11 @@
 // The settings of the HTTP sink. Names, defaults and meanings are those of Confluent's HTTP sink connector.
 import {
-  type Config,
   type ConfigProblem,
   definePluginSettings,
   type PluginSetting,
   pluginSetting,
   type SettingsOf,
+  tlsOptions,
 } from "@blumfeld/connect";
 import {
   atLeast,
@@ -16,17 +16,12 @@ import {
   low,
   medium,
   oneOfAnyCase,
+  otherOptions,
   password,
   required,
   string,
 } from "@blumfeld/core/settings";
-import {
-  confluentOptions,
-  licenceSettings,
-  needlessSettings,
-  type RefusedOptions,
-  refusedOptionProblems,
-} from "../base/other-options.ts";
+import { confluentOptions, licenceSettings, needlessSettings } from "../base/other-options.ts";
 import { parseStatusCodes } from "./status-codes.ts";
 import { checkTemplate } from "./template.ts";
 
@@ -185,11 +180,39 @@ export const httpSettings = definePluginSettings({
     "What stands between patterns, and between replacements.",
     "Regex separator",
   ),
+  "ssl.enabled": connection(
+    string(null, low),
+    "true: an http.api.url that does not begin with https is refused.",
+    "Enable SSL",
+  ),
   ...licenceSettings,
   ...needlessSettings({
-    "ssl.enabled": "the URL says whether the connection is encrypted",
     "report.errors.as": "answers are not written to topics",
     ...reporterReasons(),
+  }),
+  ...tlsOptions("https."),
+  ...otherOptions({
+    renamed: { "https.ssl.enabled": "ssl.enabled" },
+    refused: {
+      ...confluentOptions,
+      "http.proxy.host": ["remove it if the worker reaches the server directly, or let http.api.url lead to a gateway"],
+      "oauth2.jwt.enabled": ["use oauth2.client.id with oauth2.client.secret", "false"],
+      "oauth2.jwt.keystore.*": [
+        "use oauth2.client.id with oauth2.client.secret",
+        (_, other) => other("oauth2.jwt.enabled").toLowerCase() !== "true",
+      ],
+      "https.host.verifier.enabled": [
+        "write https.ssl.endpoint.identification.algorithm with an empty value to accept any host name",
+        "true",
+      ],
+      "https.ssl.keystorefile": ["name a file in https.ssl.keystore.location"],
+      "https.ssl.truststorefile": ["name a file in https.ssl.truststore.location"],
+    },
+    withoutEffect: {
+      "http.proxy.*": "it is for http.proxy.host, which is refused",
+      "oauth2.jwt.*": "it is for oauth2.jwt.enabled=true, which is refused",
+      "reporter.*": "responses are not written to topics",
+    },
   }),
 });
 export type HttpSettings = SettingsOf<typeof httpSettings>;
@@ -200,19 +223,14 @@ const neededFor: Readonly<Record<string, readonly (keyof typeof httpSettings)[]>
   OAUTH2: ["oauth2.token.url", "oauth2.client.id", "oauth2.client.secret"],
 };
 
-const refused: RefusedOptions = {
-  ...confluentOptions,
-  "http.proxy.host": ["remove it if the worker reaches the server directly, or let http.api.url lead to a gateway"],
-  "oauth2.jwt.enabled": ["use oauth2.client.id with oauth2.client.secret", "false"],
-  "https.host.verifier.enabled": [
-    "write https.ssl.endpoint.identification.algorithm with an empty value to accept any host name",
-    "true",
-  ],
-};
-
 /** Finds mistakes that involve several settings, which the definition of a single setting cannot check. Sends no request. */
-export function httpProblems(settings: HttpSettings, config: Config): ConfigProblem[] {
-  const problems = refusedOptionProblems(config, refused);
+export function httpProblems(settings: HttpSettings): ConfigProblem[] {
+  const problems: ConfigProblem[] = [];
+  if (settings.get("ssl.enabled")?.toLowerCase() === "true" && !/^https:/i.test(settings.get("http.api.url")))
+    problems.push({
+      name: "ssl.enabled",
+      message: "ssl.enabled=true asks for TLS, and http.api.url does not; begin the URL with https://",
+    });
   const url = checkTemplate(settings.get("http.api.url"));
   if (url !== null) problems.push({ name: "http.api.url", message: `http.api.url ${url}` });
   const codes = settings.get("retry.on.status.codes");

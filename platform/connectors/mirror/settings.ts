@@ -20,11 +20,12 @@ import {
   low,
   nonEmptyString,
   oneOf,
+  otherOptions,
   required,
   short,
   string,
 } from "@blumfeld/core/settings";
-import { needlessSettings, type RefusedOptions, refusedOptionProblems } from "../base/other-options.ts";
+import { needlessSettings } from "../base/other-options.ts";
 import { clientProblems } from "./clients.ts";
 import { nameFilter } from "./name-filter.ts";
 
@@ -79,15 +80,24 @@ const commonSettings = definePluginSettings({
     "metric.reporters": "the worker's own metrics show the mirror",
     "metric.names.formats": "the worker's own metrics show the mirror",
   }),
+  ...otherOptions({
+    refused: {
+      "forwarding.admin.class": [
+        "create the target's topics yourself if the mirror must not, and remove it",
+        "forwardingadmin",
+      ],
+      "use.defaults.from": ["set the source's defaults on the target's brokers, and remove it", "target"],
+    },
+    readElsewhere: Object.fromEntries(
+      ["source.*", "target.*", "producer.*", "consumer.*", "admin.*"].map((name) => [name, "clientSettings"]),
+    ),
+    withoutEffect: {
+      "add.source.alias.to.metrics": "the worker's own metrics show the mirror",
+      "auto.include.jmx.reporter": "the worker's own metrics show the mirror",
+      "use.incremental.alter.configs": "only the settings that differ are changed",
+    },
+  }),
 });
-
-const refused: RefusedOptions = {
-  "forwarding.admin.class": [
-    "create the target's topics yourself if the mirror must not, and remove it",
-    "forwardingadmin",
-  ],
-  "use.defaults.from": ["set the source's defaults on the target's brokers, and remove it", "target"],
-};
 
 const topicChoice = definePluginSettings({
   topics: topics(list([".*"], high), "Patterns for the topics to mirror."),
@@ -96,6 +106,7 @@ const topicChoice = definePluginSettings({
     "Patterns for the topics to leave out.",
   ),
   "topic.filter.class": topics(knownClass("DefaultTopicFilter"), "What reads the two settings above."),
+  ...otherOptions({ renamed: { "topics.blacklist": "topics.exclude" } }),
 });
 
 const syncsPlace = definePluginSettings({
@@ -144,6 +155,7 @@ export const sourceSettings = definePluginSettings({
   "offset-syncs.topic.replication.factor": offsets(short(3, low), "The copies of the topic of offset syncs."),
   "offset.lag.max": offsets(long(100, low, atLeast(0)), "How many records there may be between two offset syncs."),
   "consumer.poll.timeout.ms": offsets(long(1000, low, atLeast(0)), "The longest wait for new records, up to a second."),
+  ...otherOptions({ renamed: { "config.properties.blacklist": "config.properties.exclude" } }),
 });
 
 export const checkpointSettings = definePluginSettings({
@@ -166,7 +178,11 @@ export const checkpointSettings = definePluginSettings({
     "Whether groups also get their offsets at the target, while they have no members there.",
   ),
   "sync.group.offsets.interval.seconds": offsets(long(60, low, atLeast(1)), "How often."),
-  "consumer.poll.timeout.ms": offsets(long(1000, low, atLeast(0)), "Accepted and ignored."),
+  "consumer.poll.timeout.ms": offsets(
+    long(1000, low, atLeast(0)),
+    "Accepted and without effect: offset syncs are read as they arrive.",
+  ),
+  ...otherOptions({ renamed: { "groups.blacklist": "groups.exclude" } }),
 });
 
 export const heartbeatSettings = definePluginSettings({
@@ -187,7 +203,7 @@ const patternSettings = ["topics", "topics.exclude", "groups", "groups.exclude",
 
 /** Finds wrong patterns, clusters that have the same name, and wrong settings of Kafka's clients. Connects to nothing. */
 export function mirrorProblems(settings: CommonSettings, config: Config): ConfigProblem[] {
-  const problems = refusedOptionProblems(config, refused);
+  const problems: ConfigProblem[] = [];
   for (const name of patternSettings.filter((each) => each in settings.definitions)) {
     try {
       nameFilter(settings.get(name as never) as readonly string[], []);

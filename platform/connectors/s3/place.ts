@@ -9,16 +9,15 @@ import {
   pluginSetting,
   type SettingsOf,
 } from "@blumfeld/connect";
-import { bool, high, int, low, medium, password, required, string } from "@blumfeld/core/settings";
+import { bool, high, int, low, medium, otherOptions, password, required, string } from "@blumfeld/core/settings";
 import type { S3Place } from "@blumfeld/host/remote";
-import {
-  confluentOptions,
-  needlessSettings,
-  type RefusedOptions,
-  refusedOptionProblems,
-} from "../base/other-options.ts";
+import { confluentOptions, needlessSettings } from "../base/other-options.ts";
 
 const group = { group: "S3" };
+
+const direct = "remove it if the worker reaches the bucket directly, or let store.url lead to a gateway";
+const otherRole =
+  "let the worker's profile assume the role, and set s3.credentials.provider.class=DefaultAWSCredentialsProviderChain";
 
 export const placeSettings = definePluginSettings({
   "s3.bucket.name": pluginSetting(string(required, high), "The bucket.", group),
@@ -54,22 +53,25 @@ export const placeSettings = definePluginSettings({
     "s3.http.send.expect.continue": "uploads never wait for the server's permission",
     "schema.cache.size": "schemas are kept as long as they are used",
   }),
+  ...otherOptions({
+    refused: {
+      ...confluentOptions,
+      "s3.proxy.url": [direct],
+      "s3.wan.mode": [
+        "set store.url=https://s3-accelerate.amazonaws.com and s3.path.style.access.enabled=false instead",
+        "false",
+      ],
+      "s3.sse.customer.key": ["let the bucket encrypt its objects, or use s3.ssea.name=aws:kms with s3.sse.kms.key.id"],
+      "sts.role.arn": [otherRole],
+      "s3.credentials.provider.*": [otherRole],
+    },
+    withoutEffect: {
+      "s3.proxy.*": "it is for s3.proxy.url, which is refused",
+      "sts.role.*": "it is for sts.role.arn, which is refused",
+      "schemas.cache.config": "schemas are kept as long as they are used",
+    },
+  }),
 });
-
-const direct = "remove it if the worker reaches the bucket directly, or let store.url lead to a gateway";
-const otherRole =
-  "let the worker's profile assume the role, and set s3.credentials.provider.class=DefaultAWSCredentialsProviderChain";
-const refused: RefusedOptions = {
-  ...confluentOptions,
-  "s3.proxy.url": [direct],
-  "s3.wan.mode": [
-    "set store.url=https://s3-accelerate.amazonaws.com and s3.path.style.access.enabled=false instead",
-    "false",
-  ],
-  "s3.sse.customer.key": ["let the bucket encrypt its objects, or use s3.ssea.name=aws:kms with s3.sse.kms.key.id"],
-  "sts.role.arn": [otherRole],
-  "s3.credentials.provider.sts.role.arn": [otherRole],
-};
 
 type PlaceSettings = SettingsOf<typeof placeSettings>;
 
@@ -115,7 +117,7 @@ function isLookupWanted(own: PlaceSettings): boolean {
 }
 
 export function placeProblems(own: PlaceSettings, config: Config): ConfigProblem[] {
-  const problems = refusedOptionProblems(config, refused);
+  const problems: ConfigProblem[] = [];
   const add = (name: string, text: string): void => void problems.push({ name, message: `${name}${text}` });
   const provider = own.get("s3.credentials.provider.class");
   if (provider !== null && provider !== "" && !isLookupWanted(own) && !environmentClass.test(provider))

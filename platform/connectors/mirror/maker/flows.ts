@@ -6,7 +6,7 @@
 //   east->west.enabled = true                a setting of this flow's connectors
 //   topics = orders.*                        a setting of all connectors
 import { type Config, sourceConnectorSettings } from "@blumfeld/connect";
-import { problem, type SettingProblem, SettingsRefused } from "@blumfeld/core/settings";
+import { optionRulesOf, problem, type SettingProblem, SettingsRefused } from "@blumfeld/core/settings";
 import { mirrorCheckpoint, mirrorHeartbeat, mirrorSource } from "../index.ts";
 
 export interface MirrorFlow {
@@ -31,7 +31,7 @@ const connectors = [mirrorSource, mirrorCheckpoint, mirrorHeartbeat];
  */
 const commonNames = new Set(
   [sourceConnectorSettings, ...connectors.map(({ settings }) => settings)]
-    .flatMap((settings) => Object.keys(settings))
+    .flatMap((settings) => [...Object.keys(settings), ...optionRulesOf(settings).map(({ name }) => name)])
     .filter((name) => name !== "name" && name !== "connector.class"),
 );
 /** Matches the settings that apply to the clients of all clusters if they are written without a prefix. */

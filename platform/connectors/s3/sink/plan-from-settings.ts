@@ -3,7 +3,6 @@ import type { Config, ConfigProblem, SettingsOf } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
 import type { Logger } from "@blumfeld/core/base";
 import type { AvroCompression } from "../../avro-container/index.ts";
-import { type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
 import type { ObjectFormat } from "../formats/format.ts";
 import { bytesFormat, jsonFormat } from "../formats/lines.ts";
 import { type ParquetCompression, parquetFormat } from "../formats/parquet.ts";
@@ -122,19 +121,8 @@ async function formatFrom(name: string, own: SinkSettings): Promise<ObjectFormat
   }
 }
 
-const refused: RefusedOptions = {
-  "s3.schema.partition.affix.type": [
-    "put the schema's name into a field, and name that in partition.field.name",
-    "none",
-  ],
-  "rotate.file.on.partition.change": ["all objects of a Kafka partition are complete together; remove it", "false"],
-  "format.json.schema.enable": ["use format.class=AvroFormat to keep the schemas", "false"],
-  "report.null.values.to.dlq": ["use behavior.on.null.values=fail with errors.tolerance=all", "false"],
-  "hive.integration": ["let Hive read the folders as an external table", "false"],
-};
-
 export function sinkProblems(own: SinkSettings, config: Config): ConfigProblem[] {
-  const problems = [...placeProblems(own, config), ...refusedOptionProblems(config, refused)];
+  const problems = placeProblems(own, config);
   const add = (name: string, text: string): void => void problems.push({ name, message: `${name}${text}` });
   for (const pair of own.get("s3.object.tagging.key.value.pairs"))
     if (!/^[^:]+:/.test(pair))

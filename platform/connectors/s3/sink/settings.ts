@@ -13,6 +13,7 @@ import {
   medium,
   oneOf,
   oneOfAnyCase,
+  otherOptions,
   required,
   string,
 } from "@blumfeld/core/settings";
@@ -199,5 +200,20 @@ export const sinkSettings = definePluginSettings({
     "enhanced.avro.schema.support": "Avro's schemas always keep enums and namespaces",
     "allow.optional.map.keys": "keys of maps may always be optional",
     "schema.generator.class": "this is for Hive only",
+  }),
+  ...otherOptions({
+    refused: {
+      "s3.schema.partition.affix.type": [
+        "put the schema's name into a field, and name that in partition.field.name",
+        "none",
+      ],
+      "rotate.file.on.partition.change": ["all objects of a Kafka partition are complete together; remove it", "false"],
+      "format.json.schema.enable": ["use format.class=AvroFormat to keep the schemas", "false"],
+      "report.null.values.to.dlq": ["use behavior.on.null.values=fail with errors.tolerance=all", "false"],
+      "hive.integration": ["let Hive read the folders as an external table", "false"],
+    },
+    withoutEffect: {
+      "hive.*": "it is for hive.integration=true, which is refused",
+    },
   }),
 });

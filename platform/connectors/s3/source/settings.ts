@@ -10,6 +10,7 @@ import {
   low,
   medium,
   oneOfAnyCase,
+  otherOptions,
   required,
   string,
 } from "@blumfeld/core/settings";
@@ -63,6 +64,22 @@ export const sourceSettings = definePluginSettings({
     timezone: "objects are found in any folders",
     locale: "objects are found in any folders",
     "parse.error.topic.prefix": "an object that cannot be read fails the task",
+  }),
+  ...otherOptions({
+    refused: {
+      "behavior.on.error": ["move objects that cannot be read out of topics.dir, and remove it", "fail"],
+      "file.discovery.starting.timestamp": ["choose the objects by their keys in topic.regex.list", "0"],
+      "format.json.schema.enable": ["use format.class=AvroFormat to keep the schemas", "false"],
+      "s3.ssea.name": ["remove it: the server decrypts what it has encrypted", "AES256", "aws:kms"],
+    },
+    withoutEffect: {
+      "storage.class": "objects are always in S3",
+      "partition.duration.ms": "objects are found in any folders",
+      "timestamp.*": "objects are found in any folders",
+      "filename.offset.zero.pad.width": "offsets of any width are read",
+      "connect.meta.data": "Connect's properties in Avro's schemas are always read",
+      "enhanced.avro.schema.support": "Avro's schemas always keep enums and namespaces",
+    },
   }),
 });
 

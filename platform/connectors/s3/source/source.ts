@@ -1,6 +1,5 @@
 // The S3 source: its settings, and how the objects are divided among its tasks.
 import { type Config, type ConfigProblem, defineSource, javaRegExp, type SettingsOf } from "@blumfeld/connect";
-import { type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
 import { placeFrom as bucketFrom, placeProblems } from "../place.ts";
 import { readerFor, type SourceFormat, sourceFormats } from "./formats.ts";
 import { backupNames, genericNames, type ObjectNames } from "./object-names.ts";
@@ -87,13 +86,8 @@ function topicAndKeys(entry: string): readonly [string, RegExp] {
   return [topic, javaRegExp(expression!, { isWhole: true })];
 }
 
-const refused: RefusedOptions = {
-  "behavior.on.error": ["move objects that cannot be read out of topics.dir, and remove it", "fail"],
-  "file.discovery.starting.timestamp": ["choose the objects by their keys in topic.regex.list", "0"],
-};
-
 function problemsOf(own: SourceSettings, config: Config): ConfigProblem[] {
-  const problems = [...placeProblems(own, config), ...refusedOptionProblems(config, refused)];
+  const problems = placeProblems(own, config);
   const add = (name: string, text: string): void => void problems.push({ name, message: `${name}${text}` });
   if (!sourceFormats.includes(formatOf(own)))
     add("format.class", `=${own.get("format.class")} cannot be read; use one of ${sourceFormats.join(", ")}`);
