@@ -63,6 +63,7 @@ export const jsonConverter = defineConverter({
     const options: JsonOptions = {
       decimalFormat: given.get("decimal.format").toUpperCase() === "NUMERIC" ? "NUMERIC" : "BASE64",
       isNullReplaced: given.get("replace.null.with.default"),
+      keepsCapturedNulls: !given.isGiven("replace.null.with.default"),
     };
     if (!given.get("schemas.enable")) return withoutSchemas(options);
     const content = given.get("schema.content");

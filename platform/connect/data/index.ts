@@ -1,5 +1,5 @@
 // For connectors that convert data themselves: functions and types for Connect's data. Those for schemas are in the package's main entry.
-export { changedSchema, keepingNulls } from "./changed-schema.ts";
+export { changedSchema, isCaptured, keepingNulls } from "./changed-schema.ts";
 export { isLogical } from "./check-value.ts";
 export { DataError } from "./data-error.ts";
 export { dayMs } from "./day.ts";

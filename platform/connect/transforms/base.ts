@@ -4,6 +4,7 @@ import { builtInVersion } from "../api/built-in-version.ts";
 import type { SchemaAndValue, Transform, TransformFunction } from "../api/conversion.ts";
 import type { ConnectRecord } from "../api/record.ts";
 import { type PluginSettings, pluginSetting, type SettingsOf } from "../api/settings.ts";
+import { isCaptured } from "../data/changed-schema.ts";
 import { DataError, typeOfValue } from "../data/data-error.ts";
 import { type Fields, fieldReader, isFields } from "../data/fields.ts";
 import type { Field, Schema } from "../data/schema.ts";
@@ -57,6 +58,18 @@ export const nullReplaced = pluginSetting(
   bool(true, medium),
   "Whether a field that is null gets the default of its schema when the transform copies it.",
 );
+
+/**
+ * Returns the function that says whether the nulls in a struct get their fields' defaults. The rows of change data
+ * capture keep their nulls unless the user has set `replace.null.with.default`.
+ */
+export function nullRule(given: {
+  get(name: "replace.null.with.default"): boolean;
+  isGiven(name: string): boolean;
+}): (struct: Schema) => boolean {
+  const name = "replace.null.with.default";
+  return (struct) => given.get(name) && (given.isGiven(name) || !isCaptured(struct));
+}
 
 /** The value as fields: a struct, or a map without a schema. Throws a DataError for everything else. */
 export function fieldsIn({ schema, value }: SchemaAndValue, purpose: string): Readonly<Fields> {

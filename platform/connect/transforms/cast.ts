@@ -4,7 +4,7 @@ import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import { type Field, type Schema, schemaOf } from "../data/schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, structLike } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule, structLike } from "./base.ts";
 import { type CastType, castTypes, castValue } from "./cast-value.ts";
 
 const specValidator: Validator = {
@@ -38,7 +38,7 @@ const settings = definePluginSettings({
 const purpose = "casting fields";
 
 export const cast = forKeyAndValue("Cast", settings, (given) => {
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const types = new Map<string, CastType>();
   let whole: CastType | null = null;
   for (const item of given.get("spec")) {
@@ -54,7 +54,7 @@ export const cast = forKeyAndValue("Cast", settings, (given) => {
       return { schema: schema === null ? null : schemaAs(schema), value: castValue(schema, value, target) };
     };
   }
-  const planOf = perSchema((schema) => structPlan(schema, types, isNullReplaced));
+  const planOf = perSchema((schema) => structPlan(schema, types, replacesNulls(schema)));
   return (data) => {
     const { schema, value } = data;
     if (value === null) return null;

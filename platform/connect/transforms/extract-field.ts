@@ -5,7 +5,7 @@ import { DataError } from "../data/data-error.ts";
 import type { Fields } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import type { Schema } from "../data/schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullRule } from "./base.ts";
 import { parseFieldPath, valueAt } from "./field-path.ts";
 
 const settings = definePluginSettings({
@@ -25,7 +25,7 @@ const purpose = "extracting a field";
 export const extractField = forKeyAndValue("ExtractField", settings, (given) => {
   const version = given.get("field.syntax.version").toUpperCase() as "V1" | "V2";
   const path = parseFieldPath(given.get("field"), version);
-  const planOf = perSchema((schema) => planFor(schema, path, given.get("replace.null.with.default")));
+  const planOf = perSchema((schema) => planFor(schema, path, nullRule(given)(schema)));
   return (data) => {
     const { schema, value } = data;
     if (schema === null) return value === null ? null : { schema, value: valueAt(fieldsIn(data, purpose), path) };

@@ -1,6 +1,7 @@
 // Flatten: moves the fields of nested structs into the outermost struct. They get names such as `address.city`.
 import { medium, string } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
+import { isCaptured } from "../data/changed-schema.ts";
 import { DataError, typeOfValue } from "../data/data-error.ts";
 import { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldOf, isFields, setField } from "../data/fields.ts";
@@ -25,7 +26,8 @@ export const flatten = forKeyAndValue("Flatten", settings, (given) => {
   const delimiter = given.get("delimiter");
   const planOf = perSchema((schema) => {
     const fields = fieldsOfSchema(schema, purpose);
-    const leaves = leavesOf(fields, "", { delimiter, isOptional: schema.isOptional, defaults: null, depth: 0 });
+    const outer = { delimiter, isOptional: schema.isOptional, isNullReplaced: !isCaptured(schema) };
+    const leaves = leavesOf(fields, "", { ...outer, defaults: null, depth: 0 });
     return { schema: structLike(schema, leaves), leaves };
   });
   return (data) => {
@@ -47,6 +49,7 @@ interface Nesting {
   readonly delimiter: string;
   /** Whether a struct around the fields may be null: then the fields may be null too. */
   readonly isOptional: boolean;
+  readonly isNullReplaced: boolean;
   /** The default value of the struct that contains these fields. Fields without a default of their own get theirs from it. Null: the struct has no default. */
   readonly defaults: Readonly<Fields> | null;
   readonly depth: number;
@@ -61,14 +64,14 @@ function leavesOf(fields: readonly Field[], prefix: string, nesting: Nesting): r
     const isOptional = nesting.isOptional || schema.isOptional;
     const defaultValue =
       schema.defaultValue ?? (defaults === null ? undefined : (fieldOf(defaults, name) ?? undefined));
-    const read = fieldCopier(field, true);
+    const read = fieldCopier(field, nesting.isNullReplaced);
     if (schema.type === "map") throw new DataError(`Flatten cannot handle the field ${fullName}, which is a map`);
     if (schema.type !== "struct") {
       const { defaultValue: _, ...rest } = schema;
       const own = { ...rest, isOptional, ...(defaultValue === undefined ? {} : { defaultValue }) };
       return [{ name: fullName, schema: own, read }];
     }
-    const inner = { delimiter, isOptional, defaults: (defaultValue as Fields | undefined) ?? null, depth: depth + 1 };
+    const inner = { ...nesting, isOptional, defaults: (defaultValue as Fields | undefined) ?? null, depth: depth + 1 };
     return leavesOf(schema.fields!, fullName + delimiter, inner).map((leaf) => ({
       ...leaf,
       read: (struct) => {

@@ -16,7 +16,7 @@ import { DataError } from "../data/data-error.ts";
 import { type Fields, fieldOf, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import { readText } from "../data/text/read-text.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, nullReplaced, structLike, transform } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, nullReplaced, nullRule, structLike, transform } from "./base.ts";
 
 const dropSettings = definePluginSettings({
   headers: pluginSetting(list(required, high, distinctSome), "The headers to remove."),
@@ -72,18 +72,18 @@ function headerFromPart(part: "key" | "value"): Transform {
         `fields has ${names.length} entries and headers ${headerNames.length}; name a header for each field`,
       );
     const isMove = given.get("operation") === "move";
-    const isNullReplaced = given.get("replace.null.with.default");
+    const replacesNulls = nullRule(given);
     const planOf = perSchema((schema) => {
       const fields = fieldsOfSchema(schema, purpose);
       const rest = isMove ? fields.filter((field) => !names.includes(field.name)) : fields;
       return {
         schema: isMove ? structLike(schema, rest) : schema,
-        rest: rest.map((field) => ({ name: field.name, copy: fieldCopier(field, isNullReplaced) })),
+        rest: rest.map((field) => ({ name: field.name, copy: fieldCopier(field, replacesNulls(schema)) })),
         sources: names.map((each, index) => {
           const field = fields.find((candidate) => candidate.name === each);
           if (field === undefined)
             throw new DataError(`there is no field ${each} for the header ${headerNames[index]}`);
-          return { name: headerNames[index]!, schema: field.schema, copy: fieldCopier(field, isNullReplaced) };
+          return { name: headerNames[index]!, schema: field.schema, copy: fieldCopier(field, replacesNulls(schema)) };
         }),
       };
     });

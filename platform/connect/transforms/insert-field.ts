@@ -5,7 +5,7 @@ import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import { type Schema, schemaOf, timestamp } from "../data/schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, structLike } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule, structLike } from "./base.ts";
 
 const suffixes = "With `!` after it the field must not be null; with `?`, or without, it may be.";
 const name = (what: string) => pluginSetting(string(null, medium), `The field for ${what}. ${suffixes}`);
@@ -60,12 +60,12 @@ export const insertField = forKeyAndValue("InsertField", settings, (given) => {
     throw new Error(
       "there is nothing to insert; set topic.field, partition.field, offset.field, timestamp.field or static.field",
     );
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const planOf = perSchema((schema) => {
     const fields = fieldsOfSchema(schema, purpose);
     return {
       schema: structLike(schema, [...fields, ...insertions]),
-      fields: fields.map((field) => ({ name: field.name, copy: fieldCopier(field, isNullReplaced) })),
+      fields: fields.map((field) => ({ name: field.name, copy: fieldCopier(field, replacesNulls(schema)) })),
     };
   });
   return (data, record) => {

@@ -6,7 +6,7 @@ import { Decimal } from "../data/decimal.ts";
 import { type Fields, isFields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import type { Schema } from "../data/schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule } from "./base.ts";
 import { castValue } from "./cast-value.ts";
 
 const settings = definePluginSettings({
@@ -30,10 +30,10 @@ export const maskField = forKeyAndValue("MaskField", settings, (given) => {
     const hint = replacement === null ? "leave it out with ReplaceField" : "remove `replacement`";
     throw new DataError(`the field ${name} is ${typeOfValue(value)}, which cannot be masked; ${hint}`);
   };
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const planOf = perSchema((schema) =>
     fieldsOfSchema(schema, purpose).map((field) => {
-      const read = fieldCopier(field, isNullReplaced);
+      const read = fieldCopier(field, replacesNulls(schema));
       const copy = masked.has(field.name)
         ? (struct: Readonly<Fields>) => mask(field.schema, field.name, read(struct))
         : read;

@@ -3,7 +3,7 @@ import { list, medium, otherOptions, type Validator } from "@blumfeld/core/model
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, structLike } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule, structLike } from "./base.ts";
 
 const pairs: Validator = {
   text: "list of colon-delimited pairs, e.g. foo:bar,abc:xyz",
@@ -31,7 +31,7 @@ export const replaceField = forKeyAndValue("ReplaceField", settings, (given) => 
   const renames = new Map(given.get("renames").map((item) => item.split(":") as [string, string]));
   const isKept = (name: string): boolean => !excluded.has(name) && (included.size === 0 || included.has(name));
   const nameFor = (name: string): string => renames.get(name) ?? name;
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const planOf = perSchema((schema) => {
     const kept = fieldsOfSchema(schema, purpose).filter(({ name }) => isKept(name));
     return {
@@ -39,7 +39,7 @@ export const replaceField = forKeyAndValue("ReplaceField", settings, (given) => 
         schema,
         kept.map((field) => ({ ...field, name: nameFor(field.name) })),
       ),
-      fields: kept.map((field) => ({ name: nameFor(field.name), copy: fieldCopier(field, isNullReplaced) })),
+      fields: kept.map((field) => ({ name: nameFor(field.name), copy: fieldCopier(field, replacesNulls(schema)) })),
     };
   });
   return (data) => {

@@ -4,7 +4,7 @@ import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { DataError } from "../data/data-error.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule } from "./base.ts";
 
 const settings = definePluginSettings({
   "schema.name": pluginSetting(string(null, high), "The new name."),
@@ -18,11 +18,11 @@ export const setSchemaMetadata = forKeyAndValue("SetSchemaMetadata", settings, (
   const name = given.get("schema.name");
   const version = given.get("schema.version");
   if (name === null && version === null) throw new Error("there is nothing to set; set schema.name or schema.version");
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const planOf = perSchema((schema) => {
     const copiers = fieldsOfSchema(schema, purpose).map((field) => ({
       name: field.name,
-      copy: fieldCopier(field, isNullReplaced),
+      copy: fieldCopier(field, replacesNulls(schema)),
     }));
     const named = { ...schema, ...(name === null ? {} : { name }), ...(version === null ? {} : { version }) };
     return { schema: named, copiers };

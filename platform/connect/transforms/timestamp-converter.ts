@@ -10,7 +10,7 @@ import { perSchema } from "../data/per-schema.ts";
 import { date, logicalNames, type Schema, schemaOf, time, timestamp } from "../data/schema.ts";
 import { dateFormatter } from "../java/format-date.ts";
 import { dateParser } from "../java/parse-date.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule } from "./base.ts";
 
 const settings = definePluginSettings({
   field: pluginSetting(string("", high), "The field with the time. Empty: the whole key or value."),
@@ -44,7 +44,7 @@ export const timestampConverter = forKeyAndValue("TimestampConverter", settings,
   const name = given.get("field");
   const target = given.get("target.type") as TargetType;
   const convert = converter(target, given.get("format"), given.get("unix.precision") as Precision);
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const schemaAs = ({ isOptional }: Schema): Schema => ({ ...targetSchemas[target], isOptional });
   if (name === "") {
     const planOf = perSchema((schema) => ({ schema: schemaAs(schema), form: formOfSchema(schema) }));
@@ -62,7 +62,7 @@ export const timestampConverter = forKeyAndValue("TimestampConverter", settings,
   const planOf = perSchema((schema) => {
     const fields = fieldsOfSchema(schema, purpose);
     const copiers = fields.map((field) => {
-      const read = fieldCopier(field, isNullReplaced);
+      const read = fieldCopier(field, replacesNulls(schema));
       if (field.name !== name) return { name: field.name, copy: read };
       const form = formOfSchema(field.schema);
       const copy = (struct: Readonly<Fields>): unknown => {

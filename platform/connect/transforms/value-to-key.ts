@@ -4,7 +4,7 @@ import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { DataError } from "../data/data-error.ts";
 import { type Fields, fieldOf, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
-import { fieldCopier, fieldsIn, fieldsOfSchema, nullReplaced, structLike, transform } from "./base.ts";
+import { fieldCopier, fieldsIn, fieldsOfSchema, nullReplaced, nullRule, structLike, transform } from "./base.ts";
 
 const settings = definePluginSettings({
   fields: pluginSetting(list(required, high, distinctSome), "The fields of the value that the key gets."),
@@ -15,7 +15,7 @@ const purpose = "making a key of the value's fields";
 
 export const valueToKey = transform("ValueToKey", settings, (given) => {
   const names = given.get("fields");
-  const isNullReplaced = given.get("replace.null.with.default");
+  const replacesNulls = nullRule(given);
   const planOf = perSchema((schema) => {
     const fields = fieldsOfSchema(schema, purpose);
     const chosen = names.map((name) => {
@@ -27,7 +27,7 @@ export const valueToKey = transform("ValueToKey", settings, (given) => {
     });
     return {
       schema: structLike({ type: "struct", isOptional: false }, chosen),
-      fields: chosen.map((field) => ({ name: field.name, copy: fieldCopier(field, isNullReplaced) })),
+      fields: chosen.map((field) => ({ name: field.name, copy: fieldCopier(field, replacesNulls(schema)) })),
     };
   });
   return (record) => {

@@ -6,6 +6,8 @@ export interface JsonOptions {
   readonly decimalFormat: "BASE64" | "NUMERIC";
   /** Whether a null is replaced by its schema's default. */
   readonly isNullReplaced: boolean;
+  /** Whether the rows of change data capture keep their nulls in spite of `isNullReplaced`. */
+  readonly keepsCapturedNulls?: boolean;
   /**
    * Whether a map is a list of objects with `key` and `value` unless its keys are strings that cannot be null, as with
    * Confluent's JSON Schema converter. A reader with this option also takes objects and lists of pairs.

@@ -1,6 +1,7 @@
 // Reads JSON as data with a schema. As in Java's converter, a number that is too large for its type, or a text in place of a number, is no error: 300 becomes
 // 44 as an int8, and "5" becomes 0.
 
+import { keepingCapturedNulls } from "../changed-schema.ts";
 import { isLogical } from "../check-value.ts";
 import { DataError } from "../data-error.ts";
 import { dayMs } from "../day.ts";
@@ -22,7 +23,7 @@ export const inexactNumber = new Error("the number has to be parsed exactly");
  * the JSON was parsed with rounded numbers, it throws `inexactNumber`.
  */
 export function jsonReader(schema: Schema, options: JsonOptions): JsonReader {
-  return nullable(schema, options, 0);
+  return nullable(options.keepsCapturedNulls === true ? keepingCapturedNulls(schema) : schema, options, 0);
 }
 
 function nullable(schema: Schema, options: JsonOptions, depth: number): JsonReader {

@@ -1,6 +1,7 @@
 // Converts data with a schema to JSON. `jsonWriter` walks through the schema once and returns a function that writes values. So the schema need not be examined
 // again for each record.
 
+import { keepingCapturedNulls } from "../changed-schema.ts";
 import { formOf, isLogical } from "../check-value.ts";
 import { DataError, typeOfValue } from "../data-error.ts";
 import { dayMs } from "../day.ts";
@@ -14,7 +15,7 @@ export type JsonWriter = (value: unknown) => string;
 
 /** Returns a function that writes values of the schema. The function throws a DataError for a value that does not fit. */
 export function jsonWriter(schema: Schema, options: JsonOptions): JsonWriter {
-  return nullable(schema, options, 0);
+  return nullable(options.keepsCapturedNulls === true ? keepingCapturedNulls(schema) : schema, options, 0);
 }
 
 function nullable(schema: Schema, options: JsonOptions, depth: number): JsonWriter {
