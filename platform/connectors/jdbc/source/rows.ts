@@ -105,7 +105,9 @@ export class RowReader {
     const scale = Number(mapped.schema.parameters?.scale);
     if (value.scale === scale) return value;
     if (value.scale < scale) return new Decimal(value.unscaled * 10n ** BigInt(scale - value.scale), scale);
-    mapped.schema = decimalSchema(mapped.column, value.scale);
+    const { column } = mapped;
+    const added = column.precision > 0 && column.scale !== null ? value.scale - column.scale : 0;
+    mapped.schema = decimalSchema({ ...column, precision: column.precision + added }, value.scale);
     this.#schema = this.#makeSchema();
     return value;
   }
