@@ -10,7 +10,9 @@ import {
   medium,
   otherOptions,
   password,
+  problem,
   required,
+  SettingsRefused,
   string,
 } from "@blumfeld/core/model/settings";
 import {
@@ -21,7 +23,6 @@ import {
 } from "@blumfeld/registry/client";
 import type { RecordPart } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting, type SettingsOf } from "../api/settings.ts";
-import { refused } from "../plugins/plugin-settings.ts";
 import { tlsOptions } from "../settings/tls-options.ts";
 
 const topicStrategy = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
@@ -144,6 +145,9 @@ export const registrySettings = definePluginSettings({
 
 export type RegistryConverterSettings = SettingsOf<typeof registrySettings>;
 
+const refused = (name: string, complaint: string, nextStep: string): SettingsRefused =>
+  new SettingsRefused([problem(name, null, complaint, nextStep)]);
+
 /** The headers with which Confluent Cloud finds the cluster and the identity pool of a token. */
 const cloudHeaders = {
   "bearer.auth.logical.cluster": "target-sr-cluster",
@@ -181,7 +185,7 @@ function loginOf(settings: RegistryConverterSettings): RegistryLogin | undefined
   const info = settings.get("basic.auth.user.info") || settings.get("schema.registry.basic.auth.user.info");
   const colon = info.indexOf(":");
   if (colon >= 0) return { user: info.slice(0, colon), password: info.slice(colon + 1) };
-  if (info !== "") throw refused("basic.auth.user.info", null, "has no colon", "write USER:PASSWORD");
+  if (info !== "") throw refused("basic.auth.user.info", "has no colon", "write USER:PASSWORD");
   if (["", "URL", "USER_INFO"].includes(source)) return undefined;
   const sasl = [...settings.unknown].filter(([each]) => each.startsWith("sasl."));
   return registryFromProperties(new Map([...sasl, [name, source]])).login;
@@ -190,7 +194,7 @@ function loginOf(settings: RegistryConverterSettings): RegistryLogin | undefined
 function proxyOf(settings: RegistryConverterSettings): RegistryConnection["proxy"] {
   const [host, port] = [settings.get("proxy.host"), settings.get("proxy.port")];
   if (host === "") return undefined;
-  if (port <= 0) throw refused("proxy.port", null, "is not set, and proxy.host is", "set the proxy's port");
+  if (port <= 0) throw refused("proxy.port", "is not set, and proxy.host is", "set the proxy's port");
   return { host, port };
 }
 
@@ -211,7 +215,7 @@ export function fixedSchemaOf(settings: RegistryConverterSettings): FixedSchema 
   const chosen = chosenSchema(settings);
   if (chosen === null) return null;
   if (settings.isGiven("auto.register.schemas") && settings.get("auto.register.schemas"))
-    throw refused(chosen.setting, null, "has no effect with auto.register.schemas=true", "remove one of the two");
+    throw refused(chosen.setting, "has no effect with auto.register.schemas=true", "remove one of the two");
   const isById = typeof chosen.which === "number";
   const strict = isById ? "id.compatibility.strict" : "latest.compatibility.strict";
   const seconds = settings.get("latest.cache.ttl.sec");
@@ -226,7 +230,7 @@ function chosenSchema(settings: RegistryConverterSettings): Pick<FixedSchema, "s
   if (settings.get("use.schema.id") >= 0) return { setting: "use.schema.id", which: settings.get("use.schema.id") };
   const setting = "use.latest.with.metadata";
   const pairs = settings.get(setting).map((pair) => pair.split(/=(.*)/s, 2));
-  if (pairs.some((pair) => pair.length < 2)) throw refused(setting, null, "has an entry without =", "write NAME=VALUE");
+  if (pairs.some((pair) => pair.length < 2)) throw refused(setting, "has an entry without =", "write NAME=VALUE");
   if (pairs.length > 0) return { setting, which: Object.fromEntries(pairs) };
   return settings.get("use.latest.version") ? { setting: "use.latest.version", which: "latest" } : null;
 }

@@ -45,6 +45,8 @@ export class BulkSender {
   readonly #parts: BulkSenderParts;
   readonly #pauses = new Change();
   readonly #requests = new Set<Promise<unknown>>();
+  /** The calls of `send` whose request has failed as a whole, until they end. */
+  readonly #stalled = new Set<Promise<void>>();
   readonly #dropped = new WeakSet<Operation>();
 
   constructor(parts: BulkSenderParts) {
@@ -53,6 +55,16 @@ export class BulkSender {
 
   /** Resolves when each operation is written, refused or dropped, or when the task ends. */
   async send(operations: readonly Operation[]): Promise<void> {
+    // While requests fail as a whole, new ones would fail too, and would then overtake those that wait for a retry.
+    while (this.#stalled.size > 0) await Promise.allSettled([...this.#stalled]);
+    if (this.#parts.signal.aborted) return;
+    const sending: Promise<void> = this.#send(operations, () => this.#stalled.add(sending)).finally(() =>
+      this.#stalled.delete(sending),
+    );
+    await sending;
+  }
+
+  async #send(operations: readonly Operation[], onStalled: () => void): Promise<void> {
     const { retriesMax, retryMs, signal } = this.#parts;
     let rest = operations;
     let isAway = false;
@@ -64,9 +76,10 @@ export class BulkSender {
       if (outcome === null) return;
       if (outcome === "split") {
         const middle = rest.length >> 1;
-        await this.send(rest.slice(0, middle));
-        return this.send(rest.slice(middle));
+        await this.#send(rest.slice(0, middle), onStalled);
+        return this.#send(rest.slice(middle), onStalled);
       }
+      if (outcome.retry === rest) onStalled();
       await this.#settle(rest, outcome);
       rest = outcome.retry;
       if (rest.length === 0) return;

@@ -301,3 +301,14 @@ test("a null stays null in a field that has a default", () => {
   const schema = struct({ a: schemaOf("int32", { isOptional: true, defaultValue: 5 }) });
   expect(linesOf(recordMaker("t")({ a: null }, { key: "k", schema }))[1]).toEqual({ a: null });
 });
+
+test("later documents wait for a request that has failed as a whole", async () => {
+  await using double = await SearchDouble.start();
+  const make = recordMaker("t");
+  double.faults.push({ status: 404 }, { status: 404 }, { status: 404 });
+  await using lab = await startSink(elasticsearchSink, { "connection.url": double.url, "retry.backoff.ms": "40" });
+  await lab.task.put([make({}, { key: "a" })]);
+  await expect.poll(() => double.faults.length, { interval: 5 }).toBeLessThan(2);
+  await lab.put([make({}, { key: "b" })]);
+  expect(double.requests).toEqual([["a"], ["b"]]);
+});
