@@ -1,15 +1,17 @@
 // Checks whether a PostgreSQL database is ready for a connector: settings, privileges, keys of tables, replication slots. Changes nothing.
 import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../cdc/finding.ts";
-import { TableChoice } from "../cdc/index.ts";
+import { TableChoice, type TableId } from "../cdc/index.ts";
 import { placeholderOf } from "../cdc/types/stand-ins.ts";
 import { Database, type Session } from "./base/database.ts";
 import { valueModes } from "./base/settings.ts";
 import { literal, quoted } from "./base/sql.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
-import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
+import { chooseTables } from "./catalog/partitions.ts";
+import { readPublication } from "./catalog/publication.ts";
+import { guardedTables } from "./catalog/row-security.ts";
+import { namesOf, TableCatalog, type TableFacts } from "./catalog/tables.ts";
 
 const keptBytesNoticed = 1024 ** 3;
-const tablesShownMax = 10;
 
 export const checkPostgres: DatabaseCheck = async (url, { tables: included }) => {
   const config = {
@@ -25,10 +27,15 @@ export const checkPostgres: DatabaseCheck = async (url, { tables: included }) =>
   try {
     const catalog = new TableCatalog({ session, types: new TypeCatalog(session), modes: valueModes(config) });
     const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
-    const tables = TableCatalog.chosen(await catalog.all(), (table) => choice.has(table), false);
+    const all = await catalog.all();
+    const choosing = { has: (table: TableId) => choice.has(table), publication: null };
+    // A partitioned table may be read as one or by its partitions, so both are checked.
+    const tables = [...new Set([false, true].flatMap((isViaRoot) => chooseTables(all, { ...choosing, isViaRoot })))];
     return [
       ...(await checkServer(session)),
       ...(await checkUser(session, tables)),
+      ...(await checkRowSecurity(session, tables)),
+      ...(await checkPublications(session, tables)),
       ...checkTables(tables),
       ...(await checkOldRows(catalog, tables)),
       ...(await checkSlots(session)),
@@ -132,6 +139,45 @@ async function checkUser(session: Session, tables: readonly TableFacts[]): Promi
   return findings;
 }
 
+async function checkRowSecurity(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+  const guarded = await guardedTables(session, tables);
+  if (guarded === null) return [];
+  const text = `row-level security may hide rows of ${namesOf(guarded.tables)} from ${guarded.user}, so a snapshot would miss them`;
+  return [
+    lacking("problem", "row security", text, {
+      sql: [guarded.sql],
+      nextStep: "Or give the user a policy with USING (true)",
+    }),
+  ];
+}
+
+/** Finds the publications that send only a part of the changes of these tables. */
+async function checkPublications(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+  const findings: DatabaseFinding[] = [];
+  for (const { name } of await session.query<{ name: string }>(
+    "SELECT pubname AS name FROM pg_catalog.pg_publication ORDER BY 1",
+  )) {
+    const publication = await readPublication(session, name);
+    const sent = tables.filter(({ oid }) => publication?.tables.has(oid));
+    if (publication === null || sent.length === 0) continue;
+    const kinds = Object.entries(publication.publishes).flatMap(([kind, isSent]) => (isSent ? [] : [kind]));
+    const limited = (part: "columns" | "filter") =>
+      sent.filter(({ oid }) => publication.tables.get(oid)![part] !== null);
+    const limits = [
+      kinds.length > 0 && `no ${kinds.join(", ")}`,
+      limited("columns").length > 0 && `only some columns of ${namesOf(limited("columns"))}`,
+      limited("filter").length > 0 && `only some rows of ${namesOf(limited("filter"))}`,
+    ].filter((each) => each !== false);
+    if (limits.length > 0)
+      findings.push(
+        lacking("warning", "publication", `${name} sends ${limits.join("; ")}`, {
+          nextStep: "If the topics need everything, name another publication in publication.name",
+        }),
+      );
+  }
+  return findings;
+}
+
 const fullIdentity = (table: TableFacts): string =>
   `ALTER TABLE ${quoted(table.namespace)}.${quoted(table.name)} REPLICA IDENTITY FULL;`;
 
@@ -139,7 +185,7 @@ function checkTables(tables: readonly TableFacts[]): DatabaseFinding[] {
   if (tables.length === 0)
     return [lacking("warning", "tables", "no table is chosen", { nextStep: "Check the names given with --tables" })];
   const keyless = tables.filter(
-    ({ hasPrimaryKey, identity }) => identity === "n" || (identity === "d" && !hasPrimaryKey),
+    ({ hasPrimaryKey, identity, kind }) => kind !== "p" && (identity === "n" || (identity === "d" && !hasPrimaryKey)),
   );
   if (keyless.length === 0) return [fine("keys", `the log can name the rows of all ${tables.length} tables`)];
   return [
@@ -169,7 +215,7 @@ async function checkOldRows(catalog: TableCatalog, tables: readonly TableFacts[]
     const reason =
       table.identity === "i"
         ? "its deletes have the columns of an index, which may not be those of the primary key"
-        : `a large value in ${unmarked.map(({ name }) => name).join(", ")} looks like NULL in an update that does not touch it`;
+        : `a large value in ${unmarked.map(({ name }) => name).join(", ")} is not in the log of an update that does not touch it, and has to be read from the table later`;
     if (table.identity === "i" || unmarked.length > 0)
       findings.push(
         lacking("warning", "old rows", `SQL needs REPLICA IDENTITY FULL for ${TableCatalog.nameOf(table)}: ${reason}`, {
@@ -206,9 +252,4 @@ async function checkSlots(session: Session): Promise<DatabaseFinding[]> {
     else findings.push(fine("slot", `${name} keeps ${size} of log`));
   }
   return findings;
-}
-
-function namesOf(tables: readonly TableFacts[]): string {
-  const shown = tables.slice(0, tablesShownMax).map(TableCatalog.nameOf).join(", ");
-  return tables.length <= tablesShownMax ? shown : `${shown} and ${tables.length - tablesShownMax} more`;
 }

@@ -56,6 +56,8 @@ test("changes are not lost in silence", () => {
   expect(() => start({ slot: null })).toThrow("the replication slot s is gone");
   expect(() => start({ slot: { ...slot, isLost: true } })).toThrow("max_slot_wal_keep_size");
   expect(() => start({ slot: { ...slot, confirmedLsn: 300n } })).toThrow("somebody else has moved the slot");
+  const trusting = { config: { ...config, "offset.mismatch.strategy": "trust_slot" } };
+  expect(start({ ...trusting, slot: { ...slot, confirmedLsn: 300n } }).reads).toBe("log");
   expect(() => start({ slot: { ...slot, plugin: "wal2json" } })).toThrow("belongs to the plugin wal2json");
   expect(() => start({ slot: { ...slot, database: "other" } })).toThrow("belongs to the database other");
   expect(start({ slot: null }, "when_needed")).toEqual({ reads: "snapshot", isFollowed: true, slot: "create" });
@@ -125,6 +127,10 @@ test("types and defaults follow the settings", () => {
   expect(form("numeric", -1, { decimal: "string" })!.type.convert("NaN")).toBe("NaN");
   expect(form("box")).toBeNull();
   expect(form("box", -1, { hasUnknown: true })!.type.convert("(1,1)")).toEqual(Buffer.from("(1,1)"));
+  const money = (digits: number, config = {}) =>
+    form("money", -1, valueModes(config, digits))!.type.convert("-$1,234.56");
+  expect([0, 2, 3].map((digits) => String(money(digits)))).toEqual(["-123456.00", "-1234.56", "-123.456"]);
+  expect(() => money(3, { "money.fraction.digits": "2" })).toThrow("money.fraction.digits=2; set it to 3");
   const text = form("text")!.type;
   expect(defaultOf("'it''s'::text", "text", text)).toBe("it's");
   expect(defaultOf("NULL::character varying", "text", text)).toBeUndefined();

@@ -7,13 +7,16 @@ import { pause } from "../base/pause.ts";
 import { type ChangeReader, ChangeRecords, checkTableCount, type ReaderRun, TableChoice } from "../cdc/index.ts";
 import { Database, endClient, type Session } from "./base/database.ts";
 import { readPosition, type StoredPosition, snapshotOffset } from "./base/position.ts";
-import { isOn, valueModes } from "./base/settings.ts";
+import { isFiltered, isOn, publicationOf, valueModes } from "./base/settings.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
+import { KnownKeys } from "./catalog/known-keys.ts";
+import { chooseTables } from "./catalog/partitions.ts";
+import { type Publication, readPublication } from "./catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
 import { followLog } from "./reading/follow-log.ts";
 import { Outbox } from "./reading/outbox.ts";
-import { publicationNotice } from "./reading/publication-notice.ts";
 import { chosenTables, type Running, withSignalTable } from "./reading/running.ts";
+import { noticeSetup } from "./reading/setup-notices.ts";
 import {
   type CreatedSlot,
   createSlot,
@@ -22,6 +25,7 @@ import {
   type SlotFacts,
   slotFacts,
 } from "./reading/slot.ts";
+import { locksAtOnce, TableAltered } from "./reading/snapshot-guard.ts";
 import { readFirst } from "./reading/snapshots.ts";
 import { PostgresSource } from "./reading/source.ts";
 import { type StartPlan, startPlan } from "./reading/start-plan.ts";
@@ -83,17 +87,20 @@ export class PostgresReader implements ChangeReader {
     }
     const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
     if (outbox !== "") await new Outbox(session, outbox).create();
-    const tables = await chosenTables(running);
+    const publication = await readPublication(session, publicationOf(config));
+    const tables = await this.#tablesToPublish(running, publication);
     checkTableCount(config, tables.length, running.logger);
     if (outbox !== "" && !tables.some((table) => TableCatalog.nameOf(table) === outbox))
       throw new Error(
         `blumfeld.outbox.table is ${outbox}, which the connector does not read, so its rows would be deleted unsent; add it to table.include.list`,
       );
-    await this.#prepare(running, tables);
-    const notice = await publicationNotice(running);
+    await this.#prepare(running, publication, tables);
     const stored = readPosition(run.from);
     const slot = await slotFacts(session, this.#slot);
     const plan = startPlan({ config, stored, slot, hasStarted: this.#hasStarted });
+    if (plan.isFollowed) await noticeSetup(running);
+    // The slot's facts were read after the tables, so they tell a place in the log at which the tables had these keys.
+    running.catalog.keys.expect((slot?.confirmedLsn ?? 0n) + BigInt(slot?.lagBytes ?? 0), tables);
     run.connected();
     const created = await this.#prepareSlot(running, plan, slot);
     if (plan.reads === "nothing") return;
@@ -101,7 +108,11 @@ export class PostgresReader implements ChangeReader {
     let from: StoredPosition | null = stored;
     if (plan.reads === "snapshot") {
       await pause(Number(config["snapshot.delay.ms"] ?? 0), signal);
-      const end = await readFirst(running, tables, { created, slot });
+      const end = await readFirst(running, tables, { created, slot }).catch(async (error: unknown) => {
+        // No row has been sent, so a new slot can begin exactly where the next snapshot ends.
+        if (error instanceof TableAltered && created !== null && locksAtOnce(running)) await this.#dropNewSlot(session);
+        throw error;
+      });
       records.startAt(end);
       from = readPosition(end);
       await pause(Number(config["streaming.delay.ms"] ?? 0), signal);
@@ -118,7 +129,7 @@ export class PostgresReader implements ChangeReader {
       from,
       offset: run.from,
       onStream: (stream, changes) => {
-        const upkeep = new Upkeep(running, stream, changes, notice);
+        const upkeep = new Upkeep(running, stream, changes);
         this.#upkeep = upkeep;
         return () => upkeep.work();
       },
@@ -130,14 +141,16 @@ export class PostgresReader implements ChangeReader {
     const session = await this.#database.connect();
     this.#session = session;
     const source = new PostgresSource(config);
-    return {
+    const keys = new KnownKeys(run.from);
+    const modes = valueModes(config, session.moneyDigits);
+    const running: Running = {
       ...run,
       config,
       logger,
       database: this.#database,
       session,
       source,
-      catalog: new TableCatalog({ session, types: new TypeCatalog(session), modes: valueModes(config) }),
+      catalog: new TableCatalog({ session, types: new TypeCatalog(session), modes, keys }),
       choice: new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false }),
       records: new ChangeRecords({
         config,
@@ -148,13 +161,23 @@ export class PostgresReader implements ChangeReader {
         nowNs: () => BigInt(Math.round((performance.timeOrigin + performance.now()) * 1000)) * 1000n,
       }),
     };
+    running.records.positions.push(() => keys.position());
+    return running;
+  }
+
+  /** If the connector decides what its publication has, the tables that it has now do not count. */
+  async #tablesToPublish(running: Running, publication: Publication | null): Promise<TableFacts[]> {
+    const { catalog, choice, config } = running;
+    if (!isFiltered(config) || publication?.isForAllTables === true) return chosenTables(running);
+    const isViaRoot = isOn(config, "publish.via.partition.root") || publication?.isViaRoot === true;
+    return chooseTables(await catalog.all(), { has: (table) => choice.has(table), isViaRoot, publication: null });
   }
 
   /** Creates or changes the publication, and sets the tables' replica identities. */
-  async #prepare(running: Running, tables: readonly TableFacts[]): Promise<void> {
+  async #prepare(running: Running, publication: Publication | null, tables: readonly TableFacts[]): Promise<void> {
     const { config, logger, session } = running;
     const published = await withSignalTable(running, tables);
-    const statements = [...(await publicationSql(session, config, published)), ...identitySql(config, tables)];
+    const statements = [...publicationSql(publication, config, published), ...identitySql(config, tables)];
     for (const statement of statements) {
       logger.info({ statement }, "the connector prepares the database");
       await session.query(statement);
@@ -185,6 +208,11 @@ export class PostgresReader implements ChangeReader {
       signal.removeEventListener("abort", stop);
       this.#createsSinceMs = null;
     }
+  }
+
+  async #dropNewSlot(session: Session): Promise<void> {
+    await session.query("ROLLBACK");
+    await this.#dropSlot(session);
   }
 
   onStored(offset: Position): void {

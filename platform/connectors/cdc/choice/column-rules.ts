@@ -30,6 +30,11 @@ export class ColumnRules {
       .map((setting) => ({ setting, columns: NamePatterns.of(config[setting]) }));
   }
 
+  includes(table: TableId, column: string): boolean {
+    const name = `${tableText(table)}.${column}`;
+    return (this.#included.isEmpty || this.#included.matches(name)) && !this.#excluded.matches(name);
+  }
+
   of(table: TableId, column: Column): ColumnRule {
     const name = `${tableText(table)}.${column.name}`;
     const texts = this.#masks.flatMap(({ columns, setting }) => {
@@ -41,7 +46,7 @@ export class ColumnRules {
       this.#describedTypes.matches(`${table.namespace}.${table.name}.${column.typeName}`) ||
       this.#describedTypes.matches(column.typeName);
     return {
-      isIncluded: (this.#included.isEmpty || this.#included.matches(name)) && !this.#excluded.matches(name),
+      isIncluded: this.includes(table, column.name),
       texts,
       parameters: Object.assign(
         {},

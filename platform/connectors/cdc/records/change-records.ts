@@ -30,6 +30,8 @@ export interface Change {
   readonly offset: Position;
   /** Set if the database has not told the row's key. The record then has no key, and a delete has no tombstone. */
   readonly isKeyUnknown?: boolean;
+  /** The columns of `after` whose values are unknown, although their fields cannot say so. A header names them. */
+  readonly missing?: readonly string[] | undefined;
 }
 
 export interface ChangeRecordsOptions {
@@ -141,7 +143,7 @@ export class ChangeRecords {
   }
 
   #envelope(
-    { after, before, op, source, table }: Change,
+    { after, before, missing, op, source, table }: Change,
     format: TableFormat,
     key: Fields | null,
     headers: readonly Header[],
@@ -161,7 +163,9 @@ export class ChangeRecords {
         ts_us: nowUs,
         ts_ns: nowNs,
       },
-      headers,
+      missing === undefined || after === null
+        ? headers
+        : [...headers, { name: "__blumfeld.unavailable", schema: optionalText, value: missing.join(",") }],
     );
   }
 

@@ -14,6 +14,7 @@ import type { Logger } from "@blumfeld/core/base";
 import { NamePatterns } from "../choice/patterns.ts";
 import type { TableFormats } from "../records/table-format.ts";
 import { type Row, type Table, type TableId, tableText } from "../table.ts";
+import type { Notices } from "../task/notices.ts";
 import { ChunkRows, identityOf } from "./chunk-rows.ts";
 import type { SnapshotRequest } from "./signal.ts";
 
@@ -84,6 +85,7 @@ export interface IncrementalSnapshotOptions {
   /** How many rows a chunk has at most (`incremental.snapshot.chunk.size`). */
   readonly rowsMax: number;
   readonly logger: Logger;
+  readonly notices?: Notices;
   /** Called if a query fails for a reason that may go away, such as a lost connection. The connector then connects again, and the snapshot continues. */
   readonly fail: (error: unknown) => void;
 }
@@ -242,6 +244,10 @@ export class IncrementalSnapshot {
       return;
     }
     logger.error({ table, err: error }, "the incremental snapshot leaves a table out");
+    this.#options.notices?.set(
+      `stale ${table}`,
+      `The incremental snapshot has left out ${table ?? "a table"}: ${(error as Error).message}. Then send the signal again.`,
+    );
     this.#window = null;
     this.#nextTable();
     this.#continue();

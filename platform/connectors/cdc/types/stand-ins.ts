@@ -23,6 +23,7 @@ export function placeholderOf(schema: Schema, placeholder: Buffer): unknown {
 }
 
 function elementsOf(schema: Schema, placeholder: Buffer): unknown {
+  if (schema.name?.startsWith("org.apache.kafka.connect.data.") === true) return null;
   // The placeholder is a text. An array of numbers cannot hold a text, so each byte of the text becomes an element.
   if (schema.type === "int64") return [...placeholder].map(BigInt);
   if (schema.type === "int32" || schema.type === "int16") return [...placeholder];

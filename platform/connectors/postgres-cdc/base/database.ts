@@ -19,19 +19,38 @@ export async function endClient(client: Client): Promise<void> {
   clearTimeout(timer);
 }
 
-/** Settings of a session that make PostgreSQL write values in the form that `values/texts.ts` reads. */
-const sessionOptions = [
-  "datestyle=ISO,YMD",
-  "intervalstyle=iso_8601",
-  "timezone=UTC",
-  "bytea_output=hex",
-  "extra_float_digits=3",
-  "lc_monetary=C",
-  "statement_timeout=0",
-  "idle_in_transaction_session_timeout=0",
-]
-  .map((option) => `-c ${option}`)
-  .join(" ");
+type SessionSettings = Readonly<Record<string, string>>;
+
+/** Settings that make PostgreSQL write values in the form that `values/texts.ts` reads, and read our SQL as it is meant. */
+const formats: SessionSettings = {
+  client_encoding: "UTF8",
+  datestyle: "ISO,YMD",
+  intervalstyle: "iso_8601",
+  timezone: "UTC",
+  bytea_output: "hex",
+  extra_float_digits: "3",
+  lc_monetary: "C",
+  standard_conforming_strings: "on",
+  row_security: "on",
+};
+
+/** A snapshot may take hours, and the other connection is idle meanwhile. Older servers lack the last two. */
+const timeouts: SessionSettings = {
+  statement_timeout: "0",
+  lock_timeout: "0",
+  idle_in_transaction_session_timeout: "0",
+  idle_session_timeout: "0",
+  transaction_timeout: "0",
+};
+
+/** Sets those of the settings that the server has. */
+async function apply(client: Client, settings: SessionSettings): Promise<void> {
+  const rows = Object.entries(settings).map(([name, value]) => `('${name}', '${value}')`);
+  await client.query(
+    `SELECT pg_catalog.set_config(name, value, false) FROM (VALUES ${rows.join(", ")}) AS wanted (name, value)
+     WHERE pg_catalog.current_setting(name, true) IS NOT NULL`,
+  );
+}
 
 export class Database {
   readonly address: string;
@@ -48,7 +67,7 @@ export class Database {
       ["user", config["database.user"] ?? "postgres"],
       ["password", config["database.password"] ?? ""],
       ["sslmode", (config["database.sslmode"] ?? "prefer").trim().toLowerCase().replace("allow", "prefer")],
-      ["options", sessionOptions],
+      ["options", "-c statement_timeout=0"],
     ]);
     const rootCertificate = config["database.sslrootcert"];
     if (rootCertificate !== undefined) parameters.set("sslrootcert", rootCertificate);
@@ -63,9 +82,13 @@ export class Database {
 
   /** Opens a connection for commands of the replication protocol. If that fails, throws an error that says what the user should do. */
   async connectForReplication(): Promise<Client> {
+    let client: Client | null = null;
     try {
-      return await openClient(this.#url, { options: { replication: "database" }, tls: this.#tls() });
+      client = await openClient(this.#url, { options: { replication: "database" }, tls: this.#tls() });
+      await apply(client, { ...timeouts, ...formats });
+      return client;
     } catch (error) {
+      await client?.end().catch(() => {});
       throw this.explain(error);
     }
   }
@@ -75,14 +98,16 @@ export class Database {
     let client: Client | null = null;
     try {
       client = await openClient(this.#url, { tls: this.#tls() });
+      await apply(client, timeouts);
       const statements = (this.#config["database.initial.statements"] ?? "").split(/(?<!;);(?!;)/);
       for (const statement of statements)
         if (statement.trim() !== "") await client.query(statement.replaceAll(";;", ";"));
-      const { rows } = await client.query<{ version: string }>(
-        "SELECT current_setting('server_version_num') AS version",
+      const { rows } = await client.query<{ version: string; digits: string }>(
+        "SELECT current_setting('server_version_num') AS version, scale('0'::money::numeric) AS digits",
       );
+      await apply(client, formats);
       await client.query(`SET statement_timeout = ${Number(this.#config["database.query.timeout.ms"] ?? 600_000)}`);
-      return new Session(client, Number(rows[0]!.version), (error) => this.explain(error));
+      return new Session(client, Number(rows[0]!.version), (error) => this.explain(error), Number(rows[0]!.digits));
     } catch (error) {
       await client?.end().catch(() => {});
       throw this.explain(error);
@@ -118,11 +143,14 @@ export class Session {
   readonly client: Client;
   /** The server's version as a number, such as 150004 for 15.4. */
   readonly version: number;
+  /** How many digits the currency of the database has after the point. The session prints money as if it had two. */
+  readonly moneyDigits: number;
   readonly #explain: (error: unknown) => Error;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(client: Client, version: number, explain: (error: unknown) => Error) {
+  constructor(client: Client, version: number, explain: (error: unknown) => Error, moneyDigits = 2) {
     this.client = client;
+    this.moneyDigits = moneyDigits;
     this.version = version;
     this.#explain = explain;
   }
@@ -210,6 +238,23 @@ const nextSteps: readonly NextStep[] = [
     text: /publication|superuser/,
     nextStep:
       "Set publication.autocreate.mode=filtered, or create the publication as a superuser; blum cdc check prints the SQL",
+  },
+  {
+    states: /^(22021|22P05)/,
+    text: /encoding/,
+    nextStep:
+      "A string in the database cannot be converted to UTF-8. Correct it; if it is in the log, also drop the slot and read the tables anew",
+  },
+  {
+    states: /^25006/,
+    text: /PUBLICATION|ALTER TABLE|CREATE TABLE/,
+    nextStep:
+      "Let an administrator run this statement, or set database.initial.statements=SET default_transaction_read_only = off",
+  },
+  {
+    states: /^55P03/,
+    text: /lock timeout/,
+    nextStep: "Another session holds a lock on a table: wait until it ends, or raise snapshot.lock.timeout.ms",
   },
   { states: /^57014/, text: /statement timeout/, nextStep: "Raise database.query.timeout.ms" },
   { states: /^42501/, text: /./, nextStep: "blum cdc check prints the SQL that gives the rights" },

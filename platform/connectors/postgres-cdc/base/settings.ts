@@ -35,6 +35,8 @@ export interface ValueModes {
   readonly binary: BinaryMode;
   readonly hstore: "json" | "map";
   readonly interval: "numeric" | "string";
+  /** The digits after the point that amounts of money have in the database, and in records. */
+  readonly money: { readonly digits: number; readonly scale: number };
   /**
    * `include.unknown.datatypes`: whether records also have the columns whose types the connector does not know. The value of such a column is written as text,
    * and the record has the bytes of this text.
@@ -265,15 +267,19 @@ const lower = (value: string | undefined, fallback: string): string => (value ??
 export const isOn = (config: Config, name: string, fallback = false): boolean =>
   lower(config[name], String(fallback)) === "true";
 
+/** Whether the connector decides which tables its publication has. */
+export const isFiltered = (config: Config): boolean => lower(config["publication.autocreate.mode"], "") === "filtered";
+
 export const publicationOf = (config: Config): string => config["publication.name"] ?? "dbz_publication";
 
-export function valueModes(config: Config): ValueModes {
+export function valueModes(config: Config, moneyDigits = 2): ValueModes {
   return {
     decimal: lower(config["decimal.handling.mode"], "precise") as DecimalMode,
     time: lower(config["time.precision.mode"], "adaptive") as TimePrecisionMode,
     binary: lower(config["binary.handling.mode"], "bytes") as BinaryMode,
     hstore: lower(config["hstore.handling.mode"], "json") as ValueModes["hstore"],
     interval: lower(config["interval.handling.mode"], "numeric") as ValueModes["interval"],
+    money: { digits: moneyDigits, scale: Number(config["money.fraction.digits"]?.trim() || Math.max(2, moneyDigits)) },
     hasUnknown: isOn(config, "include.unknown.datatypes"),
   };
 }

@@ -59,6 +59,6 @@ const xid = (text: string): number => Number(BigInt(text) & 0xffffffffn);
  * Whether the transaction `one` is older than `other`. Transaction numbers start again after 2^32, so the older transaction may have the higher number. But two
  * transactions are always less than 2^31 numbers apart, so their difference shows which one is older.
  */
-function isBefore(one: number, other: number): boolean {
+export function isBefore(one: number, other: number): boolean {
   return ((one - other) | 0) < 0;
 }

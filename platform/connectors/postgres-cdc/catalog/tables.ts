@@ -2,10 +2,13 @@
 import { type Column, type Table, type TableId, tableText } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import type { ValueModes } from "../base/settings.ts";
-import type { TypeCatalog } from "../base/type-catalog.ts";
-import type { RelationColumn } from "../replication/pgoutput.ts";
+import type { TypeCatalog, TypeName } from "../base/type-catalog.ts";
+import { isBefore } from "../base/visible-transactions.ts";
+import type { RelationMessage } from "../replication/pgoutput.ts";
 import { defaultOf } from "../values/default-values.ts";
 import { formOf } from "../values/value-types.ts";
+import { KnownKeys } from "./known-keys.ts";
+import type { TableOutline } from "./partitions.ts";
 
 interface ColumnFacts {
   readonly name: string;
@@ -15,16 +18,12 @@ interface ColumnFacts {
   /** `s` if the database computes the column's value and stores it. The write-ahead log does not have such a column. */
   readonly generated: string;
   readonly default: string | null;
+  /** The transaction that has set the default. */
+  readonly defaultXid: number | null;
   readonly comment: string | null;
 }
 
-export interface TableFacts {
-  readonly oid: number;
-  readonly namespace: string;
-  readonly name: string;
-  /** r: a table, p: a partitioned table. */
-  readonly kind: string;
-  readonly isPartition: boolean;
+export interface TableFacts extends TableOutline {
   /**
    * The table's replica identity, which says what the write-ahead log has of old rows. d: the primary key, f: all columns, i: the columns of an index, n:
    * nothing.
@@ -35,44 +34,73 @@ export interface TableFacts {
   readonly rowCount: number;
   readonly columns: readonly ColumnFacts[];
   readonly key: readonly string[];
+  /** The transaction that has made the key's index. Null if there is no key. */
+  readonly keyXid: number | null;
+  readonly isKeyDeferrable: boolean;
+  /** The condition for the rows whose changes the publication sends, if it has one. */
+  readonly filter?: string | null;
+}
+
+/** A table as the write-ahead log announces it, with what the catalog's newer facts leave in doubt. */
+export interface LoggedTable extends Table {
+  /** See `KeyOfChange.untilXid`. */
+  readonly keyUntilXid?: number | undefined;
+  readonly isKeyDeferrable?: boolean;
+  /** The columns whose defaults were set after the change. */
+  readonly laterDefaults?: readonly string[];
+  /** Why the records that were sent before no longer match the table, as the beginning of a sentence. */
+  readonly staleness?: string | null;
 }
 
 const idOf = ({ name, namespace }: TableFacts): TableId => ({ name, namespace });
 
+/** The fields of `TableOutline`, for `json_build_object`. */
+export const outlineSql = `'oid', c.oid::int8, 'namespace', n.nspname, 'name', c.relname, 'kind', c.relkind,
+  'parent', (SELECT inhparent::int8 FROM pg_catalog.pg_inherits WHERE inhrelid = c.oid AND c.relispartition)`;
+export const notBuiltInSql = "n.nspname <> 'information_schema' AND n.nspname NOT LIKE 'pg\\_%'";
+
 // The query for tables with their columns and keys. If a table has no primary key, a unique index without nulls serves as its key.
 const tablesQuery = (generated: string, keyCount: string): string => `
-SELECT json_build_object('oid', c.oid::int8, 'namespace', n.nspname, 'name', c.relname, 'kind', c.relkind, 'isPartition', c.relispartition,
+SELECT json_build_object(${outlineSql}, 'keyXid', k.xid, 'isKeyDeferrable', k.indimmediate IS FALSE,
   'identity', c.relreplident, 'rowCount', greatest(c.reltuples, 0)::int8,
   'hasPrimaryKey', EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indisprimary),
   'columns', coalesce((SELECT json_agg(json_build_object('name', a.attname, 'type', a.atttypid::int8, 'modifier', a.atttypmod, 'isRequired', a.attnotnull,
-      'generated', ${generated}, 'default', pg_catalog.pg_get_expr(d.adbin, d.adrelid), 'comment', pg_catalog.col_description(c.oid, a.attnum)) ORDER BY a.attnum)
+      'generated', ${generated}, 'default', pg_catalog.pg_get_expr(d.adbin, d.adrelid), 'defaultXid', d.xmin::text::int8,
+      'comment', pg_catalog.col_description(c.oid, a.attnum)) ORDER BY a.attnum)
     FROM pg_catalog.pg_attribute a LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
     WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped), '[]'),
-  'key', coalesce((SELECT json_agg(a.attname ORDER BY k.place) FROM (
-      SELECT i.indkey, ${keyCount} AS keys FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid AND i.indpred IS NULL
-        AND i.indexprs IS NULL AND NOT EXISTS (SELECT FROM pg_catalog.pg_attribute o WHERE o.attrelid = c.oid AND o.attnum = ANY (i.indkey) AND NOT o.attnotnull)
-      ORDER BY i.indisprimary DESC, i.indexrelid LIMIT 1) i, unnest(i.indkey) WITH ORDINALITY k (number, place)
-    JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = k.number WHERE k.place <= i.keys), '[]')) AS facts
+  'key', coalesce((SELECT json_agg(a.attname ORDER BY p.place) FROM unnest(k.indkey) WITH ORDINALITY p (number, place)
+    JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = p.number WHERE p.place <= k.keys), '[]')) AS facts
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+LEFT JOIN LATERAL (
+  SELECT i.indkey, ${keyCount} AS keys, i.xmin::text::int8 AS xid, i.indimmediate FROM pg_catalog.pg_index i
+  WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL
+    AND NOT EXISTS (SELECT FROM pg_catalog.pg_attribute o WHERE o.attrelid = c.oid AND o.attnum = ANY (i.indkey) AND NOT o.attnotnull)
+  ORDER BY i.indisprimary DESC, i.indexrelid LIMIT 1) k ON true
 WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p'`;
 
 export interface TableCatalogOptions {
   readonly session: Session;
   readonly types: TypeCatalog;
   readonly modes: ValueModes;
+  readonly keys?: KnownKeys;
 }
 
 export class TableCatalog {
+  readonly keys: KnownKeys;
   readonly #options: TableCatalogOptions;
   readonly #query: string;
   /**
-   * The last known state of each table that the write-ahead log has named, by the table's number (OID). If the table is dropped, the log may still have changes
+   * The last known state of each table that the connector has read, by the table's number (OID). If the table is dropped, the log may still have changes
    * of it.
    */
   readonly #known = new Map<number, Table>();
+  /** The OID of the table that had each name last. */
+  readonly #owners = new Map<string, number>();
 
   constructor(options: TableCatalogOptions) {
     this.#options = options;
+    this.keys = options.keys ?? new KnownKeys();
     const { version } = options.session;
     this.#query = tablesQuery(
       version >= 120_000 ? "a.attgenerated" : "''",
@@ -82,9 +110,7 @@ export class TableCatalog {
 
   /** All tables whose changes are in the write-ahead log, in the order of their names, without PostgreSQL's own tables. */
   async all(): Promise<TableFacts[]> {
-    const rows = await this.#options.session.query<{ facts: string }>(
-      `${this.#query} AND n.nspname NOT IN ('pg_catalog', 'information_schema') AND n.nspname NOT LIKE 'pg\\_%'`,
-    );
+    const rows = await this.#options.session.query<{ facts: string }>(`${this.#query} AND ${notBuiltInSql}`);
     const facts = rows.map(({ facts: text }) => JSON.parse(text) as TableFacts);
     const nameOf = (table: TableFacts): string => `${table.namespace}\0${table.name}`;
     return facts.sort((one, other) => (nameOf(one) < nameOf(other) ? -1 : 1));
@@ -93,25 +119,22 @@ export class TableCatalog {
   /** The table with all its columns, for rows that come from a query. */
   async describe(facts: TableFacts): Promise<Table> {
     await this.#options.types.load(facts.columns.map(({ type }) => type));
-    return this.#table(
-      idOf(facts),
-      facts.key,
-      facts.columns.map((column) => ({ column, facts: column })),
-    );
+    const columns = facts.columns.map((column) => ({ column, facts: column }));
+    const table = this.#table(idOf(facts), facts.key, columns);
+    if (!this.#known.has(facts.oid)) this.#remember(facts.oid, table);
+    return table;
+  }
+
+  onType(type: TypeName): void {
+    this.#options.types.announce(type);
   }
 
   /**
-   * Returns the table with the columns that the write-ahead log announces for the table's next rows. The log gives only the names and types of the columns. The
-   * key, the defaults and which columns may be null come from the database's catalog. If the table has been dropped, they come from what the connector last
-   * knew of it.
+   * Returns the table with the columns that the write-ahead log announces for the next rows of the transaction `xid`.
+   * The log gives the names and types of the columns, and often the key. The defaults and which columns may be null
+   * come from the catalog or, if the table has been dropped, from what the connector last knew of it.
    */
-  async ofRelation(relation: {
-    readonly oid: number;
-    readonly namespace: string;
-    readonly name: string;
-    readonly identity: string;
-    readonly columns: readonly RelationColumn[];
-  }): Promise<Table> {
+  async ofRelation(relation: RelationMessage, xid: number): Promise<LoggedTable> {
     const { session, types } = this.#options;
     const { columns, oid } = relation;
     await types.load(
@@ -121,19 +144,40 @@ export class TableCatalog {
     const rows = await session.query<{ facts: string }>(`${this.#query} AND c.oid = $1`, [String(oid)]);
     const facts = rows[0] === undefined ? null : (JSON.parse(rows[0].facts) as TableFacts);
     const before = this.#known.get(oid);
-    const names = new Set(columns.map(({ name }) => name));
-    const identityKey =
-      relation.identity === "f" ? [] : columns.filter(({ isIdentity }) => isIdentity).map(({ name }) => name);
-    const keys = [facts?.key ?? [], before?.keyColumns ?? [], identityKey];
-    const key = keys.find((each) => each.length > 0 && each.every((name) => names.has(name))) ?? [];
+    const { key, untilXid } = this.keys.of(relation, facts, xid);
     const table = this.#table(
       { namespace: relation.namespace, name: relation.name },
       key,
       columns.map((column) => ({ column, facts: facts?.columns.find(({ name }) => name === column.name) ?? null })),
       before,
     );
+    const staleness = this.#staleness(oid, table);
+    this.#remember(oid, table);
+    const later = facts?.columns.filter(({ defaultXid }) => defaultXid !== null && isBefore(xid, defaultXid)) ?? [];
+    return {
+      ...table,
+      keyUntilXid: untilXid,
+      isKeyDeferrable: facts?.isKeyDeferrable === true,
+      laterDefaults: later.map(({ name }) => name),
+      staleness,
+    };
+  }
+
+  #remember(oid: number, table: Table): void {
     this.#known.set(oid, table);
-    return table;
+    this.#owners.set(tableText(table.id), oid);
+  }
+
+  #staleness(oid: number, table: Table): string | null {
+    const [name, before] = [tableText(table.id), this.#known.get(oid)];
+    if ((this.#owners.get(name) ?? oid) !== oid) return `${name} was replaced by another table`;
+    if (before === undefined) return null;
+    if (tableText(before.id) !== name) return `${tableText(before.id)} was renamed to ${name}`;
+    const kinds = new Map(before.columns.map((column) => [column.name, kindOf(column)]));
+    const retyped = table.columns.filter((column) => (kinds.get(column.name) ?? kindOf(column)) !== kindOf(column));
+    return retyped.length === 0
+      ? null
+      : `The type of ${retyped.map((each) => each.name).join(", ")} in ${name} was changed`;
   }
 
   #table(
@@ -174,25 +218,20 @@ export class TableCatalog {
     };
   }
 
-  /**
-   * Chooses the tables to read. A partition has its own changes, unless `publish.via.partition.root` makes the publication count them as changes of the
-   * partitioned table.
-   */
-  static chosen(tables: readonly TableFacts[], has: (table: TableId) => boolean, isViaRoot: boolean): TableFacts[] {
-    return tables.filter((table) => {
-      if (isViaRoot ? table.isPartition : table.kind === "p") return false;
-      return has(idOf(table));
-    });
+  static nameOf(table: TableId): string {
+    return tableText(table);
   }
+}
 
-  static nameOf(table: TableFacts): string {
-    return tableText(idOf(table));
-  }
+/** A change of a column's type within one kind, such as from `int` to `bigint`, keeps its values. */
+function kindOf({ type: { schema }, typeName }: Column): string {
+  if (/^INT\d$/.test(typeName)) return "integer";
+  return schema.type === "string" && /^$|\.Enum$/.test(schema.name ?? "") ? "string" : typeName;
 }
 
 /**
  * Returns a column for a type whose values cannot be written into Kafka records. The records leave this column out, but the database's rows still have a value
- * for it.
+ * for it. In a key, it has that value as a string.
  */
 function hiddenColumn(name: string, typeName: string): Column {
   return {
@@ -200,6 +239,14 @@ function hiddenColumn(name: string, typeName: string): Column {
     typeName: typeName.toUpperCase(),
     isOptional: true,
     isHidden: true,
-    type: { schema: { type: "string", isOptional: true }, convert: () => null },
+    type: { schema: { type: "string", isOptional: true }, convert: (text) => text },
   };
+}
+
+const namesShownMax = 10;
+
+/** The names of tables for a message. */
+export function namesOf(tables: readonly TableId[]): string {
+  const shown = tables.slice(0, namesShownMax).map(tableText).join(", ");
+  return tables.length <= namesShownMax ? shown : `${shown} and ${tables.length - namesShownMax} more`;
 }

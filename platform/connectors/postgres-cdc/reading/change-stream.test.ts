@@ -77,7 +77,7 @@ async function read(from: Position | null, messages: readonly (readonly [number,
   const taken = await queue.take(0, new AbortController().signal);
   const shown = taken.map(({ key, value }) => {
     const { op, status } = (value ?? {}) as { readonly op?: string; readonly status?: string };
-    return `${op ?? status ?? "-"} ${(key as { readonly id: string }).id}`;
+    return `${op ?? status ?? "-"} ${(key as { readonly id: string } | null)?.id ?? "without a key"}`;
   });
   return { shown, offsets: taken.map(({ sourceOffset }) => sourceOffset), warnings, altered };
 }
@@ -117,6 +117,7 @@ test("an update deletes no other row if the replica identity is not the key, and
   expect(updated.shown).toEqual(["u 5"]);
   const removal = message("D", int(1, 4), Buffer.from("K"), row(null, "b"));
   const removed = await read(null, [...start, [101, removal]], { "topic.prefix": "p" });
+  expect(removed.shown).toEqual(["d without a key"]);
   expect(removed.warnings.join()).toContain("REPLICA IDENTITY FULL");
 });
 

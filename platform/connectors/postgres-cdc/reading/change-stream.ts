@@ -6,26 +6,31 @@ import {
   type ChangeRecords,
   hasSameColumns,
   type IncrementalSnapshot,
+  Notices,
   type Operation,
   type RecordQueue,
   type Row,
   type Table,
   type TableChoice,
+  type TableFormat,
   tableText,
   unavailable,
   windowMarks,
 } from "../../cdc/index.ts";
 import { type LogPlace, logOffset, type StoredPosition } from "../base/position.ts";
-import type { VisibleTransactions } from "../base/visible-transactions.ts";
+import { tableSql } from "../base/sql.ts";
+import { isBefore, type VisibleTransactions } from "../base/visible-transactions.ts";
 import type { TableCatalog } from "../catalog/tables.ts";
 import { decodeMessage, type Message, type TextRow } from "../replication/pgoutput.ts";
 import { markPrefix } from "./chunks.ts";
 import { LogicalMessages } from "./logical-messages.ts";
-import type { Relation } from "./relation.ts";
+import { allowNulls, fillFrom, lacksAny, neverNullOf, placesOf, type Relation } from "./relation.ts";
 import type { PostgresSource } from "./source.ts";
+import type { WantedValues } from "./unchanged-values.ts";
 import type { UnseenCommits } from "./unseen-commits.ts";
 
 type MessageOf<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;
+type RowChange = MessageOf<"insert" | "update" | "delete">;
 
 interface OpenTransaction {
   readonly xid: number;
@@ -48,8 +53,13 @@ export interface ChangeStreamOptions {
   readonly snapshot: IncrementalSnapshot;
   readonly commits: UnseenCommits;
   readonly logger: Logger;
+  readonly notices?: Notices;
+  /** Reads values that the log leaves out. */
+  readonly fetch: (wanted: WantedValues) => Promise<void>;
   /** Where the last run has stopped; null to begin where the replication slot does. */
   readonly from: StoredPosition | null;
+  /** Called with the place of each commit, before the changes of its transaction. */
+  readonly onReached?: (lsn: bigint) => void;
   /** Called for each new row of the signal table that is no mark of an incremental snapshot. If it returns a promise, the next message waits for that. */
   readonly onSignal: (id: string, type: string, data: string | null) => Promise<void> | null;
 }
@@ -60,6 +70,7 @@ const recordBytes = 1000;
 export class ChangeStream {
   readonly #options: ChangeStreamOptions;
   readonly #messages: LogicalMessages;
+  readonly #notices: Notices;
   readonly #relations = new Map<number, Relation>();
   readonly #signalTable: string;
   readonly #outboxTable: string;
@@ -89,6 +100,7 @@ export class ChangeStream {
   constructor(options: ChangeStreamOptions) {
     const { config, from, records, source } = options;
     this.#options = options;
+    this.#notices = options.notices ?? new Notices(options.logger);
     this.#messages = new LogicalMessages(records, config, source.block.schema);
     this.#signalTable = (config["signal.data.collection"] ?? "").trim();
     this.#outboxTable = (config["blumfeld.outbox.table"] ?? "").trim();
@@ -133,6 +145,7 @@ export class ChangeStream {
         if (this.#transaction !== null) this.#transaction.origin = message;
         return null;
       case "type":
+        this.#options.catalog.onType(message);
         return null;
       case "message":
         return this.#onLogicalMessage(message, lsn);
@@ -147,6 +160,7 @@ export class ChangeStream {
     if (this.#visible?.isOver(finalLsn) === true) this.#visible = null;
     const isSkipped = this.#visible?.has(xid, finalLsn) ?? false;
     this.#transaction = { xid, finalLsn, timeUs, isSkipped, origin: null };
+    this.#options.onReached?.(finalLsn);
     this.#timeUs = timeUs;
     this.#lastLsn = -1n;
     this.#eventCount = 0;
@@ -177,18 +191,43 @@ export class ChangeStream {
 
   async #onRelation(message: MessageOf<"relation">): Promise<void> {
     const { catalog, choice, snapshot } = this.#options;
-    const table = await catalog.ofRelation(message);
+    const table = await catalog.ofRelation(message, this.#transaction?.xid ?? 0);
     // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
     if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);
     const name = tableText(table.id);
+    const isChosen = choice.has(table.id);
+    const format = isChosen ? this.#formatOf(table) : null;
+    const identity = message.columns.flatMap(({ isIdentity }, place) => (isIdentity ? [place] : []));
+    const key = placesOf(table, format?.keyColumns ?? []);
+    const unloggedKey = key.filter((place) => !identity.includes(place));
     this.#relations.set(message.oid, {
+      message,
       table,
-      isChosen: choice.has(table.id),
+      isChosen,
       isSignal: name === this.#signalTable,
       isOutbox: name === this.#outboxTable,
-      isLogged: message.columns.map(({ isIdentity }) => isIdentity),
-      unloggedKey: null,
+      identity,
+      key,
+      unloggedKey,
+      unmarkable: [...new Set([...key, ...(format?.unmarkable ?? [])])],
+      neverNull: neverNullOf(table),
     });
+    if (unloggedKey.length === 0) this.#notices.set(`key ${name}`, null);
+    if (isChosen && table.staleness)
+      this.#notices.set(
+        `stale ${name}`,
+        `${table.staleness}. The log does not have what that did to existing rows, so their records are outdated or missing: read the rows by a signal.`,
+      );
+  }
+
+  /** Null if the table can have no records. Each of its changes then fails, or is left out as the settings say. */
+  #formatOf(table: Table): TableFormat | null {
+    try {
+      return this.#options.records.formats.of(table);
+    } catch (error) {
+      if (this.#failureMode === "fail") throw error;
+      return null;
+    }
   }
 
   /**
@@ -206,56 +245,62 @@ export class ChangeStream {
   /** Whether a change is sent, as far as the snapshot is concerned. */
   #isWanted(oid: number, change: Message): boolean {
     if (this.#transaction?.isSkipped !== true) return true;
-    const { isChosen, isOutbox, isSignal, table } = this.#relationOf(oid);
-    if (!isChosen || isOutbox || isSignal) return false;
-    const { keyColumns } = this.#options.records.formats.of(table);
+    const { isChosen, isOutbox, isSignal, key } = this.#relationOf(oid);
     // Nobody could recognise a repeated row of a table without a key.
-    if (keyColumns.length === 0) return false;
+    if (!isChosen || isOutbox || isSignal || key.length === 0) return false;
     const changesKey = ({ old, row }: MessageOf<"update">): boolean =>
-      old !== null &&
-      table.columns.some(({ name }, place) => keyColumns.includes(name) && old.row[place] !== row[place]);
+      old !== null && key.some((place) => old.row[place] !== row[place]);
     if (change.kind === "update" ? changesKey(change) : change.kind !== "insert") this.#replayed.add(oid);
     return this.#replaysAll || this.#replayed.has(oid);
   }
 
-  #onChange(
-    message: MessageOf<"insert"> | MessageOf<"update"> | MessageOf<"delete">,
-    lsn: bigint,
-  ): Promise<void> | null {
+  #onChange(message: RowChange, lsn: bigint): Promise<void> | null {
     const relation = this.#relationOf(message.oid);
-    switch (message.kind) {
-      case "insert":
-        return relation.isSignal
-          ? this.#onSignalRow(relation, message.row, lsn)
-          : this.#emit(relation, "c", null, message.row, lsn);
-      case "update": {
-        const { old, row } = message;
-        if (old?.isWhole === true) fillFrom(row, old.row);
-        // The write-ahead log may leave out some columns of the old key. Treat these columns as unchanged, and take their values from the new row. With NULL
-        // instead, the key would seem to have changed, and the connector would send a delete for a key that this row never had.
-        else if (old !== null) for (const place of this.#unloggedKey(relation)) old.row[place] = row[place]!;
-        return this.#emit(relation, "u", old?.row ?? null, row, lsn);
-      }
-      case "delete":
-        if (!message.old.isWhole) this.#unloggedKey(relation);
-        return this.#emit(relation, "d", message.old.row, null, lsn);
-    }
+    const xid = this.#transaction?.xid ?? 0;
+    const { keyUntilXid } = relation.table;
+    if (keyUntilXid !== undefined && isBefore(keyUntilXid, xid))
+      return this.#onRelation(relation.message).then(() => this.#onChange(message, lsn) ?? undefined);
+    if (message.kind !== "delete") allowNulls(relation, message.row);
+    if (message.kind === "insert")
+      return relation.isSignal
+        ? this.#onSignalRow(relation, message.row, lsn)
+        : this.#emit(relation, "c", null, message.row, lsn);
+    const { old } = message;
+    if (old?.isWhole === true) allowNulls(relation, old.row);
+    const isKeyUnlogged = relation.unloggedKey.length > 0 && old?.isWhole !== true;
+    if (isKeyUnlogged) this.#noticeUnloggedKey(relation);
+    if (message.kind === "delete") return this.#emit(relation, "d", message.old.row, null, lsn, isKeyUnlogged);
+    const { row } = message;
+    if (old !== null) fillFrom(row, old.row);
+    if (!lacksAny(row, relation.unmarkable)) return this.#onUpdate(relation, message, lsn);
+    const places = relation.unmarkable.filter((place) => row[place] === unavailable);
+    const identity = relation.message.identity === "f" ? relation.key : relation.identity;
+    return this.#options
+      .fetch({ relation: relation.message, row, places, identity, xid })
+      .then(() => this.#onUpdate(relation, message, lsn) ?? undefined);
   }
 
-  #unloggedKey(relation: Relation): readonly number[] {
-    if (relation.unloggedKey !== null || !relation.isChosen) return relation.unloggedKey ?? [];
-    const { columns, id } = relation.table;
-    const key = this.#options.records.formats.of(relation.table).keyColumns;
-    const places = columns.flatMap(({ name }, place) =>
-      key.includes(name) && !relation.isLogged[place] ? [place] : [],
-    );
-    relation.unloggedKey = places;
-    if (places.length > 0)
-      this.#options.logger.warn(
-        { table: tableText(id), columns: places.map((place) => columns[place]!.name) },
-        "the database does not log these columns of the key for deleted rows, so the records of deletes have a wrong key; run ALTER TABLE … REPLICA IDENTITY FULL",
+  #onUpdate(relation: Relation, { old, row }: MessageOf<"update">, lsn: bigint): Promise<void> | null {
+    // The write-ahead log may leave out some columns of the old key. Treat these columns as unchanged, and take their values from the new row. With NULL
+    // instead, the key would seem to have changed, and the connector would send a delete for a key that this row never had.
+    if (old?.isWhole === false) for (const place of relation.unloggedKey) old.row[place] = row[place] as string | null;
+    if (relation.table.isKeyDeferrable === true && old !== null && relation.key.some((at) => old.row[at] !== row[at]))
+      this.#notices.set(
+        `stale ${tableText(relation.table.id)}`,
+        `A row of ${tableText(relation.table.id)} has changed its deferrable key. If two rows had the same key for a moment, the topic has lost one of them: read the table's rows by a signal.`,
       );
-    return places;
+    // The log also has the old key if it is only large. That tells nothing about the old row.
+    const isOnlyLarge = old?.isWhole === false && relation.identity.every((at) => old.row[at] === row[at]);
+    return this.#emit(relation, "u", isOnlyLarge ? null : (old?.row ?? null), row, lsn, lacksAny(row, relation.key));
+  }
+
+  #noticeUnloggedKey({ isOutbox, table, unloggedKey }: Relation): void {
+    if (isOutbox || this.#options.records.skips("d")) return;
+    const names = unloggedKey.map((place) => table.columns[place]!.name).join(", ");
+    this.#notices.set(
+      `key ${tableText(table.id)}`,
+      `The database does not log the old values of ${names}, which belong to the key of ${tableText(table.id)}. So its deletes are sent without a key, and a change of the key leaves the old one in the topic. Run ALTER TABLE ${tableSql(table.id)} REPLICA IDENTITY FULL;`,
+    );
   }
 
   /** One TRUNCATE may empty several tables. Each counts as a change of its own, so that a restart between two of them sends only the second again. */
@@ -283,6 +328,7 @@ export class ChangeStream {
     before: Row | null,
     after: TextRow | null,
     lsn: bigint,
+    isKeyUnknown = false,
   ): Promise<void> | null {
     const { queue, snapshot } = this.#options;
     const { isChosen, isOutbox, table } = relation;
@@ -295,6 +341,8 @@ export class ChangeStream {
         after,
         source: this.#sourceAt(table, lsn),
         offset: this.#offset(lsn, messageTypes[op]),
+        isKeyUnknown,
+        missing: op === "u" && lacksAny(after!, relation.unmarkable) ? missingOf(relation, after!) : undefined,
       });
       room = queue.add(made, this.#bytes * 2 + recordBytes * made.length);
     }
@@ -415,7 +463,6 @@ export class ChangeStream {
 
 const messageTypes = { r: "READ", c: "INSERT", u: "UPDATE", d: "DELETE", t: "TRUNCATE" } as const;
 
-/** Puts old values into `row` where the write-ahead log has none, because the update did not touch them. */
-function fillFrom(row: TextRow, old: TextRow): void {
-  for (let index = 0; index < row.length; index++) if (row[index] === unavailable) row[index] = old[index] ?? null;
+function missingOf({ table, unmarkable }: Relation, row: TextRow): string[] {
+  return unmarkable.filter((place) => row[place] === unavailable).map((place) => table.columns[place]!.name);
 }

@@ -14,6 +14,10 @@ export interface ChunkOptions {
   readonly tables: () => Promise<readonly Table[]>;
   /** Whether this is a partitioned table of PostgreSQL, whose rows are stored in its partitions. */
   readonly isPartitioned: (table: Table) => boolean;
+  /** The publication's condition for the table's rows, if it has one. */
+  readonly filterOf?: (table: Table) => string | null;
+  /** Called before the first chunk of a table. Rejects if the table cannot be read whole. */
+  readonly onTable?: (request: ChunkRequest) => Promise<void>;
   /** The signal table as `SCHEMA.TABLE`; null if there is none. */
   readonly signalTable: string | null;
   /**
@@ -39,8 +43,10 @@ const hasNull = (key: readonly string[]): string => key.map((column) => `${colum
 export function postgresChunks({
   areMarksDeleted,
   commits,
+  filterOf,
   formats,
   isPartitioned,
+  onTable,
   session,
   signalTable,
   tables,
@@ -49,7 +55,7 @@ export function postgresChunks({
     surrogateKey === null ? formats.of(table).keyColumns : [surrogateKey];
   // ONLY leaves out the rows of tables that inherit from this one: they are read with their own table.
   const from = ({ condition, table }: ChunkRequest): string =>
-    `${isPartitioned(table) ? "" : "ONLY "}${quoted(table.id.namespace)}.${quoted(table.id.name)} WHERE ${condition === null ? "true" : `(${condition})`}`;
+    `${isPartitioned(table) ? "" : "ONLY "}${quoted(table.id.namespace)}.${quoted(table.id.name)} WHERE ${[filterOf?.(table), condition].flatMap((each) => (each ? [`(${each})`] : [])).join(" AND ") || "true"}`;
   const openedAt = new Map<string, string>();
   const write = async (kind: "open" | "close", id: string): Promise<void> => {
     const now = new Date().toISOString();
@@ -81,6 +87,7 @@ export function postgresChunks({
   return {
     tables,
     async largestKey(request) {
+      await onTable?.(request);
       const key = keyOf(request).map(quoted);
       const order = orderOf(request.table, key)
         .map((column) => `${column} DESC`)
@@ -95,8 +102,10 @@ export function postgresChunks({
       const { table } = request;
       const key = keyOf(request).map(quoted);
       const names = key.join(", ");
+      const { usedColumns } = formats.of(table);
+      const isUsed = (name: string): boolean => usedColumns.has(name) || name === request.surrogateKey;
       const columns = table.columns.map(
-        (column, index) => `${column.isHidden === true ? "NULL" : quoted(column.name)} AS c${index}`,
+        (column, index) => `${isUsed(column.name) ? quoted(column.name) : "NULL"} AS c${index}`,
       );
       const read = async (condition: string, values: KeyTexts) => {
         const found = await session.query(

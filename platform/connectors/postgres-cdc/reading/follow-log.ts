@@ -9,18 +9,21 @@ import {
   parseSnapshotRequest,
   type SignalRow,
   type Table,
+  tableText,
   textsOf,
 } from "../../cdc/index.ts";
 import { lsnText } from "../base/lsn.ts";
 import type { StoredPosition } from "../base/position.ts";
-import { publicationOf } from "../base/settings.ts";
+import { isOn, publicationOf } from "../base/settings.ts";
 import { literal, quoted } from "../base/sql.ts";
 import type { TableFacts } from "../catalog/tables.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
 import { ChangeStream } from "./change-stream.ts";
 import { postgresChunks } from "./chunks.ts";
 import { chosenTables, type Running } from "./running.ts";
+import { requireAllRows } from "./snapshot-guard.ts";
 import { readForSignal } from "./snapshots.ts";
+import { fetchUnchanged } from "./unchanged-values.ts";
 import { UnseenCommits } from "./unseen-commits.ts";
 
 export interface Following {
@@ -54,6 +57,8 @@ export async function followLog({ from, offset, onStream, replication, running }
     snapshot,
     commits,
     from,
+    onReached: (lsn) => running.catalog.keys.onReached(lsn),
+    fetch: (wanted) => fetchUnchanged(running, wanted),
     onSignal: (id, type, data) => answerSignal(running, snapshot, commits, { id, type, data }),
   });
   const stream = new ReplicationStream(replication, (bytes, start, lsn) => changes.onMessage(bytes, start, lsn));
@@ -88,27 +93,34 @@ function incrementalSnapshot(
   commits: UnseenCommits,
   fail: (error: unknown) => void,
 ): IncrementalSnapshot {
-  const { catalog, config, logger, records, session } = running;
+  const { catalog, config, logger, notices, records, session } = running;
   const signalTable = (config["signal.data.collection"] ?? "").trim();
-  const partitioned = new WeakSet<Table>();
+  const isReadOnly = isOn(config, "read.only") && session.version >= 140_000;
+  const factsOf = new WeakMap<Table, TableFacts>();
   const describe = async (facts: TableFacts): Promise<Table> => {
     const table = await catalog.describe(facts);
-    if (facts.kind === "p") partitioned.add(table);
+    factsOf.set(table, facts);
     return table;
   };
   const snapshot = new IncrementalSnapshot({
     formats: records.formats,
     rowsMax: Number(config["incremental.snapshot.chunk.size"] ?? 1024),
     logger,
+    notices,
     fail,
     source: postgresChunks({
       session,
       commits,
       areMarksDeleted: areMarksDeleted(config),
       formats: records.formats,
-      signalTable: signalTable === "" ? null : signalTable,
+      signalTable: signalTable === "" || isReadOnly ? null : signalTable,
       tables: async () => Promise.all((await chosenTables(running)).map(describe)),
-      isPartitioned: (table) => partitioned.has(table),
+      isPartitioned: (table) => factsOf.get(table)?.kind === "p",
+      filterOf: (table) => factsOf.get(table)?.filter ?? null,
+      async onTable({ condition, table }) {
+        await requireAllRows(session, [factsOf.get(table)!]);
+        if (condition === null) notices.set(`stale ${tableText(table.id)}`, null);
+      },
     }),
   });
   records.positions.push(() => snapshot.position());
@@ -143,10 +155,12 @@ function answerSignal(
   const refuse = (error: unknown): void => {
     if (error instanceof RetriableError) throw error;
     logger.error({ signal: row.id, err: error }, "a signal is wrong and is left out");
+    running.notices.set("signal", `The signal ${row.id} was not carried out: ${(error as Error).message}.`);
   };
   try {
     const signal = parseSignal(row.id, row.type, row.data);
     logger.info({ signal: signal.id, type: signal.type }, "the connector has got a signal");
+    running.notices.set("signal", null);
     switch (signal.type) {
       case "execute-snapshot": {
         const request = parseSnapshotRequest(signal);

@@ -50,8 +50,13 @@ export function readRows(session: Session, { onColumns, onRow, signal, sql }: Ro
         };
         session.client.query({
           submit: (connection: Connection) => void (connection as RawConnection).query(sql),
-          handleRowDescription: ({ fields }: { readonly fields: readonly { readonly name: string }[] }) =>
-            onColumns?.(fields.map(({ name }) => name)),
+          handleRowDescription: ({ fields }: { readonly fields: readonly { readonly name: string }[] }) => {
+            try {
+              onColumns?.(fields.map(({ name }) => name));
+            } catch (error) {
+              fail(error);
+            }
+          },
           handleDataRow: ({
             fields,
             length,

@@ -1,15 +1,56 @@
 // What the connector remembers of a table whose columns the write-ahead log has announced.
-import type { Table } from "../../cdc/index.ts";
+import { type Table, unavailable } from "../../cdc/index.ts";
+import type { LoggedTable } from "../catalog/tables.ts";
+import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
 
 export interface Relation {
-  readonly table: Table;
+  readonly message: RelationMessage;
+  table: LoggedTable;
   /** Whether the settings choose the table, so that its changes become records. */
   readonly isChosen: boolean;
   readonly isSignal: boolean;
   /** Whether this is the outbox table (`blumfeld.outbox.table`). The connector itself deletes its rows, so deletes give no records. */
   readonly isOutbox: boolean;
-  /** For each column: whether it belongs to the table's replica identity, so that the write-ahead log has its old value. */
-  readonly isLogged: readonly boolean[];
-  /** The indexes of those key columns whose old values are not in the write-ahead log. Null until they are needed. */
-  unloggedKey: readonly number[] | null;
+  /** The indexes of the columns of the table's replica identity, whose old values the write-ahead log has. */
+  readonly identity: readonly number[];
+  /** The indexes of the columns of the records' key, and of those of them whose old values are not in the log. */
+  readonly key: readonly number[];
+  readonly unloggedKey: readonly number[];
+  /** The indexes of the columns whose fields cannot hold a placeholder for a value that the log leaves out. */
+  readonly unmarkable: readonly number[];
+  /** The indexes of the columns in which a record would not keep a NULL: see `allowNulls`. */
+  neverNull: readonly number[];
+}
+
+export function placesOf({ columns }: Table, names: readonly string[]): number[] {
+  return columns.flatMap(({ name }, place) => (names.includes(name) ? [place] : []));
+}
+
+export function neverNullOf({ columns, laterDefaults = [] }: LoggedTable): number[] {
+  return columns.flatMap(({ isOptional, name }, place) => (!isOptional || laterDefaults.includes(name) ? [place] : []));
+}
+
+/**
+ * Corrects the table if the row proves that its facts are newer than the change. A column with a NULL in it was not yet
+ * NOT NULL, and a default that it has got since must not take the place of the NULL.
+ */
+export function allowNulls(relation: Relation, row: TextRow): void {
+  for (const place of relation.neverNull) {
+    if (row[place] !== null) continue;
+    const { columns } = relation.table;
+    const column = { ...columns[place]!, isOptional: true, defaultValue: undefined };
+    relation.table = { ...relation.table, columns: columns.with(place, column) };
+    relation.neverNull = relation.neverNull.filter((each) => each !== place);
+  }
+}
+
+/** Puts old values into `row` where the write-ahead log has none, because the update did not touch them. */
+export function fillFrom(row: TextRow, old: TextRow): void {
+  for (let place = 0; place < row.length; place++)
+    if (row[place] === unavailable) row[place] = old[place] ?? unavailable;
+}
+
+export function lacksAny(row: TextRow, places: readonly number[]): boolean {
+  for (const place of places) if (row[place] === unavailable) return true;
+  return false;
 }

@@ -3,7 +3,9 @@ import type { Config } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import type { ChangeRecords, ReaderRun, TableChoice } from "../../cdc/index.ts";
 import type { Database, Session } from "../base/database.ts";
-import { isOn } from "../base/settings.ts";
+import { isOn, publicationOf } from "../base/settings.ts";
+import { chooseTables } from "../catalog/partitions.ts";
+import { readPublication } from "../catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
 import type { PostgresSource } from "./source.ts";
 
@@ -18,10 +20,21 @@ export interface Running extends ReaderRun {
   readonly choice: TableChoice;
 }
 
-/** The tables that the connector reads now, by its settings and the database's catalog. */
-export async function chosenTables({ catalog, choice, config }: Running): Promise<TableFacts[]> {
+/**
+ * The tables that the connector reads now, by its settings and the database's catalog. Each has the columns and the
+ * rows that the publication sends, because others would never be updated.
+ */
+export async function chosenTables({ catalog, choice, config, session }: Running): Promise<TableFacts[]> {
+  const publication = await readPublication(session, publicationOf(config));
   const isViaRoot = isOn(config, "publish.via.partition.root");
-  return TableCatalog.chosen(await catalog.all(), (table) => choice.has(table), isViaRoot);
+  return chooseTables(await catalog.all(), { has: (table) => choice.has(table), isViaRoot, publication }).map(
+    (table) => {
+      const { columns = null, filter = null } = publication?.tables.get(table.oid) ?? {};
+      const isSent = (name: string): boolean => columns?.includes(name) ?? true;
+      const key = table.key.every(isSent) ? table.key : [];
+      return { ...table, filter, key, columns: table.columns.filter(({ name }) => isSent(name)) };
+    },
+  );
 }
 
 /**

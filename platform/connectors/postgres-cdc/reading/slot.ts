@@ -6,10 +6,9 @@ import { NamePatterns } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { parseLsn } from "../base/lsn.ts";
 import { isOn, publicationOf } from "../base/settings.ts";
-import { quoted } from "../base/sql.ts";
+import { quoted, tableSql } from "../base/sql.ts";
+import type { Publication } from "../catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
-
-const tableSql = ({ name, namespace }: TableFacts): string => `${quoted(namespace)}.${quoted(name)}`;
 
 export interface SlotFacts {
   readonly plugin: string;
@@ -73,42 +72,41 @@ export async function createSlot(
   return { lsn: parseLsn(rows[0]!.consistent_point), snapshot: rows[0]!.snapshot_name };
 }
 
-/** The SQL statements after which the publication has exactly these tables. Empty if it has them already. */
-export async function publicationSql(
-  session: Session,
-  config: Config,
-  tables: readonly TableFacts[],
-): Promise<string[]> {
+/**
+ * The SQL statements after which the publication has exactly these tables. Empty if it has them already. `found`: the
+ * publication as it is. Its column lists and row filters stay.
+ */
+export function publicationSql(found: Publication | null, config: Config, tables: readonly TableFacts[]): string[] {
   const name = publicationOf(config);
   const mode = (config["publication.autocreate.mode"] ?? "all_tables").trim().toLowerCase();
-  const rows = await session.query<{ all: string; tables: string }>(
-    `SELECT p.puballtables::text AS all, coalesce((SELECT json_agg(t.schemaname || '.' || t.tablename)
-       FROM pg_catalog.pg_publication_tables t WHERE t.pubname = p.pubname), '[]')::text AS tables FROM pg_catalog.pg_publication p WHERE p.pubname = $1`,
-    [name],
-  );
-  const [found] = rows;
   if (mode === "disabled") {
-    if (found === undefined)
+    if (found === null)
       throw new Error(`there is no publication ${name}; create it, or remove publication.autocreate.mode=disabled`);
     return [];
   }
   const viaRoot = isOn(config, "publish.via.partition.root") ? " WITH (publish_via_partition_root = true)" : "";
-  if (found === undefined) {
+  if (found === null) {
     if (mode === "all_tables") return [`CREATE PUBLICATION ${quoted(name)} FOR ALL TABLES${viaRoot}`];
     if (mode === "no_tables") return [`CREATE PUBLICATION ${quoted(name)}${viaRoot}`];
     if (tables.length === 0)
       throw new Error(
-        "publication.autocreate.mode=filtered, and no table is chosen; correct table.include.list, or create the tables first",
+        "publication.autocreate.mode=filtered, and no table is chosen; correct table.include.list, or create the tables first. A partitioned table needs publish.via.partition.root=true, or its partitions in the list",
       );
     return [`CREATE PUBLICATION ${quoted(name)} FOR TABLE ${tables.map(tableSql).join(", ")}${viaRoot}`];
   }
-  if (mode !== "filtered" || found.all === "true") return [];
-  const published = new Set(JSON.parse(found.tables) as string[]);
-  const wanted = new Set(tables.map(TableCatalog.nameOf));
-  const isSame = published.size === wanted.size && [...wanted].every((table) => published.has(table));
-  return isSame || tables.length === 0
-    ? []
-    : [`ALTER PUBLICATION ${quoted(name)} SET TABLE ${tables.map(tableSql).join(", ")}`];
+  if (mode !== "filtered" || found.isForAllTables || tables.length === 0) return [];
+  const alter = `ALTER PUBLICATION ${quoted(name)} SET`;
+  const isSame = found.tables.size === tables.length && tables.every(({ oid }) => found.tables.has(oid));
+  const entries = tables.map((table) => {
+    const { columns = null, filter = null } = found.tables.get(table.oid) ?? {};
+    const list = columns === null ? "" : ` (${columns.map(quoted).join(", ")})`;
+    return `${tableSql(table)}${list}${filter === null ? "" : ` WHERE (${filter})`}`;
+  });
+  const needsRoot = !found.isViaRoot && tables.some(({ kind }) => kind === "p");
+  return [
+    ...(needsRoot ? [`${alter} (publish_via_partition_root = true)`] : []),
+    ...(isSame ? [] : [`${alter} TABLE ${entries.join(", ")}`]),
+  ];
 }
 
 const identities: Readonly<Record<string, string>> = { default: "d", full: "f", nothing: "n" };

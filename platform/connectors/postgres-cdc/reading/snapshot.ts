@@ -1,8 +1,15 @@
 // Reads whole tables in one transaction. As in Debezium, the first and the last rows are marked in `source.snapshot`.
 import type { Config } from "@blumfeld/connect";
-import { type Row, type SnapshotMark, type Table, tableText } from "../../cdc/index.ts";
+import {
+  type Row,
+  type SnapshotMark,
+  type Table,
+  type TableFormat,
+  type TableFormats,
+  tableText,
+} from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
-import { quoted } from "../base/sql.ts";
+import { quoted, tableSql } from "../base/sql.ts";
 import type { TableCatalog, TableFacts } from "../catalog/tables.ts";
 import { readRows } from "./read-rows.ts";
 
@@ -17,6 +24,7 @@ export interface SnapshotRow {
 export interface SnapshotReading {
   readonly session: Session;
   readonly catalog: TableCatalog;
+  readonly formats: TableFormats;
   readonly tables: readonly TableFacts[];
   readonly config: Config;
   /**
@@ -25,14 +33,15 @@ export interface SnapshotReading {
    */
   readonly conditions?: ReadonlyMap<string, string>;
   readonly signal: AbortSignal;
-  readonly onTable: (table: string, place: string) => void;
+  /** Called before a table is read. */
+  readonly onTable: (table: TableFacts, place: string) => Promise<void>;
   /** Called for each row. If it returns a promise, the next row waits for that. */
   readonly onRow: (row: SnapshotRow) => Promise<void> | null;
 }
 
 /** Reads the tables. Call this within a transaction. Returns how many rows there were. */
 export async function readTables(reading: SnapshotReading): Promise<number> {
-  const { catalog, config, onRow, onTable, session, signal, tables } = reading;
+  const { catalog, config, formats, onRow, onTable, session, signal, tables } = reading;
   let rowCount = 0;
   // The row that was read last. It is handed over only when the next one has come, or the end: before, it is not known whether it is the last row of its table
   // or of all tables.
@@ -52,8 +61,8 @@ export async function readTables(reading: SnapshotReading): Promise<number> {
   for (const [index, facts] of tables.entries()) {
     const table = await catalog.describe(facts);
     const name = tableText(table.id);
-    onTable(name, `${index + 1} of ${tables.length}`);
-    const { columnsOf, sql } = selectOf(facts, table, config, reading.conditions?.get(name));
+    await onTable(facts, `${index + 1} of ${tables.length}`);
+    const { columnsOf, sql } = selectOf(facts, table, formats.of(table), config, reading.conditions?.get(name));
     let places: readonly number[] | null = null;
     let isNewTable = true;
     await readRows(session, {
@@ -78,18 +87,25 @@ export async function readTables(reading: SnapshotReading): Promise<number> {
 function selectOf(
   facts: TableFacts,
   table: Table,
+  { keyColumns, usedColumns }: TableFormat,
   config: Config,
   condition: string | undefined,
 ): { readonly sql: string; readonly columnsOf?: (names: readonly string[]) => readonly number[] } {
   const name = tableText(table.id);
   const own = config[`snapshot.select.statement.overrides.${name}`];
-  if (own !== undefined && condition === undefined)
-    return { sql: own, columnsOf: (names) => table.columns.map((column) => names.indexOf(column.name)) };
-  const columns = table.columns.map((column) => (column.isHidden === true ? "NULL" : quoted(column.name)));
+  const columnsOf = (names: readonly string[]): number[] => {
+    const missing = keyColumns.find((column) => !names.includes(column));
+    if (missing !== undefined)
+      throw new Error(
+        `the query in snapshot.select.statement.overrides.${name} lacks the column ${missing}, which belongs to the records' key; add it`,
+      );
+    return table.columns.map((column) => names.indexOf(column.name));
+  };
+  if (own !== undefined && condition === undefined) return { sql: own, columnsOf };
+  const columns = table.columns.map((column) => (usedColumns.has(column.name) ? quoted(column.name) : "NULL"));
   // ONLY leaves out the rows of tables that inherit from this one: they are read with their own table.
   const only = facts.kind === "p" ? "" : "ONLY ";
-  const where = condition === undefined ? "" : ` WHERE ${condition}`;
-  return {
-    sql: `SELECT ${columns.join(", ") || "NULL"} FROM ${only}${quoted(facts.namespace)}.${quoted(facts.name)}${where}`,
-  };
+  const conditions = [facts.filter, condition].flatMap((each) => (typeof each === "string" ? [`(${each})`] : []));
+  const where = conditions.length === 0 ? "" : ` WHERE ${conditions.join(" AND ")}`;
+  return { sql: `SELECT ${columns.join(", ") || "NULL"} FROM ${only}${tableSql(facts)}${where}` };
 }

@@ -3,6 +3,7 @@ import type { Position } from "@blumfeld/connect";
 import { NamePatterns, type SnapshotRequest } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { snapshotOffset } from "../base/position.ts";
+import { isFiltered } from "../base/settings.ts";
 import { literal } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
@@ -10,8 +11,10 @@ import { positionRecord } from "./position-record.ts";
 import { chosenTables, type Running } from "./running.ts";
 import type { CreatedSlot, SlotFacts } from "./slot.ts";
 import { readTables, type SnapshotRow } from "./snapshot.ts";
+import { checkRowSecurity, holdTables, locksAtOnce, TableAltered } from "./snapshot-guard.ts";
 
 const readOnly = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
+const attemptsMax = 3;
 
 /**
  * Takes the first snapshot. Returns the offset at which the connector then continues in the write-ahead log.
@@ -30,18 +33,19 @@ export async function readFirst(
   await session.query(readOnly);
   if (created !== null) await session.query(`SET TRANSACTION SNAPSHOT ${literal(created.snapshot)}`);
   const now = await momentOf(session);
-  const isFiltered = (running.config["publication.autocreate.mode"] ?? "").trim().toLowerCase() === "filtered";
   const tables = (await chosenTables(running)).filter(
-    ({ oid }) => !isFiltered || prepared.some((table) => table.oid === oid),
+    ({ oid }) => !isFiltered(running.config) || prepared.some((table) => table.oid === oid),
   );
   const visible = created === null && slot !== null ? now.visible : null;
   const place = { lsn: created?.lsn ?? slot?.confirmedLsn ?? now.lsn, timeUs: now.timeUs, txId: now.txId, visible };
   const offset = snapshotOffset(place, false);
+  running.catalog.keys.expect(0n, tables);
+  running.catalog.keys.onReached(0n);
   records.startAt(offset);
   await readAll(running, ordered(running, tables), { ...place, offset });
   if (signal.aborted) return offset;
   await session.query("COMMIT");
-  const end = snapshotOffset(place, true);
+  const end = { ...snapshotOffset(place, true), ...running.catalog.keys.position() };
   // Does not wait if the queue is full, because this is only one record. The reader waits for room when it adds the first change after the snapshot.
   queue.add([{ ...positionRecord(records, end), isMilestone: true }], 0);
   return end;
@@ -50,7 +54,22 @@ export async function readFirst(
 /** Takes the snapshot of some tables that a signal asks for. `offset`: the place at which the connector continues in the write-ahead log afterwards. */
 export async function readForSignal(running: Running, request: SnapshotRequest, offset: Position): Promise<void> {
   const patterns = new NamePatterns(request.tables);
-  const tables = (await chosenTables(running)).filter((table) => patterns.matches(TableCatalog.nameOf(table)));
+  for (let attempt = 1; ; attempt++)
+    try {
+      const tables = (await chosenTables(running)).filter((table) => patterns.matches(TableCatalog.nameOf(table)));
+      return await readRequested(running, tables, request, offset);
+    } catch (error) {
+      // A signal from a topic or a file does not come again after a reconnect, so the new attempt is made here.
+      if (!(error instanceof TableAltered) || attempt === attemptsMax) throw error;
+    }
+}
+
+async function readRequested(
+  running: Running,
+  tables: readonly TableFacts[],
+  request: SnapshotRequest,
+  offset: Position,
+): Promise<void> {
   const conditions = new Map(
     tables.flatMap((table) => {
       const name = TableCatalog.nameOf(table);
@@ -107,11 +126,12 @@ interface SnapshotPlace {
 }
 
 async function readAll(
-  { catalog, config, logger, queue, records, session, signal, source }: Running,
+  running: Running,
   tables: readonly TableFacts[],
   { lsn, offset, timeUs, txId }: SnapshotPlace,
   conditions: ReadonlyMap<string, string> = new Map(),
 ): Promise<void> {
+  const { catalog, config, logger, notices, queue, records, session, signal, source } = running;
   // The first change after the snapshot may have the very LSN at which the snapshot was taken. The snapshot's rows get a smaller one, so that consumers can
   // order them before the change.
   const before = lsn - 1n;
@@ -122,7 +142,20 @@ async function readAll(
       bytes * 2 + 1000,
     );
   };
-  const onTable = (table: string, number: string): void => logger.info({ table, number }, "the snapshot reads a table");
-  const rows = await readTables({ session, catalog, tables, config, conditions, signal, onTable, onRow });
-  logger.info({ tables: tables.length, rows }, "the snapshot has ended");
+  const outside = await running.database.connect();
+  const onTable = async (facts: TableFacts, number: string): Promise<void> => {
+    const table = TableCatalog.nameOf(facts);
+    if (!locksAtOnce(running)) await holdTables(running, outside, [facts]);
+    logger.info({ table, number }, "the snapshot reads a table");
+    if (!conditions.has(table)) notices.set(`stale ${table}`, null);
+  };
+  try {
+    await checkRowSecurity(running, outside, tables);
+    if (locksAtOnce(running)) await holdTables(running, outside, tables);
+    const { formats } = records;
+    const rows = await readTables({ session, catalog, formats, tables, config, conditions, signal, onTable, onRow });
+    logger.info({ tables: tables.length, rows }, "the snapshot has ended");
+  } finally {
+    await outside.close();
+  }
 }

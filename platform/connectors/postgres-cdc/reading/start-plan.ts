@@ -38,7 +38,7 @@ export function startPlan({ config, hasStarted, slot, stored }: StartFacts): Sta
   if (!isFollowed) return { reads: "nothing", isFollowed, slot: "none" };
   if (isNew) return { reads: "log", isFollowed, slot: created };
 
-  const loss = lossOf(slot, stored, name);
+  const loss = lossOf(slot, stored, name, /^\s*trust_(slot|greater)/i.test(config["offset.mismatch.strategy"] ?? ""));
   if (loss === null) return { reads: "log", isFollowed, slot: "keep" };
   if (mode === "when_needed" || mode === "always" || (isConfigured && configured("snapshot.on.data.error")))
     return { reads: "snapshot", isFollowed, slot: slot === null ? "create" : "replace" };
@@ -59,11 +59,11 @@ function checkSlot({ database, plugin }: SlotFacts, name: string, wanted: string
 }
 
 /** Why the replication slot no longer has all changes after the stored offset. Null if it has them. */
-function lossOf(slot: SlotFacts | null, stored: StoredPosition, name: string): string | null {
+function lossOf(slot: SlotFacts | null, stored: StoredPosition, name: string, isSlotTrusted: boolean): string | null {
   if (slot === null) return `the replication slot ${name} is gone`;
   if (slot.isLost) return `the database has removed log that the slot ${name} still needed (max_slot_wal_keep_size)`;
   const { commitLsn, lsn } = stored;
   const reached = commitLsn !== null && commitLsn > lsn ? commitLsn : lsn;
-  if (slot.confirmedLsn === null || slot.confirmedLsn <= reached) return null;
+  if (isSlotTrusted || slot.confirmedLsn === null || slot.confirmedLsn <= reached) return null;
   return `the slot ${name} begins at ${lsnText(slot.confirmedLsn)}, and the connector has read up to ${lsnText(reached)}: somebody else has moved the slot or made a new one`;
 }

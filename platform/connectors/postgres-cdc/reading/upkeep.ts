@@ -8,9 +8,13 @@ import type { ChangeStream } from "./change-stream.ts";
 import { Outbox } from "./outbox.ts";
 import { positionRecord } from "./position-record.ts";
 import type { Running } from "./running.ts";
+import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";
 
 const slotCheckMs = 30_000;
+const setupCheckMs = 10_000;
+/** With very many tables, the check of the setup takes at most this share of the time. */
+const setupCheckShare = 0.02;
 const outboxCheckMs = 5000;
 const gibibyte = 1024 ** 3;
 /** If the server keeps more log than this for the replication slot, the task's status says so. */
@@ -33,22 +37,17 @@ export class Upkeep {
   readonly #silenceMsMax: number;
   #heard = { bytes: 0, atMs: performance.now() };
   #slotFacts: SlotFacts | null = null;
-  readonly #publicationNotice: string | null;
   #placedLsn: bigint;
   #storedLsn = 0n;
   #isWorking = false;
 
-  /**
-   * `publicationNotice`: a notice about the publication, which users see in the task's status. While there is also a warning that the database keeps a large
-   * log, only that warning is shown.
-   */
-  constructor(running: Running, stream: ReplicationStream, changes: ChangeStream, publicationNotice: string | null) {
-    this.#publicationNotice = publicationNotice;
+  constructor(running: Running, stream: ReplicationStream, changes: ChangeStream) {
     const { config, session } = running;
     this.#running = running;
     this.#stream = stream;
     this.#changes = changes;
     this.#placedLsn = changes.startLsn;
+    this.#dueMs.set("setup", performance.now() + setupCheckMs);
     this.#slot = config["slot.name"] ?? "debezium";
     const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
     this.#isConfirmed = isConfirmed(config);
@@ -72,6 +71,7 @@ export class Upkeep {
       if (this.#changes.isBetweenTransactions && this.#stream.isIdle && queue.recordCount < waitingMax)
         await this.#place();
       if (this.#isDue("slot", slotCheckMs)) this.#slotFacts = await slotFacts(session, this.#slot);
+      if (this.#isDue("setup", setupCheckMs)) await this.#checkSetup();
       if (this.#outbox !== null && this.#isDue("outbox", outboxCheckMs)) await this.#outbox.clean(this.#storedLsn);
     } finally {
       this.#isWorking = false;
@@ -93,6 +93,12 @@ export class Upkeep {
       );
   }
 
+  async #checkSetup(): Promise<void> {
+    const beganMs = performance.now();
+    await noticeSetup(this.#running);
+    this.#dueMs.set("setup", beganMs + Math.max(setupCheckMs, (performance.now() - beganMs) / setupCheckShare));
+  }
+
   #isDue(name: string, everyMs: number): boolean {
     const nowMs = performance.now();
     if (nowMs < (this.#dueMs.get(name) ?? 0)) return false;
@@ -107,6 +113,7 @@ export class Upkeep {
   async #place(): Promise<void> {
     const { config, queue, records, session } = this.#running;
     const lsn = this.#stream.receivedLsn;
+    this.#running.catalog.keys.onReached(lsn);
     const heartbeatMs = Number(config["heartbeat.interval.ms"] ?? 0);
     if (heartbeatMs > 0 && this.#isDue("heartbeat", heartbeatMs)) {
       const offset = this.#changes.idleOffset(lsn);
@@ -127,7 +134,7 @@ export class Upkeep {
 
   report(): TaskReport {
     const facts = this.#slotFacts;
-    if (facts === null) return { notice: this.#publicationNotice, measures: [] };
+    if (facts === null) return { notice: null, measures: [] };
     const labels = { slot: this.#slot };
     const { keptBytes, lagBytes } = facts;
     const kept = `${(keptBytes / gibibyte).toFixed(1)} GiB`;
@@ -136,7 +143,7 @@ export class Upkeep {
     return {
       notice:
         keptBytes < keptBytesNoticed
-          ? this.#publicationNotice
+          ? null
           : `The database keeps ${kept} of its log for the slot ${this.#slot}, until Kafka has the records. If this grows, see whether a transaction is open for long, or whether Kafka or this task is slow.`,
       measures: [
         { name: "blumfeld_cdc_slot_lag_bytes", help: lagText, value: lagBytes, labels },

@@ -29,7 +29,8 @@ export type Message =
       readonly identity: string;
       readonly columns: readonly RelationColumn[];
     }
-  | { readonly kind: "type" }
+  /** Announces a type that is not built in. For a domain, the name is that of its base type. */
+  | { readonly kind: "type"; readonly oid: number; readonly namespace: string; readonly name: string }
   | { readonly kind: "insert"; readonly oid: number; readonly row: TextRow }
   | { readonly kind: "update"; readonly oid: number; readonly old: OldRow | null; readonly row: TextRow }
   | { readonly kind: "delete"; readonly oid: number; readonly old: OldRow }
@@ -41,6 +42,8 @@ export type Message =
       readonly prefix: string;
       readonly content: Buffer;
     };
+
+export type RelationMessage = Extract<Message, { readonly kind: "relation" }>;
 
 export interface OldRow {
   /** Whether the write-ahead log has all columns of the old row, and not only those of the replica identity. */
@@ -70,7 +73,7 @@ export function decodeMessage(bytes: Buffer, start: number): Message {
     case "R":
       return relation(reader);
     case "Y":
-      return { kind: "type" };
+      return { kind: "type", oid: reader.int32(), namespace: reader.text() || "pg_catalog", name: reader.text() };
     case "I": {
       const oid = reader.int32();
       reader.skip(1);

@@ -1,4 +1,5 @@
 // Reads values from the texts that PostgreSQL sends with DateStyle=ISO, TimeZone=UTC and IntervalStyle=iso_8601.
+import { Decimal } from "@blumfeld/connect";
 import { type Duration, daysOf } from "../../cdc/index.ts";
 
 /** What Debezium writes for `infinity`, in microseconds since 1970. The next constant is for `-infinity`. */
@@ -8,6 +9,13 @@ const int32Max = 2_147_483_647;
 
 const digit = (text: string, at: number): number => text.charCodeAt(at) - 48;
 const two = (text: string, at: number): number => digit(text, at) * 10 + digit(text, at + 1);
+
+/** A finite `numeric`, such as `-12.50`. It may have 147,455 digits, far more than `Decimal.parse` accepts. */
+export function decimalFrom(text: string): Decimal {
+  const point = text.indexOf(".");
+  if (point < 0) return new Decimal(BigInt(text), 0);
+  return new Decimal(BigInt(text.slice(0, point) + text.slice(point + 1)), text.length - point - 1);
+}
 
 /** Days since 1970, from `2024-02-29` or `0044-03-15 BC`. */
 export function daysFrom(text: string): number {

@@ -17,6 +17,7 @@ import {
   timeOfDayType,
   timestampType,
   type ValueType,
+  withScale,
   zonedTimestampType,
 } from "../../cdc/index.ts";
 import type { ValueModes } from "../base/settings.ts";
@@ -24,6 +25,7 @@ import type { PgType } from "../base/type-catalog.ts";
 import {
   arrayFrom,
   daysFrom,
+  decimalFrom,
   durationFrom,
   hstoreFrom,
   microsOfDay,
@@ -119,7 +121,7 @@ function simpleForm(name: string, modifier: number, modes: ValueModes): ColumnFo
     case "numeric":
       return numericForm(modifier, modes.decimal);
     case "money":
-      return plain(readAs(decimalType(modes.decimal, { precision: null, scale: 2 }), moneyFrom));
+      return plain(moneyType(modes));
     case "bytea":
       return plain(readAs(binaryType(modes.binary), (text: string) => Buffer.from(text.slice(2), "hex")));
     case "bit":
@@ -175,7 +177,7 @@ function numericForm(modifier: number, mode: DecimalMode): ColumnForm {
       schema: type.schema,
       convert(text) {
         const last = text.charCodeAt(text.length - 1);
-        if (last >= 48 && last <= 57) return type.convert(Decimal.parse(text));
+        if (last >= 48 && last <= 57) return type.convert(decimalFrom(text));
         if (mode === "string") return text;
         if (mode === "double") return Number(text);
         throw new DataError(`${text} cannot be a Decimal; set decimal.handling.mode to double or string`);
@@ -184,9 +186,17 @@ function numericForm(modifier: number, mode: DecimalMode): ColumnForm {
   };
 }
 
-/** Reads an amount such as `-$1,234.50`, as PostgreSQL prints it with lc_monetary=C. */
-function moneyFrom(text: string): Decimal {
-  return Decimal.parse(text.replaceAll(/[$,]/g, ""));
+/**
+ * Reads amounts such as `-$1,234.50`. PostgreSQL stores a number of the currency's smallest units, and with
+ * lc_monetary=C it prints them as cents, whatever the currency is.
+ */
+function moneyType({ decimal, money: { digits, scale } }: ValueModes): ValueType<string> {
+  return readAs(decimalType(decimal, { precision: null, scale }), (text: string) => {
+    const amount = new Decimal(BigInt(text.replaceAll(/[$,.]/g, "")), digits);
+    const scaled = withScale(amount, scale);
+    if (withScale(scaled, digits).unscaled === amount.unscaled) return scaled;
+    throw new DataError(`${amount} has more digits than money.fraction.digits=${scale}; set it to ${digits}`);
+  });
 }
 
 function variableBits(modifier: number): ValueType<string> {

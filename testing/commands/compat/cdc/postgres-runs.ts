@@ -17,12 +17,12 @@ export class PostgresRuns {
   }
 
   static async start(): Promise<PostgresRuns> {
-    const server = await startPostgresql(["wal_level=logical", "max_replication_slots=30", "max_wal_senders=30"]);
+    const server = await startPostgresql(["wal_level=logical", "max_replication_slots=40", "max_wal_senders=30"]);
     return new PostgresRuns(server, await connected(server.port, "postgres", databasePassword));
   }
 
-  connect(user = "postgres", password = databasePassword): Promise<pg.Client> {
-    return connected(this.server.port, user, password);
+  connect(user = "postgres", password = databasePassword, database = "postgres"): Promise<pg.Client> {
+    return connected(this.server.port, user, password, database);
   }
 
   /** A connector's configuration. `name`: the prefix of its topics, and the name of its slot and its publication. */
@@ -48,9 +48,9 @@ export class PostgresRuns {
   }
 }
 
-async function connected(port: number, user: string, password: string): Promise<pg.Client> {
+async function connected(port: number, user: string, password: string, database = "postgres"): Promise<pg.Client> {
   for (;;) {
-    const made = new pg.Client({ host: "127.0.0.1", port, user, password, database: "postgres" });
+    const made = new pg.Client({ host: "127.0.0.1", port, user, password, database });
     try {
       await made.connect();
       return made;

@@ -18,7 +18,13 @@ interface CdcRun {
 const runs: readonly CdcRun[] = [
   {
     name: "cdc-postgres",
-    files: ["postgres.system", "postgres-cases.system", "postgres-outages.system", "kills.long"],
+    files: [
+      "postgres.system",
+      "postgres-cases.system",
+      "postgres-servers.system",
+      "postgres-outages.system",
+      "kills.long",
+    ],
     async prepare() {
       await requirePostgresql();
       return {};
@@ -35,7 +41,7 @@ const runs: readonly CdcRun[] = [
   },
   {
     name: "cdc-postgres-newest",
-    files: ["postgres-cases.system", "postgres-outages.system"],
+    files: ["postgres-cases.system", "postgres-servers.system", "postgres-outages.system"],
     async prepare() {
       return { BLUMFELD_POSTGRESQL_BIN: await fetchPostgresql() };
     },
