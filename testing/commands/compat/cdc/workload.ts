@@ -49,6 +49,8 @@ export async function runWorkload(options: WorkloadOptions): Promise<WrittenReco
         "offset.flush.interval.ms": "500",
         "key.converter": "org.apache.kafka.connect.json.JsonConverter",
         "value.converter": "org.apache.kafka.connect.json.JsonConverter",
+        // Java's default, with which the records were recorded. Ours keeps the NULLs of captured rows unless it is set.
+        "value.converter.replace.null.with.default": "true",
       },
     });
   let worker = await start();
