@@ -7,6 +7,7 @@ import { TestLogger } from "../../connect/harness/test-logger.ts";
 import {
   ChangeRecords,
   type ChunkSource,
+  ColumnRules,
   IncrementalSnapshot,
   RecordQueue,
   SchemaChangeRecords,
@@ -67,6 +68,7 @@ function startReader(
   offset: Position | null = null,
   topic = memoryHistory(),
   signals: Signals | null = null,
+  heldEventsMax = 0,
 ) {
   const facts: ServerFacts = { isMariadb, version: isMariadb ? 101_106 : 90_600, variables: new Map(), charsets };
   const connector = isMariadb ? "mariadb" : "mysql";
@@ -112,6 +114,12 @@ function startReader(
     onUnknownTable: "fail",
     skipsUnreadableStatements: false,
     sources: null,
+    columns: new ColumnRules(config),
+    skipped: new Set(),
+    heldEventsMax,
+    searchPrepared: () => expect.unreachable("the recordings have no XA transaction from before their beginning"),
+    programs: { forget() {}, tablesBehind: async () => [] },
+    notify: (notice) => expect.unreachable(notice),
     signals,
     logger: new TestLogger(),
     nowMs: () => 0,
@@ -167,6 +175,15 @@ describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
         name,
       ).toEqual(expected);
     }
+  });
+
+  test("gives the same records if transactions wait in a file", async () => {
+    const runs = [0, 3].map((heldEventsMax) => startReader(isMariadb, null, memoryHistory(), null, heldEventsMax));
+    for (const { reader } of runs) {
+      const decoder = new EventDecoder(true);
+      for (const event of recording.events) await reader.onEvent(decoder.decode(Buffer.from(event, "base64")));
+    }
+    expect(runs[1]!.made.map(shown)).toEqual(runs[0]!.made.map(shown));
   });
 
   test("can be continued at the offset of any record, and repeats and loses nothing", async () => {

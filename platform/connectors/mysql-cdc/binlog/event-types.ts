@@ -6,6 +6,7 @@ export const eventTypes = {
   rotate: 4,
   formatDescription: 15,
   xid: 16,
+  executeLoadQuery: 18,
   tableMap: 19,
   insertRowsV1: 23,
   updateRowsV1: 24,

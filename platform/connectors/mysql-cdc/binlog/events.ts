@@ -26,8 +26,10 @@ export type EventBody =
   | { readonly kind: "tableMap"; readonly map: TableMap }
   /** Says that the next events are in the binlog file `file`, from `position` on. */
   | { readonly kind: "rotate"; readonly file: string; readonly position: number }
-  /** Ends a transaction. */
-  | { readonly kind: "commit" }
+  /** Ends a transaction. With `preparedXid` it is only prepared: a later XA COMMIT or XA ROLLBACK decides. */
+  | { readonly kind: "commit"; readonly preparedXid?: string }
+  /** Not in the binlog: says that the rows of a prepared XA transaction follow, because it was committed. */
+  | { readonly kind: "xaCommit" }
   /** The text of the statement that has made the rows in the next events. */
   | { readonly kind: "statement"; readonly sql: Buffer }
   /** A whole transaction that the server has compressed into one event. */
@@ -40,6 +42,8 @@ export type EventBody =
 export interface BinlogEvent {
   readonly header: EventHeader;
   readonly body: EventBody;
+  /** The event's bytes without the checksum, for `decodeAgain`. */
+  readonly raw?: Buffer;
 }
 
 const headerBytes = 19;
@@ -64,10 +68,27 @@ export class EventDecoder {
     // A FORMAT_DESCRIPTION event ends with the number of the checksum's method and room for a checksum, even if checksums are off.
     if (header.type === t.formatDescription) this.#hasChecksums = bytes[bytes.length - checksumBytes - 1] === 1;
     const bodyEnd = this.#hasChecksums ? bytes.length - checksumBytes : bytes.length;
-    if (this.#hasChecksums && crc32(bytes.subarray(0, bodyEnd)) !== bytes.readUInt32LE(bodyEnd))
+    const raw = bytes.subarray(0, bodyEnd);
+    if (this.#hasChecksums && crc32(raw) !== bytes.readUInt32LE(bodyEnd))
       throw new MalformedEvent(`the checksum of the event before position ${header.endPosition} is wrong`);
-    return { header, body: readBody(header, new ByteReader(bytes, headerBytes, bodyEnd), this.#tables) };
+    return { header, body: readBody(header, new ByteReader(bytes, headerBytes, bodyEnd), this.#tables), raw };
   }
+}
+
+/** Decodes the `raw` bytes of an event. */
+export function decodeAgain(raw: Buffer, tables: TableMaps): BinlogEvent {
+  const reader = new ByteReader(raw);
+  const header = readHeader(reader);
+  return { header, body: raw.length === headerBytes ? other : readBody(header, reader, tables), raw };
+}
+
+const other = { kind: "other" } as const;
+
+/** An event that only takes the place of this one. */
+export function withoutContent({ header, raw }: BinlogEvent): BinlogEvent {
+  return raw === undefined
+    ? { header, body: other }
+    : { header, body: other, raw: Buffer.from(raw.subarray(0, headerBytes)) };
 }
 
 function readHeader(reader: ByteReader): EventHeader {
@@ -87,10 +108,12 @@ function readBody(header: EventHeader, reader: ByteReader, tables: TableMaps): E
       return { kind: "tableMap", map: tables.read(reader.restBytes()) };
     case t.query:
     case t.mariadbCompressedQuery:
-      return readQueryEvent(reader, header.type === t.mariadbCompressedQuery);
+    case t.executeLoadQuery:
+      return readQueryEvent(reader, header.type);
     case t.xid:
-    case t.xaPrepare:
       return { kind: "commit" };
+    case t.xaPrepare:
+      return readXaPrepare(reader);
     case t.gtid:
     case t.anonymousGtid:
       return readGtidEvent(reader, header.type === t.anonymousGtid);
@@ -114,8 +137,16 @@ function readBody(header: EventHeader, reader: ByteReader, tables: TableMaps): E
     case t.heartbeatV2:
       return { kind: "heartbeat" };
     default:
-      return { kind: "other" };
+      return other;
   }
+}
+
+function readXaPrepare(reader: ByteReader): EventBody {
+  const isOnePhase = reader.uint8() !== 0;
+  if (isOnePhase) return { kind: "commit" };
+  const format = reader.uint32();
+  const parts = [reader.uint32(), reader.uint32()].map((length) => `X'${reader.bytes(length).toString("hex")}'`);
+  return { kind: "commit", preparedXid: `${parts.join(",")},${format}` };
 }
 
 const payloadFields = { end: 0, bytes: 1, compression: 2 } as const;
@@ -140,7 +171,7 @@ function readTransaction(reader: ByteReader, tables: TableMaps): EventBody {
     if (header.bytes < headerBytes || end > bytes.length)
       throw new MalformedEvent("a compressed transaction is cut off");
     // The events within a compressed transaction have no checksums of their own.
-    events.push({ header, body: readBody(header, new ByteReader(bytes, position + headerBytes, end), tables) });
+    events.push(decodeAgain(bytes.subarray(position, end), tables));
     position = end;
   }
   return { kind: "transaction", events };

@@ -10,6 +10,8 @@ export interface GtidEvent {
   readonly committedMicros: number | null;
   /** Whether the transaction consists of the next event alone, which no COMMIT follows. Only MariaDB has such transactions. */
   readonly isStandalone: boolean;
+  /** Whether the event stands for BEGIN, as it does in MariaDB unless the transaction is standalone. */
+  readonly isBeginning?: boolean;
 }
 
 const uuidText = (hex: string): string => hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
@@ -37,7 +39,13 @@ export function readMariadbGtidEvent(reader: ByteReader, serverId: number): Gtid
   const number = reader.uint64();
   const domain = reader.uint32();
   const isStandalone = (reader.uint8() & standaloneFlag) !== 0;
-  return { kind: "gtid", gtid: `${domain}-${serverId}-${number}`, committedMicros: null, isStandalone };
+  return {
+    kind: "gtid",
+    gtid: `${domain}-${serverId}-${number}`,
+    committedMicros: null,
+    isStandalone,
+    isBeginning: !isStandalone,
+  };
 }
 
 /**

@@ -1,5 +1,6 @@
 // Reads the QUERY event, which has the text of a statement: BEGIN, COMMIT, and every change of a table's definition.
 import type { ByteReader } from "./byte-reader.ts";
+import { eventTypes } from "./event-types.ts";
 import { inflate } from "./mariadb-compression.ts";
 
 export interface QueryEvent {
@@ -23,32 +24,48 @@ export interface StatementSession {
   readonly databaseCollation: number | null;
   /** `explicit_defaults_for_timestamp`: whether a TIMESTAMP column that says neither NULL nor NOT NULL may be null. */
   readonly explicitTimestamps: boolean | null;
+  /** The session's switches, a bit for each. */
+  readonly options?: number;
+  /**
+   * Whether the event only says that an ALTER TABLE has begun or has failed. With `binlog_alter_two_phase`, MariaDB logs
+   * the statement when it begins, and again when it ends.
+   */
+  readonly isWithoutEffect?: boolean;
 }
 
-export function readQueryEvent(reader: ByteReader, isCompressed: boolean): QueryEvent {
+export function readQueryEvent(reader: ByteReader, type: number): QueryEvent {
   const threadId = reader.uint32();
   reader.take(4);
   const databaseBytes = reader.uint8();
   reader.take(2);
-  const session = readSession(reader, reader.uint16() + reader.position);
+  const sessionBytes = reader.uint16();
+  // The event of LOAD DATA also says where its file is.
+  if (type === eventTypes.executeLoadQuery) reader.take(13);
+  const session = readSession(reader, sessionBytes + reader.position);
   const database = reader.text(databaseBytes);
   reader.take(1);
   const rest = reader.restBytes();
+  const isCompressed = type === eventTypes.mariadbCompressedQuery;
   return { kind: "query", threadId, database, session, sql: isCompressed ? inflate(rest) : rest };
 }
 
+const optionsCode = 0;
 const sqlModeCode = 1;
 const charsetCode = 4;
 const databaseCharsetCode = 8;
 const explicitTimestampsCode = 16;
+const alterPhaseCode = 130;
+const alterBegunOrFailed = 2 | 8;
+const collationsCode = 131;
 /** How many bytes to skip for the session variables that are not needed here. Texts have no fixed size, and begin with their length. */
 const sizes = new Map([
-  [0, 4],
   [3, 4],
   [7, 2],
   [9, 8],
   [10, 4],
   [13, 3],
+  [128, 3],
+  [129, 8],
 ]);
 const textWithZeroCode = 2;
 const textCodes = new Set([5, 6]);
@@ -59,6 +76,8 @@ function readSession(reader: ByteReader, end: number): StatementSession {
   let serverCollation: number | null = null;
   let databaseCollation: number | null = null;
   let explicitTimestamps: boolean | null = null;
+  let options = 0;
+  let isWithoutEffect = false;
   while (reader.position < end) {
     const code = reader.uint8();
     const size = sizes.get(code);
@@ -69,6 +88,11 @@ function readSession(reader: ByteReader, end: number): StatementSession {
       serverCollation = reader.uint16();
     } else if (code === databaseCharsetCode) databaseCollation = reader.uint16();
     else if (code === explicitTimestampsCode) explicitTimestamps = reader.uint8() === 1;
+    else if (code === optionsCode) options = reader.uint32();
+    else if (code === alterPhaseCode) {
+      isWithoutEffect = (reader.uint8() & alterBegunOrFailed) !== 0;
+      break;
+    } else if (code === collationsCode) reader.take(reader.uint8() * 4);
     else if (size !== undefined) reader.take(size);
     else if (code === textWithZeroCode) reader.take(reader.uint8() + 1);
     else if (textCodes.has(code)) reader.take(reader.uint8());
@@ -85,5 +109,5 @@ function readSession(reader: ByteReader, end: number): StatementSession {
     else break;
   }
   reader.position = end;
-  return { sqlMode, clientCollation, serverCollation, databaseCollation, explicitTimestamps };
+  return { sqlMode, clientCollation, serverCollation, databaseCollation, explicitTimestamps, options, isWithoutEffect };
 }

@@ -11,12 +11,16 @@ export type Row = (BinlogValue | undefined)[];
 export interface RowChange {
   readonly before: Row | null;
   readonly after: Row | null;
+  /** Set for an update whose record shows no old row, because `before` has little more than the key. */
+  readonly isBeforeUnknown?: boolean;
 }
 
 export interface RowsEvent {
   readonly kind: "rows";
   readonly change: "insert" | "update" | "delete";
   readonly tableId: number;
+  /** Whether the event leaves columns out, because the session's `binlog_row_image` was not FULL. */
+  readonly isIncomplete?: boolean;
   /** Reads the event's rows. `map` is the last TABLE_MAP event before this one with the same `tableId`; it says how the values are stored. */
   rows(map: TableMap): RowChange[];
 }
@@ -60,16 +64,19 @@ export function readRowsEvent(type: number, reader: ByteReader): RowsEvent {
   const bitmapBytes = (columnCount + 7) >> 3;
   const first = reader.bytes(bitmapBytes);
   const second = form.change === "update" ? reader.bytes(bitmapBytes) : first;
-  const data = form.isCompressed ? inflate(reader.restBytes()) : reader.restBytes();
+  const data = reader.restBytes();
+  let isIncomplete = false;
+  for (let index = 0; index < columnCount; index++) isIncomplete ||= !hasBit(first, index) || !hasBit(second, index);
   return {
     kind: "rows",
     change: form.change,
     tableId,
+    isIncomplete,
     rows(map) {
       if (map.types.length !== columnCount)
         throw new MalformedEvent(`rows have ${columnCount} columns, but the TABLE_MAP event has ${map.types.length}`);
       const rows: RowChange[] = [];
-      const rowReader = new ByteReader(data);
+      const rowReader = new ByteReader(form.isCompressed ? inflate(data) : data);
       while (rowReader.rest > 0) {
         const old = form.change === "insert" ? null : readRow(rowReader, map, first);
         const isNew = form.change !== "delete";
@@ -94,8 +101,9 @@ function readRow(
   const nulls = reader.bytes((presentCount + 7) >> 3);
   const row: Row = new Array(count);
   for (let index = 0, bit = 0; index < count; index++) {
-    if (!hasBit(present, index)) continue;
-    if (hasBit(nulls, bit++)) row[index] = null;
+    // A column that an update's new row leaves out is unchanged.
+    if (!hasBit(present, index)) row[index] = old?.[index];
+    else if (hasBit(nulls, bit++)) row[index] = null;
     else if (partial?.has(index)) row[index] = changedJson(old?.[index], reader.bytes(reader.uint32()));
     else row[index] = readers[index]!(reader);
   }

@@ -1,6 +1,12 @@
 // Applies ALTER TABLE to the definition that the connector has of a table. A change that the definition has already is no error: after a restart, the connector
 // may read the same statement again.
-import { type ColumnDefinition, sameName, type TableDefinition, type TableName } from "../tables/definitions.ts";
+import {
+  type ColumnDefinition,
+  sameName,
+  type TableDefinition,
+  type TableName,
+  type UniqueIndex,
+} from "../tables/definitions.ts";
 import {
   acceptCharset,
   type ColumnContext,
@@ -8,21 +14,28 @@ import {
   readColumnDefinition,
   readDefault,
 } from "./column-definition.ts";
-import { type IndexDefinition, isIndexNext, readIndex, readOption, type TableOptions, withKey } from "./table-body.ts";
+import { isIndexNext, readIndex, readOption, type TableOptions } from "./table-body.ts";
 import type { TokenReader } from "./token-reader.ts";
+import { type IndexDefinition, indexesOf, primaryName, withIndexes } from "./unique-indexes.ts";
 
 export interface Alteration {
   readonly table: TableDefinition;
   readonly newName: TableName | null;
 }
 
+export interface AlterContext extends Pick<ColumnContext, "hasExplicitTimestamps"> {
+  readonly isMariadb: boolean;
+  /** The character set of the table's database, for CHARACTER SET DEFAULT. */
+  readonly databaseCharset: string | null;
+}
+
 export function alterTable(
   table: TableDefinition,
   reader: TokenReader,
-  context: Pick<ColumnContext, "hasExplicitTimestamps">,
+  context: AlterContext,
   readTableName: () => TableName,
 ): Alteration {
-  const change = new TableChange(table, context.hasExplicitTimestamps);
+  const change = new TableChange(table, context);
   while (!reader.isAtEnd) {
     change.readSpecification(reader, readTableName);
     reader.skipItem();
@@ -57,7 +70,7 @@ const keyOf = (name: string): string => name.toLowerCase();
 class TableChange {
   newName: TableName | null = null;
   readonly #table: TableDefinition;
-  readonly #hasExplicitTimestamps: boolean;
+  readonly #context: AlterContext;
   readonly #options: TableOptions;
   readonly #newIndexes: IndexDefinition[] = [];
   readonly #defined: DefinedColumn[] = [];
@@ -65,34 +78,46 @@ class TableChange {
   readonly #newNames = new Map<string, string>();
   readonly #newDefaults = new Map<string, string | null>();
   #rowEnd: Pick<TableDefinition, "rowEndColumn"> = {};
-  #isConverted = false;
-  #hasLostKey = false;
+  /** The character set to which CONVERT TO changes all columns with text. */
+  #converted: string | null = null;
+  /** The character set that the statement gives the table for later columns. */
+  #namedCharset: string | null = null;
+  readonly #droppedIndexes = new Set<string>();
+  readonly #newIndexNames = new Map<string, string>();
 
-  constructor(table: TableDefinition, hasExplicitTimestamps: boolean) {
+  constructor(table: TableDefinition, context: AlterContext) {
     this.#table = table;
-    this.#hasExplicitTimestamps = hasExplicitTimestamps;
+    this.#context = context;
     this.#options = { charsetName: table.charsetName, comment: table.comment };
   }
 
   result(): TableDefinition {
-    const kept = this.#hasLostKey ? [] : this.#table.keyColumns.filter((name) => !this.#dropped.has(keyOf(name)));
-    const renamed = kept.map((name) => this.#newNames.get(keyOf(name)) ?? name);
-    const isKey = ({ name }: ColumnDefinition): boolean => renamed.some((each) => sameName(each, name));
-    const defined = this.#columns();
-    const isUniqueIndex = this.#table.hasPrimaryKey === false;
-    // A column of the primary key is never null, even if its new definition does not say NOT NULL. A unique index with a column that may be null is no key.
-    const columns = isUniqueIndex
-      ? defined
-      : defined.map((column) => (isKey(column) ? { ...column, isOptional: false } : column));
-    const keyColumns = columns.some((column) => isKey(column) && column.isOptional) ? [] : renamed;
-    const table = { ...this.#table, ...this.#options, ...this.#rowEnd, columns };
-    const isPrimary = this.#newIndexes.some(({ kind }) => kind === "primary");
-    if (this.#newIndexes.length === 0 || (keyColumns.length > 0 && !isPrimary)) return { ...table, keyColumns };
-    return withKey(table, this.#newIndexes);
+    this.#options.charsetName = this.#namedCharset ?? this.#converted ?? this.#options.charsetName;
+    const { rowEndColumn: oldEnd } = this.#table;
+    const rowEnd = oldEnd === undefined ? {} : { rowEndColumn: this.#newNames.get(keyOf(oldEnd)) ?? oldEnd };
+    const table = { ...this.#table, ...this.#options, ...rowEnd, ...this.#rowEnd, columns: this.#columns() };
+    return withIndexes(table, this.#keptIndexes(), this.#newIndexes);
+  }
+
+  /** An index loses the columns that are dropped, unless the statement adds them again, and ends with its last one. */
+  #keptIndexes(): UniqueIndex[] {
+    const isGone = (name: string): boolean =>
+      this.#dropped.has(keyOf(name)) &&
+      !this.#defined.some(({ column, old }) => old === null && sameName(column.name, name));
+    return indexesOf(this.#table)
+      .filter(({ name }) => !this.#droppedIndexes.has(keyOf(name)))
+      .map(({ columns, name }) => ({
+        name: this.#newIndexNames.get(keyOf(name)) ?? name,
+        columns: columns.filter((each) => !isGone(each)).map((each) => this.#newNames.get(keyOf(each)) ?? each),
+      }))
+      .filter(({ columns }) => columns.length > 0);
+  }
+
+  #isOld(name: string): boolean {
+    return this.#table.columns.some((column) => sameName(column.name, name));
   }
 
   #columns(): ColumnDefinition[] {
-    const isOld = (name: string): boolean => this.#table.columns.some((column) => sameName(column.name, name));
     const columns: ColumnDefinition[] = [];
     for (const column of this.#table.columns) {
       const key = keyOf(column.name);
@@ -105,8 +130,8 @@ class TableChange {
       columns.push({ ...column, name, ...(defaultValue === undefined ? {} : { defaultValue }) });
     }
     for (const { column, isConditional, old, place } of this.#defined) {
-      if (old !== null && isOld(old) && place === null) continue;
-      if (isConditional && isOld(old ?? column.name) === (old === null)) continue;
+      if (old !== null && this.#isOld(old) && place === null) continue;
+      if (isConditional && this.#isOld(old ?? column.name) === (old === null)) continue;
       this.#place(columns, column, place);
     }
     return columns.map((column) => this.#withCharset(column));
@@ -126,9 +151,11 @@ class TableChange {
    * Gives a column the table's character set if it has none of its own, or if the statement has CONVERT TO CHARACTER SET, which changes all columns with text.
    */
   #withCharset(column: ColumnDefinition): ColumnDefinition {
-    const { charsetName } = column;
-    const isChanged = charsetName === charsetOfTable || (this.#isConverted && charsetName !== null);
-    return isChanged && charsetName !== "binary" ? { ...column, charsetName: this.#options.charsetName } : column;
+    const { charsetName, typeName } = column;
+    const isText = charsetName !== null || (typeName === "JSON" && this.#context.isMariadb);
+    if (this.#converted !== null && isText && charsetName !== "binary")
+      return { ...column, charsetName: this.#converted };
+    return charsetName === charsetOfTable ? { ...column, charsetName: this.#options.charsetName } : column;
   }
 
   readSpecification(reader: TokenReader, readTableName: () => TableName): void {
@@ -147,11 +174,14 @@ class TableChange {
     else if (reader.accept("RENAME")) this.#rename(reader, readTableName);
     else if (reader.accept("ALTER")) this.#alterColumn(reader);
     else if (reader.accept("CONVERT", "TO")) this.#convert(reader);
+    // The commas after ORDER BY separate columns.
+    else if (reader.accept("ORDER", "BY")) while (!reader.isAtEnd) reader.skip();
     else {
       // Everything else in the statement is an option of the table, such as COMMENT. Several options may follow each other without commas.
       const options: TableOptions = { charsetName: null, comment: null };
-      while (!reader.isAtEnd && reader.next.key !== ",") if (!readOption(reader, options)) reader.skip();
-      this.#options.charsetName = options.charsetName ?? this.#options.charsetName;
+      while (!reader.isAtEnd && reader.next.key !== ",")
+        if (!readOption(reader, options, this.#context.databaseCharset)) reader.skip();
+      this.#namedCharset = options.charsetName ?? this.#namedCharset;
       this.#options.comment = options.comment ?? this.#options.comment;
     }
   }
@@ -176,9 +206,10 @@ class TableChange {
 
   /** Reads the definition of a column, and its place (FIRST or AFTER). */
   #define(reader: TokenReader, old: string | null, name: string, isConditional: boolean): void {
-    const context = { charsetName: charsetOfTable, hasExplicitTimestamps: this.#hasExplicitTimestamps };
+    const context = { charsetName: charsetOfTable, hasExplicitTimestamps: this.#context.hasExplicitTimestamps };
     const { column, isRowEnd, key } = readColumnDefinition(name, reader, context);
-    if (key !== null) this.#newIndexes.push({ kind: key, columns: [name] });
+    const isIgnored = isConditional && this.#isOld(old ?? name) === (old === null);
+    if (key !== null && !isIgnored) this.#newIndexes.push({ kind: key, name: null, columns: [name] });
     if (isRowEnd) this.#rowEnd = { rowEndColumn: name };
     const place = reader.accept("FIRST") ? "first" : reader.accept("AFTER") ? { after: reader.name() } : null;
     this.#defined.push({ old, column, place, isConditional });
@@ -186,12 +217,14 @@ class TableChange {
   }
 
   #drop(reader: TokenReader): void {
-    if (reader.accept("PRIMARY", "KEY")) {
-      this.#hasLostKey = true;
-      return;
+    if (reader.accept("PRIMARY", "KEY")) return void this.#droppedIndexes.add(keyOf(primaryName));
+    if (reader.acceptAny("INDEX", "KEY", "CONSTRAINT")) {
+      reader.accept("IF", "EXISTS");
+      return void this.#droppedIndexes.add(keyOf(reader.name()));
     }
-    if (["INDEX", "KEY", "FOREIGN", "CHECK", "CONSTRAINT", "PARTITION", "PERIOD", "SYSTEM"].includes(reader.next.key))
-      return;
+    // PERIOD and SYSTEM are no reserved words, so they may be columns.
+    const isPeriod = reader.next.key === "PERIOD" && ["FOR", "IF"].includes(reader.later(1).key);
+    if (isPeriod || reader.accept("SYSTEM", "VERSIONING") || reader.acceptAny("FOREIGN", "CHECK", "PARTITION")) return;
     reader.accept("COLUMN");
     reader.accept("IF", "EXISTS");
     this.#dropped.add(keyOf(reader.name()));
@@ -203,14 +236,19 @@ class TableChange {
       const old = reader.name();
       reader.expect("TO");
       this.#newNames.set(keyOf(old), reader.name());
-    } else if (reader.next.key !== "INDEX" && reader.next.key !== "KEY") {
+    } else if (reader.acceptAny("INDEX", "KEY")) {
+      reader.accept("IF", "EXISTS");
+      const old = reader.name();
+      reader.expect("TO");
+      this.#newIndexNames.set(keyOf(old), reader.name());
+    } else {
       reader.acceptAny("TO", "AS", "=");
       this.newName = readTableName();
     }
   }
 
   #alterColumn(reader: TokenReader): void {
-    if (reader.next.key === "INDEX" || reader.next.key === "CHECK" || reader.next.key === "CONSTRAINT") return;
+    if (["INDEX", "KEY", "CHECK", "CONSTRAINT"].includes(reader.next.key)) return;
     reader.accept("COLUMN");
     reader.accept("IF", "EXISTS");
     const key = keyOf(reader.name());
@@ -220,10 +258,8 @@ class TableChange {
 
   #convert(reader: TokenReader): void {
     if (!acceptCharset(reader)) return;
-    this.#isConverted = true;
-    const charsetName = reader.take().text.toLowerCase();
-    if (charsetName !== "default") this.#options.charsetName = charsetName;
-    else if (reader.accept("COLLATE"))
-      this.#options.charsetName = charsetOfCollation(reader.name()) ?? this.#options.charsetName;
+    const named = reader.take().text.toLowerCase();
+    const ofCollation = reader.accept("COLLATE") ? charsetOfCollation(reader.name()) : null;
+    this.#converted = named === "default" ? (ofCollation ?? this.#context.databaseCharset) : named;
   }
 }

@@ -21,7 +21,7 @@ export interface ColumnContext {
 /** The character set to which a collation belongs. Null if the collation's name does not tell it, as with MariaDB's `uca1400_ai_ci`. */
 export function charsetOfCollation(collation: string): string | null {
   const first = collation.toLowerCase().split("_")[0]!;
-  return first === "uca1400" ? null : first;
+  return first === "uca1400" || first === "default" ? null : first;
 }
 
 export function acceptCharset(reader: TokenReader): boolean {
@@ -86,7 +86,9 @@ function readAttribute(reader: TokenReader, found: Attributes): void {
   else if (reader.accept("NULL")) found.isOptional = true;
   else if (reader.accept("DEFAULT")) found.defaultValue = readDefault(reader);
   else if (reader.accept("ROW", "END")) found.isRowEnd = true;
-  else if (reader.accept("AUTO_INCREMENT")) found.isAutoIncremented = true;
+  else if (reader.accept("AUTO_INCREMENT")) Object.assign(found, { isAutoIncremented: true, isOptional: false });
+  else if (reader.accept("SERIAL", "DEFAULT", "VALUE"))
+    Object.assign(found, { isAutoIncremented: true, isOptional: false, key: found.key ?? "unique" });
   else if (reader.accept("PRIMARY")) {
     reader.accept("KEY");
     found.key = "primary";
@@ -100,6 +102,7 @@ function readAttribute(reader: TokenReader, found: Attributes): void {
     found.charsetName = reader.name().toLowerCase();
   } else if (reader.accept("COLLATE")) found.charsetName ??= charsetOfCollation(reader.name());
   else if (reader.accept("ASCII")) found.charsetName = "latin1";
+  else if (reader.accept("BYTE")) found.charsetName = "binary";
   else if (reader.accept("UNICODE")) found.charsetName = "ucs2";
   // A foreign key is skipped as a whole: the SET NULL and SET DEFAULT in it say what happens to rows, and nothing about the column's own default.
   else if (reader.accept("REFERENCES")) while (!isColumnEnd(reader)) reader.skip();

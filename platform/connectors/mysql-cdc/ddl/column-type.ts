@@ -103,16 +103,28 @@ const textTypes: Readonly<Record<string, number>> = {
   LONGTEXT: jdbc.varchar,
   LONG: jdbc.varchar,
   "LONG VARCHAR": jdbc.varchar,
+  "LONG VARCHARACTER": jdbc.varchar,
+  "LONG CHAR VARYING": jdbc.varchar,
+  "LONG CHARACTER VARYING": jdbc.varchar,
   ENUM: jdbc.char,
   SET: jdbc.char,
 };
-const secondWords = new Set(["VARYING", "VARCHAR", "PRECISION", "VARBINARY", "CHAR", "CHARACTER"]);
+const secondWords = new Set(["VARYING", "VARCHAR", "VARCHARACTER", "PRECISION", "VARBINARY", "CHAR", "CHARACTER"]);
 const firstWords = new Set(["DOUBLE", "CHAR", "CHARACTER", "NCHAR", "NATIONAL", "LONG"]);
 const decimals = new Set(["DECIMAL", "DEC", "FIXED", "NUMERIC", "NUMBER"]);
 const decimalDigits = 10;
 
 export function readColumnType(reader: TokenReader): ColumnType {
   let name = reader.name().toUpperCase();
+  // MariaDB writes a schema before a type whose name the session's `sql_mode` would take for another one.
+  if (name.endsWith("_SCHEMA") && reader.accept(".")) {
+    const aliases =
+      name === "ORACLE_SCHEMA" ? { DATE: "DATETIME" } : name === "MAXDB_SCHEMA" ? { TIMESTAMP: "DATETIME" } : {};
+    name = reader.name().toUpperCase();
+    name = (aliases as Readonly<Record<string, string>>)[name] ?? name;
+  } else name = reader.typeAliases[name] ?? name;
+  if (name === "NUMBER" && reader.next.key !== "(") name = "DOUBLE";
+  if (name === "SQL_TSI_YEAR") name = "YEAR";
   // Some types have two words, such as `DOUBLE PRECISION`. In `char CHARACTER SET latin1`, however, the second word begins the character set.
   while (firstWords.has(name.split(" ")[0]!) && secondWords.has(reader.next.key) && reader.later(1).key !== "SET")
     name += ` ${reader.take().key}`;
@@ -149,6 +161,14 @@ function valuesType(typeName: string, reader: TokenReader): ColumnType {
   reader.expect("(");
   do {
     // The name of a character set may stand before a value: `_utf8mb4'a'`.
+    if (reader.next.key.startsWith("_")) reader.take();
+    // MySQL prints a value in hexadecimal digits if it has characters beyond three bytes of UTF-8.
+    const hex = reader.next.key === "X" ? reader.later(1).text : /^0X(\w+)$/.exec(reader.next.key)?.[1];
+    if (hex !== undefined) {
+      if (reader.take().key === "X") reader.take();
+      values.push(Buffer.from(hex, "hex").toString("utf8"));
+      continue;
+    }
     if (reader.next.kind === "word" && reader.later(1).kind === "text") reader.take();
     if (reader.next.kind !== "text") reader.fail("a value of the type is missing");
     // The server removes the spaces at the end of each value of an ENUM or SET.

@@ -9,6 +9,8 @@ export interface Dialect {
   readonly hasAnsiQuotes: boolean;
   /** Whether a backslash in a text is a plain character and escapes nothing (`sql_mode=NO_BACKSLASH_ESCAPES`). */
   readonly hasPlainBackslashes: boolean;
+  /** The types that `sql_mode` turns into others, such as REAL into FLOAT. */
+  readonly typeAliases?: Readonly<Record<string, string>>;
 }
 
 export interface Token {

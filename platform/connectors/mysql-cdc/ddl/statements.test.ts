@@ -170,7 +170,9 @@ describe("a statement", () => {
       effect.kind === "schema" ? effect.changes : [],
     );
     const text = historyText({ source: {}, position: {}, timeMs: 0, database: "shop", ddl: unique, changes });
-    expect(parseHistory(text)?.changes).toEqual(changes);
+    // The history has no indexes. They are found again in its statements.
+    const stored = changes.map((change) => ({ ...change, table: { ...change.table, uniqueIndexes: undefined } }));
+    expect(parseHistory(text)?.changes).toEqual(stored);
   });
 
   test("may write names of databases in upper or lower case if the server compares them in lower case", () => {
@@ -204,6 +206,31 @@ describe("a statement", () => {
     const table = catalog.table({ database: "Shop", name: "sAles" });
     expect(table).toMatchObject({ database: "shop", name: "sales", keyColumns: ["Id"] });
     expect(apply("DROP DATABASE SHOP")[0]).toMatchObject({ changes: [{ table: { database: "shop", name: "sales" } }] });
+  });
+
+  test.each([
+    ["INSERT LOW_PRIORITY IGNORE t SELECT * FROM u", "t"],
+    ["/* job 7 */ REPLACE other.`u` (id) VALUES (1)", "u"],
+    ["LOAD DATA INFILE 'into' REPLACE INTO TABLE t", "t"],
+    ["UPDATE u, t SET b = 1", "t"],
+    [
+      "UPDATE (t AS x USE INDEX FOR JOIN (i), (SELECT 1 FROM v) d) LEFT JOIN u ON (x.id = u.id) SET shop.u.c = x.b",
+      "u",
+    ],
+    ["WITH gone AS (SELECT id FROM u) DELETE FROM t WHERE id IN (SELECT id FROM gone)", "t"],
+    ["DELETE QUICK x.*, u FROM t x JOIN u USING (id), v", "t u"],
+    ["DELETE FROM x USING u, t x WHERE u.id = x.id", "t"],
+    ["DELETE FROM history", "history"],
+    ["SET STATEMENT max_statement_time=1 FOR ANALYZE UPDATE t SET b = 1", "t"],
+    ["CREATE TABLE w (id int) AS (SELECT * FROM t)", "w"],
+    ["ANALYZE TABLE t", ""],
+  ])("in place of rows names the tables that it changes: %s", (sql, names) => {
+    const catalog = new Catalog();
+    for (const each of [create, "CREATE TABLE u (id int, c int)"]) applyStatement(each, catalog, context);
+    const tables = applyStatement(sql, catalog, context).flatMap((effect) =>
+      effect.kind === "rows" ? effect.tables : [],
+    );
+    expect(tables.map(({ name }) => name).join(" ")).toBe(names);
   });
 
   test("that cannot be read says where", () => {

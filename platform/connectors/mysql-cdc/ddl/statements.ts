@@ -1,10 +1,12 @@
 // Applies an SQL statement of the binlog to the tables that the connector knows, and returns what the statement has changed.
 import type { Catalog } from "../tables/catalog.ts";
-import type { TableDefinition, TableName } from "../tables/definitions.ts";
+import { sameName, type TableDefinition, type TableName } from "../tables/definitions.ts";
 import { alterTable } from "./alter-table.ts";
 import { type Dialect, tokensOf } from "./lexer.ts";
-import { readIndexColumns, readOption, readTableBody, type TableOptions, withKey } from "./table-body.ts";
+import { calledNames, changedTables, readTableName, rowWords } from "./row-statements.ts";
+import { readIndexColumns, readOption, readTableBody, type TableOptions } from "./table-body.ts";
 import { TokenReader } from "./token-reader.ts";
+import { type IndexDefinition, indexesOf, withIndexes } from "./unique-indexes.ts";
 
 export interface StatementContext {
   /** The database that the session was using when it ran the statement. */
@@ -12,6 +14,8 @@ export interface StatementContext {
   readonly dialect: Dialect;
   /** The character set that a new database has if its statement names none. */
   readonly serverCharset: string | null;
+  /** The character set of a database that the catalog does not know. */
+  readonly charsetNow?: ((database: string) => string | undefined) | undefined;
   /** `explicit_defaults_for_timestamp`: whether a TIMESTAMP column that says neither NULL nor NOT NULL may be null. */
   readonly hasExplicitTimestamps: boolean;
 }
@@ -21,26 +25,46 @@ export type TableChange =
   | { readonly type: "ALTER"; readonly table: TableDefinition; readonly previous: TableName | null }
   | { readonly type: "DROP"; readonly table: TableName };
 
-/** A change of table definitions by one SQL statement. A statement that drops several tables makes a `SchemaChange` for each of them. */
+/** A change of table definitions by one SQL statement. A statement that drops or renames several tables makes a `SchemaChange` for each of them. */
 export interface SchemaChange {
   readonly kind: "schema";
   readonly ddl: string;
   readonly database: string;
   readonly changes: readonly TableChange[];
+  /** Set if the statement gives a database the server's character set, which its text does not name. */
+  readonly serverCharset?: string;
+}
+
+/** The binlog has a change of rows as a statement, so the changed rows are unknown. */
+export interface RowStatement {
+  readonly kind: "rows";
+  readonly tables: readonly TableName[];
+  /** The names in the statement that may be stored functions. */
+  readonly calls: readonly TableName[];
 }
 
 export type StatementEffect =
   | SchemaChange
   | { readonly kind: "truncate"; readonly table: TableName }
-  /** The binlog has an INSERT, UPDATE or DELETE as a statement and not as rows, so the changed rows are unknown. */
-  | { readonly kind: "rows"; readonly table: TableName };
+  /** An ALTER TABLE such as DROP PARTITION has removed or added rows. The binlog never has these. */
+  | { readonly kind: "moved"; readonly table: TableName; readonly operation: string }
+  | RowStatement;
 
 export function applyStatement(sql: string, catalog: Catalog, context: StatementContext): StatementEffect[] {
   return new Statement(sql, catalog, context).apply();
 }
 
 const quote = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
-const rowStatements = new Set(["INSERT", "REPLACE", "UPDATE", "DELETE", "LOAD"]);
+/** The words after ALTER DATABASE that begin an option, if the statement is about the session's database. */
+const databaseOptions = ["CHARACTER", "CHAR", "CHARSET", "COLLATE", "DEFAULT", "READ"];
+const movingOperations = [
+  "DROP PARTITION",
+  "TRUNCATE PARTITION",
+  "EXCHANGE PARTITION",
+  "CONVERT PARTITION",
+  "CONVERT TABLE",
+  "IMPORT TABLESPACE",
+];
 
 class Statement {
   readonly #reader: TokenReader;
@@ -48,7 +72,7 @@ class Statement {
   readonly #context: StatementContext;
 
   constructor(sql: string, catalog: Catalog, context: StatementContext) {
-    this.#reader = new TokenReader(sql, tokensOf(sql, context.dialect));
+    this.#reader = new TokenReader(sql, tokensOf(sql, context.dialect), context.dialect.typeAliases);
     this.#catalog = catalog;
     this.#context = context;
   }
@@ -65,13 +89,30 @@ class Statement {
       reader.accept("TABLE");
       return [{ kind: "truncate", table: this.#tableName() }];
     }
-    return rowStatements.has(reader.next.key) ? this.#rows() : [];
+    // WITH may stand before UPDATE and DELETE, and MariaDB's ANALYZE runs the statement behind it.
+    const isPrefixed = reader.next.key === "WITH" || reader.next.key === "ANALYZE";
+    const whole = reader.copy();
+    while (isPrefixed && !reader.isAtEnd && !rowWords.includes(reader.next.key)) reader.skip();
+    // A stored function that changes rows is logged as a SELECT of it.
+    if (reader.next.key === "SELECT" || reader.next.key === "DO") return [this.#rows(whole, [])];
+    return rowWords.includes(reader.next.key) ? [this.#rows(whole, changedTables(reader, this.#names))] : [];
   }
 
   #tableName(): TableName {
-    const first = this.#name();
-    if (!this.#reader.accept(".")) return { database: this.#catalog.written(this.#context.database), name: first };
-    return { database: first, name: this.#name() };
+    return readTableName(this.#reader, this.#names);
+  }
+
+  get #names() {
+    return { catalog: this.#catalog, database: this.#context.database };
+  }
+
+  #rows(whole: TokenReader, tables: readonly TableName[]): RowStatement {
+    return { kind: "rows", tables, calls: calledNames(whole, this.#names) };
+  }
+
+  #charsetOf(database: string): string | null {
+    const { charsetNow, serverCharset } = this.#context;
+    return this.#catalog.charsetOf(database) ?? charsetNow?.(database) ?? serverCharset;
   }
 
   /** Reads the name of a table or database. */
@@ -88,11 +129,17 @@ class Statement {
     const isReplaced = reader.accept("OR", "REPLACE");
     if (reader.accept("TABLE")) return this.#createTable(isReplaced);
     if (reader.acceptAny("DATABASE", "SCHEMA")) {
-      reader.accept("IF", "NOT", "EXISTS");
-      return [this.#setDatabase(this.#name())];
+      const isConditional = reader.accept("IF", "NOT", "EXISTS");
+      const database = this.#name();
+      // The server also logs the statement when the database existed and nothing has changed.
+      const isKnown = this.#catalog.hasDatabase(database) ?? this.#context.charsetNow?.(database) !== undefined;
+      if (isConditional && isKnown) return [this.#change(database, [])];
+      const changes = isReplaced ? this.#removeDatabase(database) : [];
+      return [{ ...this.#setDatabase(database, true), changes }];
     }
+    reader.acceptAny("ONLINE", "OFFLINE");
     const isUnique = reader.accept("UNIQUE");
-    reader.acceptAny("FULLTEXT", "SPATIAL", "ONLINE", "OFFLINE");
+    reader.acceptAny("FULLTEXT", "SPATIAL", "VECTOR");
     return reader.accept("INDEX") ? this.#createIndex(isUnique) : [];
   }
 
@@ -103,7 +150,23 @@ class Statement {
     // The server also logs CREATE TABLE IF NOT EXISTS when the table existed and the statement has changed nothing.
     if (isConditional && !isReplaced && this.#catalog.table(name) !== null) return [];
     const isCopy = reader.next.key === "LIKE" || (reader.next.key === "(" && reader.later(1).key === "LIKE");
-    const table = isCopy ? this.#copiedTable(name) : this.#readTable(name);
+    if (this.#hasQuery()) {
+      // Only a session that logs statements leaves the query in. It gives the table rows, and columns that are unknown.
+      this.#catalog.remove(name);
+      return [this.#rows(reader, [name])];
+    }
+    return this.#created(name, isCopy ? this.#copiedTable(name) : this.#readTable(name));
+  }
+
+  #hasQuery(): boolean {
+    const ahead = this.#reader.copy();
+    while (!ahead.isAtEnd && ahead.take().key !== "SELECT");
+    return !ahead.isAtEnd;
+  }
+
+  /** `table`: null if it is a copy of a table that is not known. */
+  #created(name: TableName, table: TableDefinition | null): StatementEffect[] {
+    this.#catalog.remove(name);
     if (table === null) return [];
     this.#catalog.set(table);
     return [this.#change(name.database, [{ type: "CREATE", table }])];
@@ -117,38 +180,52 @@ class Statement {
   }
 
   #readTable(name: TableName): TableDefinition {
-    const { hasExplicitTimestamps, serverCharset } = this.#context;
-    const charsetName = this.#catalog.charsetOf(name.database) ?? serverCharset;
-    return readTableBody(name, this.#reader, { charsetName, hasExplicitTimestamps });
+    const { hasExplicitTimestamps } = this.#context;
+    return readTableBody(name, this.#reader, { charsetName: this.#charsetOf(name.database), hasExplicitTimestamps });
   }
 
   /** CREATE INDEX. A unique index can become the key of a table that has no primary key. */
   #createIndex(isUnique: boolean): StatementEffect[] {
     const reader = this.#reader;
+    const isConditional = reader.accept("IF", "NOT", "EXISTS");
+    const index = reader.name();
     while (!reader.isAtEnd && !reader.accept("ON")) reader.take();
     const name = this.#tableName();
-    const table = this.#catalog.table(name);
     const columns = isUnique ? readIndexColumns(reader) : null;
-    if (columns === null || table === null || table.keyColumns.length > 0) return [this.#change(name.database, [])];
-    const changed = withKey(table, [{ kind: "unique", columns }]);
-    this.#catalog.set(changed);
-    return [this.#change(name.database, [{ type: "ALTER", table: changed, previous: null }])];
+    const added = columns === null ? [] : [{ kind: "unique", name: index, columns, isConditional } as const];
+    // CREATE OR REPLACE INDEX drops the index that has this name.
+    return this.#changeIndex(name, isConditional ? "" : index, added);
   }
 
-  #setDatabase(database: string): SchemaChange {
+  #changeIndex(name: TableName, dropped: string, added: readonly IndexDefinition[]): StatementEffect[] {
+    const old = this.#catalog.table(name);
+    const indexes = old === null ? [] : indexesOf(old);
+    const kept = indexes.filter((index) => !sameName(index.name, dropped));
+    if (old === null || (added.length === 0 && kept.length === indexes.length))
+      return [this.#change(name.database, [])];
+    const table = withIndexes(old, kept, added);
+    this.#catalog.set(table);
+    return [this.#change(name.database, [{ type: "ALTER", table, previous: null }])];
+  }
+
+  #setDatabase(database: string, isNew: boolean): SchemaChange {
+    const { serverCharset } = this.#context;
+    const inherited = "default";
     const options: TableOptions = { charsetName: null, comment: null };
-    while (!this.#reader.isAtEnd) if (!readOption(this.#reader, options)) this.#reader.skip();
-    const charset = options.charsetName ?? this.#catalog.charsetOf(database) ?? this.#context.serverCharset;
+    while (!this.#reader.isAtEnd) if (!readOption(this.#reader, options, inherited)) this.#reader.skip();
+    const named = options.charsetName ?? (isNew ? inherited : null);
+    const charset = named === inherited ? serverCharset : named;
     if (charset !== null) this.#catalog.setCharset(database, charset);
-    return this.#change(database, []);
+    const change = this.#change(database, []);
+    return named === inherited && charset !== null ? { ...change, serverCharset: charset } : change;
   }
 
   #alter(): StatementEffect[] {
     const reader = this.#reader;
     if (reader.acceptAny("DATABASE", "SCHEMA")) {
-      const isNamed =
-        reader.next.kind === "name" || !["CHARACTER", "CHARSET", "COLLATE", "DEFAULT"].includes(reader.next.key);
-      return [this.#setDatabase(isNamed ? this.#name() : this.#catalog.written(this.#context.database))];
+      const isOption =
+        databaseOptions.includes(reader.next.key) || reader.later(1).kind === "text" || reader.later(1).key === "=";
+      return [this.#setDatabase(isOption ? this.#catalog.written(this.#context.database) : this.#name(), false)];
     }
     while (reader.acceptAny("ONLINE", "IGNORE"));
     if (!reader.accept("TABLE")) return [];
@@ -159,7 +236,15 @@ class Statement {
     // Skips MariaDB's `WAIT n` and `NOWAIT`.
     if (reader.accept("WAIT")) reader.take();
     reader.accept("NOWAIT");
-    const { newName, table } = alterTable(old, reader, this.#context, () => this.#tableName());
+    const operation = movingOperations.find((words) => reader.accept(...words.split(" ")));
+    if (operation !== undefined) return this.#moveRows(old, operation);
+    const { dialect, hasExplicitTimestamps } = this.#context;
+    const context = {
+      isMariadb: dialect.isMariadb,
+      hasExplicitTimestamps,
+      databaseCharset: this.#charsetOf(name.database),
+    };
+    const { newName, table } = alterTable(old, reader, context, () => this.#tableName());
     if (newName === null) this.#catalog.set(table);
     return [
       this.#change(
@@ -167,6 +252,26 @@ class Statement {
         newName === null ? [{ type: "ALTER", table, previous: null }] : [this.#move(table, newName)],
       ),
     ];
+  }
+
+  #moveRows(table: TableDefinition, operation: string): StatementEffect[] {
+    const reader = this.#reader;
+    const moved = (name: TableName) => ({ kind: "moved", table: name, operation }) as const;
+    const effects = [this.#change(table.database, [{ type: "ALTER", table, previous: null }]), moved(table)];
+    if (operation === "CONVERT TABLE") {
+      const other = this.#tableName();
+      this.#catalog.remove(other);
+      return [...effects, this.#change(other.database, [{ type: "DROP", table: other }])];
+    }
+    while (!reader.isAtEnd && !reader.accept("TABLE")) reader.take();
+    if (reader.isAtEnd) return effects;
+    const other = this.#tableName();
+    const created = operation === "CONVERT PARTITION" ? this.#created(other, { ...table, ...other }) : [];
+    return [...effects, ...created, moved(other)];
+  }
+
+  #removeDatabase(database: string): TableChange[] {
+    return this.#catalog.removeDatabase(database).map(({ name }) => ({ type: "DROP", table: { database, name } }));
   }
 
   #move(table: TableDefinition, newName: TableName): TableChange {
@@ -178,18 +283,21 @@ class Statement {
 
   #rename(): StatementEffect[] {
     const reader = this.#reader;
-    const changes: TableChange[] = [];
-    let database = this.#catalog.written(this.#context.database);
+    const effects: StatementEffect[] = [];
+    const beginning = reader.sql.slice(0, reader.next.start);
+    let isFirst = true;
     do {
+      const { start } = reader.next;
       reader.accept("IF", "EXISTS");
       const old = this.#tableName();
       while (!reader.isAtEnd && !reader.accept("TO")) reader.take();
       const newName = this.#tableName();
       const table = this.#catalog.table(old);
-      if (table !== null) changes.push(this.#move(table, newName));
-      database = newName.database;
+      const ddl = isFirst && reader.isAtEnd ? reader.sql : beginning + reader.sql.slice(start, reader.later(-1).end);
+      if (table !== null) effects.push(this.#change(newName.database, [this.#move(table, newName)], ddl));
+      isFirst = false;
     } while (reader.accept(","));
-    return changes.length === 0 ? [] : [this.#change(database, changes)];
+    return effects;
   }
 
   #drop(): StatementEffect[] {
@@ -197,17 +305,13 @@ class Statement {
     if (reader.acceptAny("DATABASE", "SCHEMA")) {
       reader.accept("IF", "EXISTS");
       const database = this.#name();
-      const removed = this.#catalog.removeDatabase(database);
-      return [
-        this.#change(
-          database,
-          removed.map((table) => ({ type: "DROP", table: { database: table.database, name: table.name } })),
-        ),
-      ];
+      return [this.#change(database, this.#removeDatabase(database))];
     }
     if (reader.accept("INDEX")) {
-      while (!reader.isAtEnd && !reader.accept("ON")) reader.take();
-      return [this.#change(this.#tableName().database, [])];
+      reader.accept("IF", "EXISTS");
+      const index = reader.name();
+      reader.expect("ON");
+      return this.#changeIndex(this.#tableName(), index, []);
     }
     if (!reader.acceptAny("TABLE", "TABLES")) return [];
     const condition = reader.accept("IF", "EXISTS") ? "IF EXISTS " : "";
@@ -220,15 +324,5 @@ class Statement {
       effects.push(this.#change(table.database, [{ type: "DROP", table }], ddl));
     } while (reader.accept(","));
     return effects;
-  }
-
-  #rows(): StatementEffect[] {
-    const reader = this.#reader;
-    const words = ["INTO", "FROM", "TABLE"];
-    const isUpdate = reader.accept("UPDATE");
-    if (isUpdate) while (reader.acceptAny("LOW_PRIORITY", "IGNORE"));
-    else while (!reader.isAtEnd && !reader.acceptAny(...words)) reader.take();
-    reader.accept("TABLE");
-    return reader.isAtEnd ? [] : [{ kind: "rows", table: this.#tableName() }];
   }
 }

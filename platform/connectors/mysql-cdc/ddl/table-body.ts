@@ -2,6 +2,7 @@
 import type { ColumnDefinition, TableDefinition, TableName } from "../tables/definitions.ts";
 import { acceptCharset, type ColumnContext, charsetOfCollation, readColumnDefinition } from "./column-definition.ts";
 import type { TokenReader } from "./token-reader.ts";
+import { type IndexDefinition, withIndexes } from "./unique-indexes.ts";
 
 /** In the brackets of CREATE TABLE, a definition that begins with one of these words is an index or a constraint, and no column. */
 const indexWords = ["CONSTRAINT", "PRIMARY", "UNIQUE", "INDEX", "KEY", "FULLTEXT", "SPATIAL", "FOREIGN", "CHECK"];
@@ -9,25 +10,27 @@ const indexWords = ["CONSTRAINT", "PRIMARY", "UNIQUE", "INDEX", "KEY", "FULLTEXT
 /** Whether the next definition is an index or a constraint, and no column. */
 export function isIndexNext(reader: TokenReader): boolean {
   const second = reader.later(1).key;
-  if (reader.next.key === "PERIOD" && second === "FOR") return true;
+  if (reader.next.key === "PERIOD" && (second === "FOR" || second === "IF")) return true;
   if (reader.next.key === "VECTOR" && (second === "INDEX" || second === "KEY")) return true;
   return indexWords.includes(reader.next.key);
 }
 
-export interface IndexDefinition {
-  readonly kind: "primary" | "unique";
-  readonly columns: readonly string[];
-}
-
 /** Reads an index or a constraint. Returns null for all but primary keys and unique indexes of plain columns: nothing else can identify a row. */
 export function readIndex(reader: TokenReader): IndexDefinition | null {
-  if (reader.accept("CONSTRAINT") && !["PRIMARY", "UNIQUE", "FOREIGN", "CHECK"].includes(reader.next.key))
-    reader.take();
+  const isConstraint = reader.accept("CONSTRAINT");
+  let isConditional = reader.accept("IF", "NOT", "EXISTS");
+  let name =
+    isConstraint && !["PRIMARY", "UNIQUE", "FOREIGN", "CHECK"].includes(reader.next.key) ? reader.name() : null;
   const kind = reader.accept("PRIMARY", "KEY") ? "primary" : reader.accept("UNIQUE") ? "unique" : null;
-  while (kind !== null && !reader.isAtEnd && reader.next.key !== "(") reader.take();
+  if (kind !== null) {
+    reader.acceptAny("INDEX", "KEY");
+    if (reader.accept("IF", "NOT", "EXISTS")) isConditional = true;
+    if (reader.next.key !== "(" && reader.next.key !== "USING") name = reader.name();
+    while (!reader.isAtEnd && reader.next.key !== "(") reader.take();
+  }
   const columns = kind === null ? null : readIndexColumns(reader);
   reader.skipItem();
-  return kind === null || columns === null ? null : { kind, columns };
+  return kind === null || columns === null ? null : { kind, name, columns, isConditional };
 }
 
 /** Reads the names of an index's columns. Null if the index has an expression, because it then cannot serve as a key. */
@@ -49,29 +52,6 @@ export function readIndexColumns(reader: TokenReader): string[] | null {
   return isPlain ? columns : null;
 }
 
-/** The columns that identify a row: those of the primary key, else of the first unique index whose columns are never null. */
-export function keyOf(columns: readonly ColumnDefinition[], indexes: readonly IndexDefinition[]): string[] {
-  const definitionOf = (name: string): ColumnDefinition | undefined =>
-    columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
-  const primary = indexes.find(({ kind }) => kind === "primary");
-  const chosen =
-    primary ?? indexes.find((index) => index.columns.every((name) => definitionOf(name)?.isOptional === false));
-  return chosen?.columns.map((name) => definitionOf(name)?.name ?? name) ?? [];
-}
-
-/** Adds the key to a table's definition. The columns of a primary key are never null, whatever their own definition says. */
-export function withKey(
-  table: Omit<TableDefinition, "keyColumns" | "hasPrimaryKey">,
-  indexes: readonly IndexDefinition[],
-): TableDefinition {
-  const keyColumns = keyOf(table.columns, indexes);
-  const isPrimary = indexes.some(({ kind }) => kind === "primary");
-  const columns = isPrimary
-    ? table.columns.map((column) => (keyColumns.includes(column.name) ? { ...column, isOptional: false } : column))
-    : table.columns;
-  return { ...table, columns, keyColumns, hasPrimaryKey: isPrimary };
-}
-
 export function readTableBody(name: TableName, reader: TokenReader, context: ColumnContext): TableDefinition {
   // The options are read first: the table's character set stands behind the columns, and applies to them.
   const options = readOptions(afterBrackets(reader));
@@ -87,12 +67,12 @@ export function readTableBody(name: TableName, reader: TokenReader, context: Col
     } else {
       const { column, isRowEnd, key } = readColumnDefinition(reader.name(), reader, { ...context, charsetName });
       columns.push(column);
-      if (key !== null) indexes.push({ kind: key, columns: [column.name] });
+      if (key !== null) indexes.push({ kind: key, name: null, columns: [column.name] });
       if (isRowEnd) rowEnd = { rowEndColumn: column.name };
     }
   } while (reader.accept(","));
   reader.expect(")");
-  return withKey({ ...name, charsetName, columns, comment: options.comment, ...rowEnd }, indexes);
+  return withIndexes({ ...name, charsetName, columns, comment: options.comment, ...rowEnd }, [], indexes);
 }
 
 function afterBrackets(reader: TokenReader): TokenReader {
@@ -109,20 +89,23 @@ export interface TableOptions {
 function readOptions(reader: TokenReader): TableOptions {
   const options: TableOptions = { charsetName: null, comment: null };
   while (!reader.isAtEnd && reader.next.key !== "PARTITION" && reader.next.key !== "SELECT") {
-    if (!readOption(reader, options)) reader.skip();
+    if (!readOption(reader, options, null)) reader.skip();
   }
   return options;
 }
 
-/** Reads the table's character set or comment into `options` if one comes next. Returns whether it did. */
-export function readOption(reader: TokenReader, options: TableOptions): boolean {
+/**
+ * Reads the table's character set or comment into `options` if one comes next. Returns whether it did. `inherited`: what
+ * CHARACTER SET DEFAULT stands for.
+ */
+export function readOption(reader: TokenReader, options: TableOptions, inherited: string | null): boolean {
   const take = (): string => {
     reader.accept("=");
     return reader.take().text;
   };
   if (acceptCharset(reader)) {
     const charset = take().toLowerCase();
-    if (charset !== "default") options.charsetName = charset;
+    options.charsetName = charset === "default" ? inherited : charset;
   } else if (reader.accept("COLLATE")) {
     const collation = take();
     options.charsetName ??= charsetOfCollation(collation);

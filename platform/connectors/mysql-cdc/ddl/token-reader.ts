@@ -3,17 +3,19 @@ import { SqlProblem, type Token } from "./lexer.ts";
 
 export class TokenReader {
   readonly sql: string;
+  readonly typeAliases: Readonly<Record<string, string>>;
   readonly #tokens: readonly Token[];
   #index = 0;
 
-  constructor(sql: string, tokens: readonly Token[]) {
+  constructor(sql: string, tokens: readonly Token[], typeAliases: Readonly<Record<string, string>> = {}) {
+    this.typeAliases = typeAliases;
     this.sql = sql;
     this.#tokens = tokens;
   }
 
   /** Returns another reader at the same place, with which one can look ahead. */
   copy(): TokenReader {
-    const copy = new TokenReader(this.sql, this.#tokens);
+    const copy = new TokenReader(this.sql, this.#tokens, this.typeAliases);
     copy.#index = this.#index;
     return copy;
   }

@@ -11,6 +11,8 @@ export interface HistoryEntry {
   readonly database: string;
   readonly ddl: string;
   readonly changes: readonly TableChange[];
+  /** The session's `character_set_server`, if it matters and is not the one that the history names. Debezium ignores it. */
+  readonly serverCharset?: string | undefined;
 }
 
 /** The table's name as the history writes it, such as `"shop"."orders"`. */
@@ -27,13 +29,14 @@ function parseTableId(id: string): TableName {
 const quotedValue = (value: string): string => `'${value}'`;
 const unquotedValue = (value: string): string => (/^'.*'$/s.test(value) ? value.slice(1, -1) : value);
 
-export function historyText({ changes, database, ddl, position, source, timeMs }: HistoryEntry): string {
+export function historyText({ changes, database, ddl, position, serverCharset, source, timeMs }: HistoryEntry): string {
   const record = {
     source,
     position,
     ts_ms: timeMs,
     databaseName: database,
     ddl,
+    serverCharset,
     tableChanges: changes.map((change) => ({
       type: change.type,
       id: tableId(change.table),
@@ -98,6 +101,7 @@ interface StoredRecord {
   readonly ts_ms?: number;
   readonly databaseName?: string;
   readonly ddl?: string;
+  readonly serverCharset?: string;
   readonly tableChanges?: readonly {
     readonly type: TableChange["type"];
     readonly id: string;
@@ -122,6 +126,7 @@ export function parseHistory(text: string): HistoryEntry | null {
     timeMs: record.ts_ms ?? 0,
     database: record.databaseName ?? "",
     ddl: record.ddl ?? "",
+    serverCharset: record.serverCharset,
     changes: (record.tableChanges ?? []).map(({ comment = null, id, previousId, table, type }): TableChange => {
       const name = parseTableId(id);
       if (type === "DROP" || table === undefined) return { type: "DROP", table: name };

@@ -4,6 +4,7 @@ import type { ServerConnection } from "./connection.ts";
 const registerReplica = 0x15;
 const dumpByPosition = 0x12;
 const dumpByGtid = 0x1e;
+const nonBlockingFlag = 1;
 const annotateRowsFlag = 2;
 const throughGtidFlag = 4;
 const firstPosition = 4;
@@ -15,6 +16,7 @@ const firstPosition = 4;
 export const requestPositionMax = 0xffff_ffff;
 
 export interface BinlogStart {
+  /** 0 for a reader that is no replica: it displaces no other one, and its events end where the binlog ends now. */
   readonly serverId: number;
   /** The name of the binlog file to begin with. Empty: the server's oldest one. */
   readonly file: string;
@@ -37,7 +39,8 @@ export async function register(connection: ServerConnection, serverId: number): 
 
 export function binlogEvents(connection: ServerConnection, start: BinlogStart): AsyncGenerator<Buffer[]> {
   const file = Buffer.from(start.file);
-  const flags = start.wantsStatements ? annotateRowsFlag : 0;
+  const ending = start.serverId === 0 ? nonBlockingFlag : 0;
+  const flags = ending | (start.wantsStatements ? annotateRowsFlag : 0);
   if (start.gtids === null) {
     const data = Buffer.alloc(10);
     data.writeUInt32LE(start.position > requestPositionMax ? firstPosition : start.position);
@@ -46,7 +49,7 @@ export function binlogEvents(connection: ServerConnection, start: BinlogStart): 
     return connection.events(dumpByPosition, Buffer.concat([data, file]));
   }
   const head = Buffer.alloc(10);
-  head.writeUInt16LE(throughGtidFlag);
+  head.writeUInt16LE(throughGtidFlag | ending);
   head.writeUInt32LE(start.serverId, 2);
   head.writeUInt32LE(file.length, 6);
   const middle = Buffer.alloc(12);

@@ -8,6 +8,14 @@ import { commandPacket, PacketCutter } from "./packets.ts";
 /** The values of a row as texts that the server has printed. Null is NULL. */
 export type TextRow = readonly (Buffer | null)[];
 
+export interface ResultColumn {
+  readonly name: string;
+  /** The table from which the column comes. Empty for an expression. */
+  readonly table: string;
+  /** One of `columnTypes`. */
+  readonly type: number;
+}
+
 /** When packets that take this much memory have arrived and were not taken yet, the connection stops reading, so that the server has to wait. */
 const waitingBytesMax = 512 * 1024;
 /**
@@ -87,8 +95,8 @@ export class ServerConnection {
     return rows;
   }
 
-  /** Runs a statement, and streams the rows of its result. */
-  async *rows(sql: string): AsyncGenerator<TextRow[]> {
+  /** Runs a statement, and streams the rows of its result. `onColumn` is called for each column before the first rows. */
+  async *rows(sql: string, onColumn?: (column: ResultColumn) => void): AsyncGenerator<TextRow[]> {
     this.#send(queryCommand, Buffer.from(sql));
     /** How many descriptions of columns the server still has to send before the rows. Null until it begins to answer; -1 while rows come. */
     let columnsLeft: number | null = null;
@@ -117,8 +125,10 @@ export class ServerConnection {
             if (batch.length > 0) yield batch;
             return;
           }
-        } else if (columnsLeft > 0) columnsLeft--;
-        else batch.push(readRow(packet, columnCount));
+        } else if (columnsLeft > 0) {
+          columnsLeft--;
+          onColumn?.(readColumn(packet));
+        } else batch.push(readRow(packet, columnCount));
       }
       if (batch.length > 0) yield batch;
     }
@@ -155,6 +165,14 @@ export class ServerConnection {
     this.#fail(new Error(reason));
     this.#socket.destroy();
   }
+}
+
+function readColumn(packet: Buffer): ResultColumn {
+  const reader = new ByteReader(packet);
+  // The catalog, the database, the table's alias and name, the column's alias and name.
+  const texts = Array.from({ length: 6 }, () => reader.text(reader.varint()));
+  // MariaDB may send more after these, so the type is found from the end.
+  return { name: texts[4]!, table: texts[3]!, type: packet.at(-6)! };
 }
 
 const nullMark = 0xfb;

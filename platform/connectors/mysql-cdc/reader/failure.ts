@@ -11,3 +11,7 @@ export function failed(mode: FailureMode, message: string, logger: Logger, cause
   if (mode === "warn") logger.warn({}, `${message}. It is left out`);
   return null;
 }
+
+/** How to go on after a change that the binlog does not have in full. */
+export const repairStep =
+  "and start a new snapshot, or pass the change with event.processing.failure.handling.mode=warn and read the table again with an incremental snapshot";

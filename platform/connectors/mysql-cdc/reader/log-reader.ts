@@ -1,7 +1,7 @@
 // Makes records of the binlog's events. Also keeps the position in the binlog up to date, and the definitions of the tables.
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
-import type { ChangeRecords, RecordQueue, SchemaChangeRecords, TableChoice } from "../../cdc/index.ts";
+import type { ChangeRecords, ColumnRules, RecordQueue, SchemaChangeRecords, TableChoice } from "../../cdc/index.ts";
 import type { BinlogEvent, EventHeader } from "../binlog/events.ts";
 import type { GtidEvent } from "../binlog/gtid-events.ts";
 import type { QueryEvent } from "../binlog/query-event.ts";
@@ -10,20 +10,28 @@ import type { TableMap } from "../binlog/table-map.ts";
 import type { GtidSources } from "../position/gtid-sources.ts";
 import { LogPosition, type LogStart } from "../position/log-position.ts";
 import { requestPositionMax } from "../protocol/binlog-request.ts";
+import { boundaryOf } from "../transactions/boundaries.ts";
+import { CommittedEvents } from "../transactions/committed-events.ts";
+import type { Transaction } from "../transactions/transaction.ts";
 import { textDecoding } from "../values/character-sets.ts";
 import type { RowFormats } from "../values/table-format.ts";
-import type { FailureMode } from "./failure.ts";
+import { type FailureMode, failed } from "./failure.ts";
+import type { PreparedSearch } from "./prepared-search.ts";
 import { RowRecords } from "./row-records.ts";
-import type { SchemaStore } from "./schema-store.ts";
+import { idOf, type SchemaStore } from "./schema-store.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { Signals } from "./signals.ts";
 import type { ChangePlace, SourceFields } from "./source-fields.ts";
-import { effectsOf, recordsOf } from "./statement-records.ts";
+import { checkRowStatement, effectsOf, recordsOf } from "./statement-records.ts";
+import type { StoredPrograms } from "./stored-programs.ts";
 
 export interface LogReaderOptions {
   readonly facts: ServerFacts;
   readonly store: SchemaStore;
-  readonly choice: TableChoice;
+  readonly choice: Pick<TableChoice, "has">;
+  readonly columns: ColumnRules;
+  /** The operations of `skipped.operations`. They go by the binlog's event: a change of the key is an update. */
+  readonly skipped: ReadonlySet<string>;
   readonly formats: RowFormats;
   readonly source: SourceFields;
   readonly records: ChangeRecords;
@@ -37,20 +45,25 @@ export interface LogReaderOptions {
   readonly skipsUnreadableStatements: boolean;
   /** The servers whose row changes are read, by the server ids in GTIDs. Null: the changes of all servers are read. */
   readonly sources: GtidSources | null;
-  readonly queue: RecordQueue;
+  readonly queue: Pick<RecordQueue, "add">;
+  /** `binlog.buffer.size`. */
+  readonly heldEventsMax: number;
+  readonly searchPrepared: (search: PreparedSearch) => Promise<ReadonlyMap<string, Transaction>>;
+  readonly programs: Pick<StoredPrograms, "forget" | "tablesBehind">;
+  /** Tells the user, in the task's status, of something that the topics lack. */
+  readonly notify: (notice: string) => void;
   readonly signals: Signals | null;
   readonly logger: Logger;
   readonly nowMs: () => number;
 }
 
-const beginnings = /^\s*(BEGIN|XA\s+(START|BEGIN))\b/i;
-/** Statements that end a transaction. ROLLBACK TO SAVEPOINT does not. */
-const endings = /^\s*(XA\s+)?(COMMIT|ROLLBACK)\b(?!\s+(WORK\s+)?TO\b)/i;
+const endings = new Set(["commit", "rollback", "xaCommit", "xaRollback"]);
 
 export class LogReader {
   readonly position: LogPosition;
   readonly #options: LogReaderOptions;
   readonly #rows: RowRecords;
+  readonly #committed: CommittedEvents;
   readonly #maps = new Map<number, TableMap>();
   /**
    * How much of the first transaction an earlier run has already done: its first `events` events, and the first `rows` rows of the event after them. Null once
@@ -86,9 +99,36 @@ export class LogReader {
     this.#options = options;
     this.#lastOffset = lastOffset;
     this.#rows = new RowRecords(options, this);
+    this.#committed = this.#committedEvents();
     this.#repeatedUntil = start.gtids === null && start.position > requestPositionMax ? start.position : 0;
     this.position = new LogPosition(start, options.facts.isMariadb);
     this.#skipped = start.eventsDone + start.rowsDone === 0 ? null : { events: start.eventsDone, rows: start.rowsDone };
+  }
+
+  #committedEvents(): CommittedEvents {
+    const { choice, hasQueries, heldEventsMax, logger, onFailure, searchPrepared, signals } = this.#options;
+    const memory = { bytes: 0, eventsMax: heldEventsMax };
+    const isNeeded = ({ database, table }: TableMap): boolean => {
+      const id = idOf({ database, name: table });
+      return choice.has(id) || signals?.isTable(id) === true;
+    };
+    return new CommittedEvents({
+      memory,
+      isNeeded,
+      sink: (event, start, end) => this.#onBody(event, start, end),
+      findPrepared: async (xid, position) => {
+        const { file } = this.position;
+        const found = await searchPrepared({ xid, file, position, memory, isNeeded, hasQueries });
+        const problem = `the XA transaction ${xid} is committed at ${file}:${position}, but the server has removed the binlog with its rows`;
+        if (!found.has(xid)) failed(onFailure, `${problem}; start a new snapshot`, logger);
+        return found;
+      },
+    });
+  }
+
+  /** Frees what is held of transactions that have not ended. */
+  close(): Promise<void> {
+    return this.#committed.close();
   }
 
   /** When the event that was read last was made, in seconds since 1970. Null if the connector has read everything that the server has. */
@@ -109,16 +149,17 @@ export class LogReader {
   }
 
   /** Makes the records of an event. Returns a promise if the next event has to wait, because the queue is full or a signal is being answered. */
-  onEvent({ body, header }: BinlogEvent): Promise<void> | null {
+  onEvent(event: BinlogEvent): Promise<void> | null {
+    const { body, header } = event;
     const end = this.#endOf(header);
     if (end !== 0 && end <= this.#repeatedUntil) return null;
-    if (body.kind !== "transaction") return this.#onBody({ header, body }, end - header.bytes, end);
+    if (body.kind !== "transaction") return this.#committed.add(event, end - header.bytes, end);
     return this.#onTransaction(body.events, end - header.bytes, end);
   }
 
   /** The events in a compressed transaction have no positions of their own, so all of them get that of the whole transaction. */
   async #onTransaction(events: readonly BinlogEvent[], start: number, end: number): Promise<void> {
-    for (const event of events) await this.#onBody(event, start, end);
+    for (const event of events) await this.#committed.add(event, start, end);
   }
 
   #endOf({ endPosition }: EventHeader): number {
@@ -167,6 +208,9 @@ export class LogReader {
         break;
       case "commit":
         return this.#endTransaction(header, end);
+      case "xaCommit":
+        wait = this.#beginTransaction(header, true);
+        break;
       default:
         break;
     }
@@ -238,15 +282,14 @@ export class LogReader {
 
   #onQuery(body: QueryEvent, header: EventHeader, start: number, end: number): Promise<void> | null {
     const { facts } = this.#options;
-    const charset = facts.charsets.get(body.session.clientCollation ?? -1) ?? null;
-    const sql = textDecoding(charset === "binary" ? null : charset)(body.sql);
-    const [word = ""] = /^\w+/.exec(sql.trimStart().slice(0, 20).toUpperCase()) ?? [];
-    const isEnd = endings.test(sql);
-    if (isEnd) return this.#endTransaction(header, end);
-    if (word !== "BEGIN" && word !== "SAVEPOINT" && word !== "ROLLBACK" && word !== "XA")
-      return this.#onStatement(sql, body, header, start, end);
+    const boundary = boundaryOf(body)?.kind;
+    if (boundary === undefined) {
+      const charset = facts.charsets.get(body.session.clientCollation ?? -1) ?? null;
+      return this.#onStatement(textDecoding(charset === "binary" ? null : charset)(body.sql), body, header, start, end);
+    }
+    if (endings.has(boundary)) return this.#endTransaction(header, end);
     // In MySQL, BEGIN begins the transaction. In MariaDB the GTID event has done so already.
-    const isBeginning = !facts.isMariadb && beginnings.test(sql);
+    const isBeginning = !facts.isMariadb && boundary === "begin";
     if (isBeginning) this.#thread = body.threadId;
     const wait = isBeginning ? this.#beginTransaction(header, true) : null;
     this.position.endEvent();
@@ -258,6 +301,8 @@ export class LogReader {
     const { position } = this;
     const isRepeated = this.#isOpen && this.#skipped !== null && position.eventsDone < this.#skipped.events;
     const effects = isRepeated ? [] : effectsOf(sql, body, this.#options);
+    for (const effect of effects)
+      if (effect.kind === "rows" && !this.#isLeftOut) await checkRowStatement(effect, this.#options);
     signals?.onStatement(effects);
     const made: SourceRecord[] = [];
     const place = { ...this.placeOf(header, start), query: null };

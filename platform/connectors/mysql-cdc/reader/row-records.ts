@@ -6,7 +6,9 @@ import type { RowChange, RowsEvent } from "../binlog/rows.ts";
 import type { TableMap } from "../binlog/table-map.ts";
 import type { LogPosition } from "../position/log-position.ts";
 import type { TableDefinition } from "../tables/definitions.ts";
+import { typeMismatch } from "../tables/logged-types.ts";
 import { failed } from "./failure.ts";
+import { completeChanges } from "./incomplete-rows.ts";
 import type { LogReaderOptions } from "./log-reader.ts";
 import { idOf } from "./schema-store.ts";
 import type { ChangePlace } from "./source-fields.ts";
@@ -31,6 +33,8 @@ export interface RowsPlace {
 export class RowRecords {
   readonly #options: LogReaderOptions;
   readonly #log: LogPlace;
+  /** For each definition, the last TABLE_MAP event that was found to fit it. */
+  readonly #checked = new WeakMap<TableDefinition, TableMap>();
 
   constructor(options: LogReaderOptions, log: LogPlace) {
     this.#options = options;
@@ -49,6 +53,13 @@ export class RowRecords {
     if (definition === null && facts.isMariadb && isSequence(map)) return null;
     if (definition === null)
       return this.#onUnknown(`${map.database}.${map.table} has no definition in the schema history`, header);
+    if (this.#checked.get(definition) !== map) {
+      const mismatch = typeMismatch(map, definition);
+      if (mismatch !== null) return this.#onUnknown(mismatch, header);
+      this.#checked.set(definition, map);
+      const wait = this.#options.formats.prepare(definition);
+      if (wait !== null) return wait.then(async () => void (await this.onRows(event, map, at)));
+    }
     let rows: readonly (RowChange | null)[];
     try {
       const found = presentRows(event.rows(map), map, definition, facts.isMariadb);
@@ -58,6 +69,8 @@ export class RowRecords {
       const place = `rows of ${map.database}.${map.table} at ${this.#log.position.file}:${start}`;
       return failed(onFailure, `${place} cannot be read: ${(error as Error).message}`, logger, error);
     }
+    if (event.isIncomplete === true && isCaptured)
+      rows = completeChanges(rows, definition, `${this.#log.position.file}:${start}`, this.#options);
     return isSignal ? this.#addSignalRows(rows, definition, at, isCaptured) : this.#addRows(rows, definition, at);
   }
 
@@ -110,7 +123,7 @@ export class RowRecords {
     at: RowsPlace,
     end = rows.length,
   ): Promise<void> | null {
-    const { formats, records, signals, source } = this.#options;
+    const { formats, records, signals, skipped, source } = this.#options;
     const { header } = at;
     const format = formats.of(definition);
     const { database, name } = definition;
@@ -124,10 +137,12 @@ export class RowRecords {
       const after = change.after === null ? null : format.fromLog(change.after);
       if (before !== null) signals?.onChange(format.table, before);
       if (after !== null) signals?.onChange(format.table, after);
+      const op = before === null ? "c" : after === null ? "d" : "u";
+      if (skipped.has(op)) continue;
       const made = records.of({
-        op: before === null ? "c" : after === null ? "d" : "u",
+        op,
         table: format.table,
-        before,
+        before: change.isBeforeUnknown === true ? null : before,
         after,
         source: source.of(place, database, name, index, "false"),
         offset: this.#log.position.offset(header.seconds, index + 1),

@@ -6,6 +6,7 @@ import {
   areMarksDeleted,
   type BinaryMode,
   ChangeRecords,
+  ColumnRules,
   type DecimalMode,
   heartbeatRecord,
   IncrementalSnapshot,
@@ -16,18 +17,21 @@ import {
   TableChoice,
   type TimePrecisionMode,
 } from "../../cdc/index.ts";
-import type { HistoryTopic } from "../history/history-topic.ts";
+import { type HistoryTopic, noHistory } from "../history/history-topic.ts";
 import { GtidSources } from "../position/gtid-sources.ts";
 import { LogPosition, type LogStart, readOffset } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import type { Login } from "../protocol/login.ts";
+import { ServerCharacterSets } from "../values/server-character-sets.ts";
 import { RowFormats } from "../values/table-format.ts";
 import { chunkSource } from "./chunk-source.ts";
 import type { FailureMode } from "./failure.ts";
 import { LogReader, type LogReaderOptions } from "./log-reader.ts";
+import { searchPrepared } from "./prepared-search.ts";
 import { explained, LogRemoved } from "./problems.ts";
+import { sendRemovals } from "./removals.ts";
 import { idOf, isBuiltIn, SchemaStore } from "./schema-store.ts";
-import { learnFacts, logProblems, type ServerFacts } from "./server-facts.ts";
+import { dialectOf, learnFacts, logProblems, type ServerFacts } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
 import type { MysqlSettings } from "./settings.ts";
 import { Signals } from "./signals.ts";
@@ -35,6 +39,7 @@ import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
 import { currentStart } from "./snapshot-lock.ts";
 import { planStart, type StartPlan } from "./snapshot-plan.ts";
 import { SourceFields } from "./source-fields.ts";
+import { StoredPrograms } from "./stored-programs.ts";
 import { streamLog } from "./stream.ts";
 
 export interface MysqlReaderOptions {
@@ -60,7 +65,7 @@ const signEveryMsMax = 10_000;
 const processing = "event.processing.failure.handling.mode";
 const deserialization = "event.deserialization.failure.handling.mode";
 
-type Common = Pick<LogReaderOptions, keyof LogReaderOptions & keyof SnapshotOptions>;
+type Common = Pick<SnapshotOptions, keyof LogReaderOptions & keyof SnapshotOptions>;
 
 interface Beginning {
   readonly start: LogStart;
@@ -79,10 +84,11 @@ export class Run {
   readonly #choice: TableChoice;
   readonly #source: SourceFields;
   readonly #records: ChangeRecords;
+  readonly #skipped: ReadonlySet<string>;
   readonly #schemaRecords: SchemaChangeRecords | null;
 
   constructor(options: MysqlReaderOptions, run: ReaderRun, sessions: Sessions, topic: HistoryTopic, serverId: number) {
-    const { config, connector, nowNs, settings, task } = options;
+    const { config, connector, settings } = options;
     this.#options = options;
     this.#run = run;
     this.#sessions = sessions;
@@ -91,17 +97,27 @@ export class Run {
     this.#partition = { server: settings.get("topic.prefix") };
     this.#choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     this.#source = new SourceFields(connector, settings.get("topic.prefix"));
-    this.#records = new ChangeRecords({
-      notices: run.notices,
-      config,
+    const skipped = config["skipped.operations"];
+    this.#skipped = new Set(skipped?.split(",").map((each) => each.trim()));
+    // Rows are skipped by their events, before they become records.
+    this.#records = this.#recordsWith(
+      skipped === undefined ? {} : { "skipped.operations": this.#skipped.has("t") ? "t" : "none" },
+    );
+    this.#schemaRecords = settings.get("include.schema.changes")
+      ? new SchemaChangeRecords(this.#records, connector, this.#source.block.schema)
+      : null;
+  }
+
+  #recordsWith(settings: Config): ChangeRecords {
+    const { config, nowNs, task } = this.#options;
+    return new ChangeRecords({
+      config: { ...config, ...settings },
+      notices: this.#run.notices,
       source: this.#source.block,
       task,
       partition: this.#partition,
       nowNs,
     });
-    this.#schemaRecords = settings.get("include.schema.changes")
-      ? new SchemaChangeRecords(this.#records, connector, this.#source.block.schema)
-      : null;
   }
 
   async read(hasStarted: boolean, at: { start: LogStart | null }): Promise<void> {
@@ -140,7 +156,7 @@ export class Run {
       connected();
       await pause(this.#options.settings.get("snapshot.delay.ms"), this.#run.signal);
       const rows = plan.snapshot.hasRows ? this.#rowsOf() : null;
-      return { start: await this.#snapshot(facts, store).read(rows), offset: null };
+      return { start: await this.#snapshot(facts, store, from).read(rows), offset: null };
     }
     const start = from === null ? await currentStart(control, facts) : readOffset(from);
     if (await store.restore(start)) return { start, offset: from };
@@ -158,16 +174,17 @@ export class Run {
     this.#options.logger.info({}, "snapshot.mode asks for no changes after the snapshot, so the connector is done");
   }
 
-  #storeFor(facts: ServerFacts): SchemaStore {
+  #storeFor(facts: ServerFacts, topic = this.#topic): SchemaStore {
     const { settings } = this.#options;
     const prefix = "schema.history.internal.store.only.captured";
     return new SchemaStore({
-      topic: this.#topic,
+      topic,
       partition: this.#partition,
       choice: this.#choice,
       signalTable: this.#signalTable(facts),
       isMariadb: facts.isMariadb,
       hasLowerCaseNames: hasLowerCaseNames(facts),
+      charsetNow: (name) => facts.databases?.get(name)?.[0],
       onlyCaptured: settings.get(`${prefix}.tables.ddl`)
         ? "tables"
         : settings.get(`${prefix}.databases.ddl`)
@@ -204,6 +221,7 @@ export class Run {
       hasPreciseBigints: settings.get("bigint.unsigned.handling.mode").toLowerCase() === "precise",
       times: settings.get("time.precision.mode").toLowerCase() as TimePrecisionMode,
       binary: settings.get("binary.handling.mode").toLowerCase() as BinaryMode,
+      characterSets: new ServerCharacterSets((sql) => this.#sessions.query(sql)),
     });
   }
 
@@ -216,6 +234,7 @@ export class Run {
       logger,
       nowMs,
       choice: this.#choice,
+      columns: new ColumnRules(this.#options.config),
       formats: this.#formats(facts),
       source: this.#source,
       records: this.#records,
@@ -225,18 +244,44 @@ export class Run {
     };
   }
 
-  #snapshot(facts: ServerFacts, store: SchemaStore): Snapshot {
+  /** `earlier`: the offset of records that were sent before this snapshot, if the binlog may still have what follows it. */
+  #snapshot(facts: ServerFacts, store: SchemaStore, earlier: Position | null = null): Snapshot {
     const { config, settings } = this.#options;
     const prefix = "schema.history.internal.store.only.captured";
     return new Snapshot({
       ...this.#common(facts, store),
       sessions: this.#sessions,
       isUnlocked: settings.get("snapshot.locking.mode").toLowerCase() === "none",
+      isLockKept: settings.get("snapshot.locking.mode").toLowerCase() === "extended",
+      sendRemovals: async (tables, end) => {
+        if (earlier === null) return;
+        const past = this.#storeFor(facts, { ...noHistory, read: () => this.#topic.read() });
+        const records = this.#recordsWith({ "provide.transaction.metadata": "false" });
+        await sendRemovals(this.#sessions, { ...this.#logOptions(facts, past), records }, { earlier, end, tables });
+      },
       lockTimeoutMs: settings.get("snapshot.lock.timeout.ms"),
       wantsAllDefinitions: !settings.get(`${prefix}.tables.ddl`),
       order: settings.get("snapshot.tables.order.by.row.count").toLowerCase() as "disabled",
       queryOf: (table) => config[`snapshot.select.statement.overrides.${table}`],
     });
+  }
+
+  #logOptions(facts: ServerFacts, store: SchemaStore): LogReaderOptions {
+    const { config, settings } = this.#options;
+    return {
+      ...this.#common(facts, store),
+      notify: (notice) => this.#run.notices.set(notice, notice),
+      signals: null,
+      skipped: this.#skipped,
+      hasQueries: settings.get("include.query"),
+      onFailure: failureMode(settings.get(config[deserialization] === undefined ? processing : deserialization)),
+      onUnknownTable: failureMode(settings.get("inconsistent.schema.handling.mode")),
+      skipsUnreadableStatements: settings.get("schema.history.internal.skip.unparseable.ddl"),
+      sources: settings.get("gtid.source.filter.dml.events") ? GtidSources.of(config) : null,
+      heldEventsMax: settings.get("binlog.buffer.size"),
+      searchPrepared: (search) => searchPrepared(this.#sessions, facts, search),
+      programs: new StoredPrograms((sql) => this.#sessions.query(sql), store.catalog, dialectOf(facts, 0n)),
+    };
   }
 
   /** Follows the binlog from `start`. `offset`: the stored offset from which `start` comes; null after a snapshot, or if nothing is stored. */
@@ -253,17 +298,7 @@ export class Run {
     };
     const signals = this.#signals(common, fail);
     const reader = new LogReader(
-      {
-        ...common,
-        signals,
-        hasQueries: settings.get("include.query"),
-        onFailure: failureMode(
-          config[deserialization] === undefined ? settings.get(processing) : settings.get(deserialization),
-        ),
-        onUnknownTable: failureMode(settings.get("inconsistent.schema.handling.mode")),
-        skipsUnreadableStatements: settings.get("schema.history.internal.skip.unparseable.ddl"),
-        sources: settings.get("gtid.source.filter.dml.events") ? sources : null,
-      },
+      { ...this.#logOptions(facts, store), formats: common.formats, signals },
       wanted,
       offset,
     );
@@ -294,6 +329,7 @@ export class Run {
       throw failure.error ?? error;
     } finally {
       await channels.close();
+      await reader.close();
     }
   }
 
@@ -343,17 +379,8 @@ export class Run {
       const offset = this.#records.place(reader.position.offset(Math.floor(lastMs / 1000)));
       const record = heartbeatRecord(this.#records.names, { partition: this.#partition, offset }, lastMs);
       const wait = this.#run.queue.add([record], 512);
-      return action === "" ? wait : this.#runAction(action);
+      return action === "" ? wait : this.#sessions.query(action).then(() => {});
     };
-  }
-
-  async #runAction(action: string): Promise<void> {
-    const connection = await this.#sessions.connect();
-    try {
-      await connection.query(action);
-    } finally {
-      this.#sessions.end(connection);
-    }
   }
 }
 

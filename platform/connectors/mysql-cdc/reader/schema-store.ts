@@ -1,12 +1,13 @@
 // Keeps the definitions of the tables, and writes each change of them to the schema history topic. After a restart, the connector reads them from there.
 import type { Position } from "@blumfeld/connect";
 import { type TableChoice, tableText } from "../../cdc/index.ts";
+import { SqlProblem } from "../ddl/lexer.ts";
 import { applyStatement, type SchemaChange, type TableChange } from "../ddl/statements.ts";
 import { type HistoryEntry, historyText, parseHistory } from "../history/history-record.ts";
 import type { HistoryTopic } from "../history/history-topic.ts";
 import { isAtOrBefore, type LogStart, readOffset } from "../position/log-position.ts";
 import { Catalog } from "../tables/catalog.ts";
-import type { TableName } from "../tables/definitions.ts";
+import type { TableDefinition, TableName } from "../tables/definitions.ts";
 
 export interface SchemaStoreOptions {
   readonly topic: HistoryTopic;
@@ -16,6 +17,8 @@ export interface SchemaStoreOptions {
   readonly signalTable: string | null;
   readonly isMariadb: boolean;
   readonly hasLowerCaseNames: boolean;
+  /** The character set of a database that the history does not know. */
+  readonly charsetNow?: (database: string) => string | undefined;
   /**
    * Whether the history has only statements for the tables that the connector reads (`schema.history.internal.store.only.captured.tables.ddl`), or for their
    * databases (`….captured.databases.ddl`). Null: for all.
@@ -23,13 +26,26 @@ export interface SchemaStoreOptions {
   readonly onlyCaptured: "tables" | "databases" | null;
 }
 
-const databaseStatement = /^\s*(CREATE|ALTER|DROP)\s+(DATABASE|SCHEMA)\b/i;
+const databaseStatement =
+  /^(\s|\/\*!\d*|\/\*.*?\*\/|(--|#)[^\n]*\n)*(CREATE(\s+OR\s+REPLACE)?|ALTER|DROP)\s+(\/\*.*?\*\/\s*)?(DATABASE|SCHEMA)\b/is;
+
+const indexStatement = /^\s*(CREATE|DROP)\s+(UNIQUE\s+)?INDEX\b/i;
+
+/** Adds the indexes of `parsed` to a stored definition, if both agree on the key. */
+function withIndexesOf(stored: TableDefinition, parsed: TableDefinition | null): TableDefinition {
+  if (parsed?.hasPrimaryKey === undefined || parsed.keyColumns.join("\0") !== stored.keyColumns.join("\0"))
+    return stored;
+  const { hasPrimaryKey, uniqueIndexes } = parsed;
+  return { ...stored, hasPrimaryKey, ...(uniqueIndexes === undefined ? {} : { uniqueIndexes }) };
+}
 
 export const idOf = ({ database, name }: TableName) => ({ namespace: database, name });
 
 export class SchemaStore {
   readonly catalog: Catalog;
   readonly #options: SchemaStoreOptions;
+  /** The server's character set, as the history's last snapshot names it. */
+  #serverCharset: string | null = null;
 
   constructor(options: SchemaStoreOptions) {
     this.#options = options;
@@ -43,37 +59,74 @@ export class SchemaStore {
   async restore(at: LogStart): Promise<boolean> {
     const { isMariadb, partition, topic } = this.#options;
     let isFound = false;
+    /** The statements at the last position. Those that a restart has read twice are in the history twice. */
+    let last = { at: "", statements: new Set<string>() };
     for await (const text of topic.read()) {
       const entry = parseHistory(text);
       if (entry === null || entry.source.server !== partition.server) continue;
       // A change after `at` is left out here: the connector will find it again in the binlog.
       if (!isAtOrBefore(readOffset(entry.position), at, isMariadb)) continue;
       isFound = true;
-      this.#apply(entry);
+      const { file, gtids, pos, snapshot } = entry.position;
+      const place = JSON.stringify([file, pos, gtids]);
+      if (place !== last.at) last = { at: place, statements: new Set() };
+      const isRepeated = snapshot === undefined && last.statements.has(entry.ddl);
+      if (snapshot === undefined) last.statements.add(entry.ddl);
+      this.#apply(isRepeated ? { ...entry, ddl: "" } : entry);
     }
     return isFound;
   }
 
-  #apply({ changes, database, ddl }: HistoryEntry): void {
-    for (const change of changes) {
-      if (change.type === "ALTER" && change.previous !== null) this.catalog.remove(change.previous);
-      if (change.type === "DROP") this.catalog.remove(change.table);
-      else this.catalog.set(change.table);
-    }
-    // The definitions of tables were already taken from `changes` above. So of the statements, only those that create, alter or drop a database are still
-    // applied. They are needed because a table that is created later gets the character set of its database.
-    if (!databaseStatement.test(ddl)) return;
-    const dialect = {
-      isMariadb: this.#options.isMariadb,
-      version: 0,
-      hasAnsiQuotes: false,
-      hasPlainBackslashes: false,
+  /**
+   * The stored definitions count. They lack the unique indexes and the character sets of databases, so the statement is
+   * applied first for these.
+   */
+  #apply({ changes, database, ddl, serverCharset }: HistoryEntry): void {
+    const { catalog } = this;
+    const { charsetNow, isMariadb } = this.#options;
+    this.#noteServerCharset(ddl);
+    // All executable comments of a statement count, such as those that mysqldump writes.
+    const dialect = { isMariadb, version: 999_999, hasAnsiQuotes: false, hasPlainBackslashes: false };
+    const context = {
+      database,
+      dialect,
+      charsetNow,
+      serverCharset: serverCharset ?? this.#serverCharset,
+      hasExplicitTimestamps: true,
     };
-    applyStatement(ddl, this.catalog, { database, dialect, serverCharset: null, hasExplicitTimestamps: true });
+    // A statement with stored definitions must change nothing but these.
+    const scratch =
+      changes.length === 0 || databaseStatement.test(ddl) ? catalog : new Catalog(catalog.hasLowerCaseNames, catalog);
+    try {
+      if (changes.length > 0 || databaseStatement.test(ddl) || indexStatement.test(ddl))
+        applyStatement(ddl, scratch, context);
+    } catch (error) {
+      // The history does not have the session's `sql_mode`, without which a statement may be unreadable.
+      if (!(error instanceof SqlProblem)) throw error;
+    }
+    const tables = changes.map((change) =>
+      change.type === "DROP" ? null : withIndexesOf(change.table, scratch.table(change.table)),
+    );
+    for (const [index, change] of changes.entries()) {
+      if (change.type === "ALTER" && change.previous !== null) catalog.remove(change.previous);
+      if (change.type === "DROP") catalog.remove(change.table);
+      else catalog.set(tables[index]!);
+    }
   }
 
-  /** Whether this change goes to the schema history and to the topic for schema changes. */
-  keeps({ changes, database }: Pick<SchemaChange, "changes" | "database">): boolean {
+  #noteServerCharset(ddl: string): void {
+    this.#serverCharset = /^SET character_set_server=(\w+)/.exec(ddl)?.[1] ?? this.#serverCharset;
+  }
+
+  /** Whether this change goes to the schema history. New tables need the character set of their database. */
+  #keeps(change: SchemaChange): boolean {
+    return (
+      this.shows(change) || (this.#options.choice.hasNamespace(change.database) && databaseStatement.test(change.ddl))
+    );
+  }
+
+  /** Whether this change may go to the topic for schema changes. */
+  shows({ changes, database }: Pick<SchemaChange, "changes" | "database">): boolean {
     const { choice, onlyCaptured } = this.#options;
     // A statement that belongs to no database applies to all databases, for example the snapshot's SET with the server's character set.
     if (database === "") return true;
@@ -97,9 +150,14 @@ export class SchemaStore {
   /** Writes changes to the schema history. Resolves when Kafka has stored them. Only then may records with the new definition follow. */
   async record(changes: readonly SchemaChange[], position: Position, timeMs: number): Promise<void> {
     const { partition, topic } = this.#options;
-    const kept = changes.filter((change) => this.keeps(change));
+    const kept = changes.filter((change) => this.#keeps(change));
     if (kept.length === 0) return;
-    await topic.append(kept.map((change) => historyText({ ...change, source: partition, position, timeMs })));
+    const texts = kept.map((change) => {
+      this.#noteServerCharset(change.ddl);
+      const serverCharset = change.serverCharset === this.#serverCharset ? undefined : change.serverCharset;
+      return historyText({ ...change, serverCharset, source: partition, position, timeMs });
+    });
+    await topic.append(texts);
   }
 }
 

@@ -3,6 +3,8 @@ import type { Dialect } from "../ddl/lexer.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
 
+export type Databases = ReadonlyMap<string, readonly [charset: string, collation: string]>;
+
 export interface ServerFacts {
   readonly isMariadb: boolean;
   /** The server's version, as executable SQL comments write it: 80036 for MySQL 8.0.36, 101106 for MariaDB 10.11.6. */
@@ -10,6 +12,8 @@ export interface ServerFacts {
   readonly variables: ReadonlyMap<string, string>;
   /** The character set of each collation, by the number that the binlog has for the collation. */
   readonly charsets: ReadonlyMap<number, string>;
+  /** The character set and collation that each database had when the connector connected. */
+  readonly databases?: Databases;
 }
 
 const wanted = [
@@ -35,7 +39,15 @@ export async function learnFacts(connection: ServerConnection): Promise<ServerFa
     version: versionNumber(version, isMariadb),
     variables: new Map(rows.map(([name, value]) => [name!.toLowerCase(), value ?? ""])),
     charsets: await learnCharsets(connection, isMariadb),
+    databases: await readDatabases(connection),
   };
+}
+
+export async function readDatabases(connection: ServerConnection): Promise<Databases> {
+  const rows = await connection.query(
+    "SELECT SCHEMA_NAME, DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA",
+  );
+  return new Map(rows.map(([name, charset, collation]) => [name!, [charset!, collation!]]));
 }
 
 /** Converts the server's version to a number: `10.11.6-MariaDB-0+deb12u1` becomes 101106. */
@@ -71,14 +83,18 @@ export function logProblems({ variables }: ServerFacts): string[] {
     problems.push(
       `binlog_format is ${format}, so changes of rows are missing; run SET GLOBAL binlog_format='ROW', and restart the programs that write`,
     );
-  if (image.toUpperCase() !== "FULL")
+  // FULL_NODUP leaves out of an update's new row only what its old row has.
+  if (!image.toUpperCase().startsWith("FULL"))
     problems.push(
       `binlog_row_image is ${image}, so columns are missing; run SET GLOBAL binlog_row_image='FULL', and restart the programs that write`,
     );
   return problems;
 }
 
+const realAsFloat = 1n;
 const ansiQuotes = 4n;
+const oracle = 1n << 9n;
+const maxdb = 1n << 12n;
 const noBackslashEscapes = 1n << 20n;
 
 export function dialectOf({ isMariadb, version }: ServerFacts, sqlMode: bigint): Dialect {
@@ -87,5 +103,10 @@ export function dialectOf({ isMariadb, version }: ServerFacts, sqlMode: bigint):
     version,
     hasAnsiQuotes: (sqlMode & ansiQuotes) !== 0n,
     hasPlainBackslashes: (sqlMode & noBackslashEscapes) !== 0n,
+    typeAliases: {
+      ...((sqlMode & realAsFloat) === 0n ? {} : { REAL: "FLOAT" }),
+      ...(isMariadb && (sqlMode & oracle) !== 0n ? { DATE: "DATETIME" } : {}),
+      ...((sqlMode & maxdb) === 0n ? {} : { TIMESTAMP: "DATETIME" }),
+    },
   };
 }

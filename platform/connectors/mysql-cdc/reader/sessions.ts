@@ -9,6 +9,9 @@ import { type Login, logIn } from "../protocol/login.ts";
  */
 const patienceSeconds = 86_400;
 
+const sessionValues =
+  "time_zone='+00:00', sql_mode='', autocommit=1, sql_select_limit=18446744073709551615, sql_big_selects=1, sql_quote_show_create=1, sql_auto_is_null=0";
+
 export class Sessions {
   readonly #login: Login;
   readonly #statements: readonly string[];
@@ -23,16 +26,34 @@ export class Sessions {
     signal.addEventListener("abort", this.close);
   }
 
-  /** Opens a connection and sets it up: the server sends times in UTC and texts in UTF-8, and reads SQL with an empty `sql_mode`. */
+  /**
+   * Opens a connection and sets it up, whatever the server's defaults for sessions are: results are complete, with times
+   * in UTC and strings in UTF-8, each statement commits, and `sql_mode` is empty.
+   */
   async connect(): Promise<ServerConnection> {
     const connection = await logIn(this.#login);
     this.#open.add(connection);
     // If reading was stopped during the login, close this connection too.
     if (this.#isClosed || this.#signal.aborted) this.close();
     const timeouts = `net_write_timeout=${patienceSeconds}, net_read_timeout=${patienceSeconds}, wait_timeout=${patienceSeconds}`;
-    await connection.query(`SET SESSION time_zone='+00:00', sql_mode='', ${timeouts}`);
+    await connection.query(`SET NAMES utf8mb4, SESSION ${sessionValues}, ${timeouts}`);
+    const [[version]] = (await connection.query("SELECT VERSION()")) as [[string]];
+    // A limit that is meant for the queries of applications would end each snapshot of a large table.
+    await connection.query(
+      /mariadb/i.test(version) ? "SET max_statement_time=0" : "SET /*!50708 max_execution_time=0, */ autocommit=1",
+    );
     for (const statement of this.#statements) await connection.query(statement);
     return connection;
+  }
+
+  /** Runs one statement on a connection of its own. */
+  async query(sql: string): Promise<(string | null)[][]> {
+    const connection = await this.connect();
+    try {
+      return await connection.query(sql);
+    } finally {
+      this.end(connection);
+    }
   }
 
   end(connection: ServerConnection): void {

@@ -136,8 +136,13 @@ const ownSettings = definePluginSettings({
       low,
       oneOfAnyCase("minimal", "minimal_percona", "minimal_percona_no_table_locks", "extended", "none"),
     ),
-    "Whether writers wait for a moment at the beginning of a snapshot. none: no; changes of this moment may then come twice. MariaDB needs no lock.",
+    "Whether writers wait for a moment at the beginning of a snapshot. none: no; changes of this moment may then come twice. extended: they wait until its end. MariaDB takes a lock only with extended.",
     snapshot("Snapshot locking mode"),
+  ),
+  "binlog.buffer.size": pluginSetting(
+    int(0, medium, atLeast(0)),
+    "How many events of a transaction wait in memory for its commit; further ones wait in a temporary file. 0: as many as fit into 8 MiB. Rows that are rolled back are never sent.",
+    engine("Binlog reader buffer size"),
   ),
   "gtid.source.includes": pluginSetting(
     list(null, high),
@@ -209,7 +214,6 @@ export const unusedMysqlSettings: UnusedSettings = {
   "connection.validation.timeout.ms": ["60000", "see connect.keep.alive.interval.ms"],
   "connect.keep.alive": ["true", "the connector always notices a silent server; see connect.keep.alive.interval.ms"],
   "use.nongraceful.disconnect": ["false", "connections are closed at once"],
-  "binlog.buffer.size": ["0", "a transaction is sent as it is read"],
   "binlog.net.write.timeout": ["0", "the server waits for the connector for a day"],
   "binlog.net.read.timeout": ["0", "the server waits for the connector for a day"],
   "min.row.count.to.stream.results": ["1000", "tables of any size are read row by row"],

@@ -11,6 +11,7 @@ import {
   type TableId,
   tableText,
   textsOf,
+  unavailable,
   windowMarks,
 } from "../../cdc/index.ts";
 import type { StatementEffect } from "../ddl/statements.ts";
@@ -39,7 +40,7 @@ export class Signals {
   /** Call this when a statement in the binlog has altered, emptied or dropped tables. `effects`: what the statement has changed. */
   onStatement(effects: readonly StatementEffect[]): void {
     for (const effect of effects)
-      for (const change of effect.kind === "schema" ? effect.changes : [effect]) {
+      for (const change of effect.kind === "schema" ? effect.changes : effect.kind === "rows" ? [] : [effect]) {
         this.#snapshot.onAltered(idOf(change.table));
         if ("previous" in change && change.previous !== null) this.#snapshot.onAltered(idOf(change.previous));
       }
@@ -64,7 +65,7 @@ export class Signals {
     return this.answer({
       id: String(id),
       type: String(type),
-      data: data === null || data === undefined ? null : String(data),
+      data: data === null || data === undefined || data === unavailable ? null : String(data),
     });
   }
 

@@ -20,6 +20,8 @@ export interface SnapshotLockOptions {
    * may be both in the snapshot and in the binlog.
    */
   readonly isUnlocked: boolean;
+  /** The connection on which the lock is to stay after the snapshot has begun. Null: it is released at once. */
+  readonly locker: ServerConnection | null;
   readonly lockTimeoutMs: number;
   readonly logger: Logger;
 }
@@ -29,7 +31,7 @@ const beginning = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
 export async function beginSnapshot(reader: ServerConnection, options: SnapshotLockOptions): Promise<LogStart> {
   const { facts, isUnlocked, sessions } = options;
   await reader.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
-  if (facts.isMariadb) {
+  if (facts.isMariadb && options.locker === null) {
     await reader.query(beginning);
     const start = await mariadbStart(reader);
     if (start !== null) return start;
@@ -40,14 +42,14 @@ export async function beginSnapshot(reader: ServerConnection, options: SnapshotL
     await reader.query(beginning);
     return start;
   }
-  const locker = await sessions.connect();
+  const locker = options.locker ?? (await sessions.connect());
   try {
     await lock(locker, options);
     await reader.query(beginning);
     return await currentStart(reader, facts);
   } finally {
     // Closing the connection releases its locks.
-    sessions.end(locker);
+    if (options.locker === null) sessions.end(locker);
   }
 }
 

@@ -1,10 +1,13 @@
 // Reads the definitions of the tables for a snapshot, as the CREATE statements that the server prints.
+import { isDeepStrictEqual } from "node:util";
 import { applyStatement, type SchemaChange } from "../ddl/statements.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
-import type { TableName } from "../tables/definitions.ts";
+import { Catalog } from "../tables/catalog.ts";
+import type { TableDefinition, TableName } from "../tables/definitions.ts";
+import { asDescribed, withRealValues } from "./enum-values.ts";
 import { isBuiltIn, type SchemaStore } from "./schema-store.ts";
-import { dialectOf, type ServerFacts } from "./server-facts.ts";
+import { dialectOf, readDatabases, type ServerFacts } from "./server-facts.ts";
 import { quoteName, quoteTable } from "./sql-text.ts";
 
 const tablesQuery = `
@@ -48,7 +51,7 @@ export async function readDefinitions(
       return { kind: "schema", database, ddl, changes: [{ type: "DROP", table: { database, name } }] };
     }),
   ];
-  const charsets = await readCharsets(connection);
+  const charsets = await readDatabases(connection);
   for (const database of new Set(tables.map((table) => table.database))) {
     const [own = charset, collation = null] = charsets.get(database) ?? [];
     if (own !== null) store.catalog.setCharset(database, own);
@@ -64,8 +67,12 @@ export async function readDefinitions(
       if (ddl === null) continue;
       const context = { database, dialect: dialectOf(facts, 0n), serverCharset: charset, hasExplicitTimestamps: true };
       store.catalog.remove(table);
-      for (const effect of applyStatement(ddl, store.catalog, context))
-        if (effect.kind === "schema") changes.push(effect);
+      applyStatement(ddl, store.catalog, context);
+      const described = store.catalog.table(table);
+      if (described === null) continue;
+      const real = store.reads(table) ? await withRealValues(connection, described, facts.isMariadb) : described;
+      store.catalog.set(real);
+      changes.push({ kind: "schema", database: real.database, ddl, changes: [{ type: "CREATE", table: real }] });
     }
   }
   return changes;
@@ -88,9 +95,40 @@ async function creationOf(connection: ServerConnection, table: TableName, store:
   }
 }
 
-async function readCharsets(connection: ServerConnection): Promise<Map<string, readonly [string, string]>> {
-  const rows = await connection.query(
-    "SELECT SCHEMA_NAME, DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA",
-  );
-  return new Map(rows.map(([name, charset, collation]) => [name!, [charset!, collation!]]));
+/** The statements that create the wanted databases. A table that is created later gets its database's character set. */
+export async function databaseDefinitions(
+  connection: ServerConnection,
+  isWanted: (database: string, charset: string) => boolean,
+  store: SchemaStore,
+): Promise<SchemaChange[]> {
+  return [...(await readDatabases(connection))]
+    .filter(([database, [charset]]) => isWanted(database, charset) && !isBuiltIn(database))
+    .map(([database, [charset, collation]]) => {
+      store.catalog.setCharset(database, charset);
+      const ddl = `CREATE DATABASE ${quoteName(database)} CHARSET ${charset} COLLATE ${collation}`;
+      return { kind: "schema", database, ddl, changes: [] };
+    });
+}
+
+/** Whether the table is still as `definition` says. The connection's transaction keeps it so until its end. */
+export async function isUnchanged(
+  connection: ServerConnection,
+  definition: TableDefinition,
+  facts: ServerFacts,
+): Promise<boolean> {
+  const { database } = definition;
+  const catalog = new Catalog(true);
+  try {
+    await connection.query(`SELECT 1 FROM ${quoteTable(definition)} LIMIT 0`);
+    const [row] = await connection.query(`SHOW CREATE TABLE ${quoteTable(definition)}`);
+    applyStatement(row![1]!, catalog, {
+      database,
+      dialect: dialectOf(facts, 0n),
+      serverCharset: definition.charsetName,
+      hasExplicitTimestamps: true,
+    });
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+  }
+  return isDeepStrictEqual(catalog.table(definition)?.columns.map(asDescribed), definition.columns.map(asDescribed));
 }

@@ -4,6 +4,7 @@ import { RetriableError } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import type {
   ChangeRecords,
+  ColumnRules,
   RecordQueue,
   Row,
   SchemaChangeRecords,
@@ -22,15 +23,24 @@ import { idOf, type SchemaStore } from "./schema-store.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
 import { beginSnapshot } from "./snapshot-lock.ts";
-import { type FoundTable, findTables, isMissing, readDefinitions } from "./snapshot-schema.ts";
+import { tableRows } from "./snapshot-query.ts";
+import {
+  databaseDefinitions,
+  type FoundTable,
+  findTables,
+  isMissing,
+  isUnchanged,
+  readDefinitions,
+} from "./snapshot-schema.ts";
 import type { ChangePlace, SourceFields } from "./source-fields.ts";
-import { columnList, quoteTable } from "./sql-text.ts";
+import { quoteTable } from "./sql-text.ts";
 
 export interface SnapshotOptions {
   readonly sessions: Sessions;
   readonly facts: ServerFacts;
   readonly store: SchemaStore;
   readonly choice: TableChoice;
+  readonly columns: ColumnRules;
   readonly formats: RowFormats;
   readonly source: SourceFields;
   readonly records: ChangeRecords;
@@ -40,6 +50,10 @@ export interface SnapshotOptions {
   readonly logger: Logger;
   readonly nowMs: () => number;
   readonly isUnlocked: boolean;
+  /** `snapshot.locking.mode=extended`: writers wait until the snapshot has ended. */
+  readonly isLockKept: boolean;
+  /** Sends the deletions of rows of `tables` that earlier records may lack, up to the snapshot's position `end`. */
+  readonly sendRemovals: (tables: readonly TableName[], end: LogStart) => Promise<void>;
   readonly lockTimeoutMs: number;
   /** Whether the schema history gets the definitions of all tables, and not only of those that the connector reads. */
   readonly wantsAllDefinitions: boolean;
@@ -50,6 +64,7 @@ export interface SnapshotOptions {
 
 /** The number of MySQL's error for reading a table whose definition has changed since the transaction began. */
 const definitionChanged = 1412;
+const again = "the snapshot begins again, because";
 
 export class Snapshot {
   readonly #options: SnapshotOptions;
@@ -66,34 +81,46 @@ export class Snapshot {
     const { logger, sessions } = this.#options;
     const reader = await sessions.connect();
     const guard = await sessions.connect();
+    const locker = this.#options.isLockKept ? await sessions.connect() : null;
     try {
       const found = await findTables(guard);
       const captured = await this.#hold(guard, found);
-      const start = await beginSnapshot(reader, { ...this.#options, tables: captured });
+      const start = await beginSnapshot(reader, { ...this.#options, tables: captured, locker });
+      await this.#checkNoneIsNew(guard, found);
       logger.info(
         { file: start.file, position: start.position, gtids: start.gtids, tables: captured.length },
         "the snapshot begins",
       );
       const offset = this.#offsetOf(start);
-      await this.#readSchema(reader, found, start, offset);
+      const changes = await this.#readSchema(reader, found, offset);
       sessions.end(guard);
       const wanted =
         rowsOf === null
           ? []
           : captured.filter(({ database, name }) => rowsOf.isEmpty || rowsOf.matches(`${database}.${name}`));
+      if (wanted.length > 0) await this.#options.sendRemovals(wanted, start);
+      await this.#sendSchema(changes, start, offset, rowsOf === null);
       await this.#readTables(reader, this.#ordered(wanted), start, offset);
       logger.info({}, "the snapshot is complete");
       return start;
     } catch (error) {
       if (error instanceof ServerError && error.number === definitionChanged)
-        throw new RetriableError(`the snapshot begins again, because a table was altered meanwhile: ${error.message}`, {
-          cause: error,
-        });
+        throw new RetriableError(`${again} a table was altered meanwhile: ${error.message}`, { cause: error });
       throw error;
     } finally {
       sessions.end(guard);
       sessions.end(reader);
+      if (locker !== null) sessions.end(locker);
     }
+  }
+
+  /** A table that was created between the listing and the snapshot's position is in neither the snapshot nor the binlog. */
+  async #checkNoneIsNew(connection: ServerConnection, found: readonly FoundTable[]): Promise<void> {
+    const known = new Set(found.map(quoteTable));
+    const added = (await findTables(connection)).find(
+      (table) => this.#options.store.reads(table) && !known.has(quoteTable(table)),
+    );
+    if (added !== undefined) throw new RetriableError(`${again} ${added.database}.${added.name} was created meanwhile`);
   }
 
   /**
@@ -119,14 +146,12 @@ export class Snapshot {
    * on. This is right only if no table was altered since then.
    */
   async recoverDefinitions(at: Position): Promise<void> {
-    const { facts, logger, nowMs, sessions, store, wantsAllDefinitions } = this.#options;
+    const { logger, sessions } = this.#options;
     const reader = await sessions.connect();
     const found = await findTables(reader);
-    const tables = wantsAllDefinitions ? found : found.filter((table) => store.reads(table));
-    const changes = await readDefinitions(reader, tables, { facts, store, wantsDatabases: wantsAllDefinitions });
-    await store.record(changes, at, nowMs());
+    await this.#readSchema(reader, found, at);
     sessions.end(reader);
-    logger.info({ tables: tables.length }, "the definitions of tables were read again");
+    logger.info({ tables: found.length }, "the definitions of tables were read again");
   }
 
   #offsetOf({ file, gtids, position }: LogStart): Position {
@@ -145,38 +170,59 @@ export class Snapshot {
     return [...tables].sort((one, other) => sign * (one.rowCount - other.rowCount));
   }
 
-  async #readSchema(
-    reader: ServerConnection,
-    found: readonly FoundTable[],
-    start: LogStart,
-    offset: Position,
-  ): Promise<void> {
-    const { facts, nowMs, queue, records, store, wantsAllDefinitions } = this.#options;
+  /** Reads the definitions into the catalog and the schema history. Returns those for the topic with schema changes. */
+  async #readSchema(reader: ServerConnection, found: readonly FoundTable[], offset: Position): Promise<SchemaChange[]> {
+    const { choice, facts, nowMs, store, wantsAllDefinitions } = this.#options;
     const tables = wantsAllDefinitions ? found : found.filter((table) => store.reads(table));
     const changes = await readDefinitions(reader, tables, { facts, store, wantsDatabases: wantsAllDefinitions });
-    await store.record(changes, offset, nowMs());
-    const place = this.#placeOf(start, nowMs() * 1000);
-    const made = changes.flatMap((change) => this.#schemaRecordOf(change, place, offset) ?? []);
-    if (made.length === 0) return;
-    records.place(offset);
-    for (const record of made) await queue.add([record], 4096);
+    const withTables = new Set(tables.map(({ database }) => database));
+    const isLacking = (name: string, charset: string): boolean =>
+      choice.hasNamespace(name) &&
+      (wantsAllDefinitions ? !withTables.has(name) : charset !== facts.variables.get("character_set_server"));
+    const others = await databaseDefinitions(reader, isLacking, store);
+    await store.record([...changes, ...others], offset, nowMs());
+    return changes;
   }
 
-  #schemaRecordOf({ changes, database, ddl }: SchemaChange, place: ChangePlace, offset: Position): SourceRecord | null {
-    const { choice, hasComments, nowMs, schemaRecords, source, store } = this.#options;
-    const isWanted =
-      changes.length === 0
-        ? database === "" || choice.hasNamespace(database)
-        : changes.some((change) => store.isCaptured(change));
-    if (schemaRecords === null || !isWanted) return null;
+  /** `isAll`: no rows follow, so the last of these records ends the snapshot. */
+  async #sendSchema(
+    changes: readonly SchemaChange[],
+    start: LogStart,
+    offset: Position,
+    isAll: boolean,
+  ): Promise<void> {
+    const { nowMs, queue, records } = this.#options;
+    const place = this.#placeOf(start, nowMs() * 1000);
+    const shown = changes.filter((change) => this.#isShown(change));
+    if (shown.length > 0) records.place(offset);
+    for (const change of shown) {
+      const mark = isAll && change === shown.at(-1) ? "last" : "true";
+      await queue.add([this.#schemaRecordOf(change, place, offset, mark)], 4096);
+    }
+  }
+
+  #isShown({ changes, database }: SchemaChange): boolean {
+    const { choice, schemaRecords, store } = this.#options;
+    if (schemaRecords === null) return false;
+    if (changes.length > 0) return changes.some((change) => store.isCaptured(change));
+    return database === "" || choice.hasNamespace(database);
+  }
+
+  #schemaRecordOf(
+    { changes, database, ddl }: SchemaChange,
+    place: ChangePlace,
+    offset: Position,
+    mark: SnapshotMark,
+  ): SourceRecord {
+    const { hasComments, nowMs, schemaRecords, source } = this.#options;
     const table = changes[0]?.table.name ?? null;
-    return schemaRecords.of(
+    return schemaRecords!.of(
       {
         databaseName: database,
         schemaName: null,
         ddl,
         tableChanges: shownChanges(changes, hasComments),
-        source: source.of(place, database, table, 0, "true"),
+        source: source.of(place, database, table, 0, mark),
         offset,
       },
       nowMs(),
@@ -189,21 +235,19 @@ export class Snapshot {
     start: LogStart,
     offset: Position,
   ): Promise<void> {
-    const { formats, logger, queryOf, store } = this.#options;
+    const { facts, formats, logger, store } = this.#options;
     const place = this.#placeOf(start, Number(offset.ts_sec) * 1_000_000);
     const rows = new SnapshotRows(this.#options, place, offset);
     for (const table of tables) {
       const definition = store.catalog.table(table);
       if (definition === null) continue;
       const name = `${table.database}.${table.name}`;
-      const query = queryOf(name) ?? `SELECT ${columnList(definition)} FROM ${quoteTable(table)}`;
+      // An ALTER TABLE that copies no rows, and a RENAME TABLE, give no error when the table is read.
+      if (!(await isUnchanged(reader, definition, facts)))
+        throw new RetriableError(`${again} ${name} was altered meanwhile`);
       const format = formats.of(definition);
       let count = 0;
-      for await (const batch of reader.rows(query)) {
-        if (batch[0]!.length !== definition.columns.length)
-          throw new Error(
-            `snapshot.select.statement.overrides.${name} returns ${batch[0]!.length} columns, and the table has ${definition.columns.length}; select all of them in their order`,
-          );
+      for await (const batch of tableRows(reader, definition, this.#options)) {
         count += batch.length;
         for (const row of batch) {
           const wait = rows.add(definition, format.fromText(row));
@@ -251,6 +295,8 @@ class SnapshotRows {
 
   #send(definition: TableDefinition, row: Row, mark: SnapshotMark, offset: Position): Promise<void> | null {
     const { formats, queue, records, source } = this.#options;
+    // The first offset is stored at once, so that another attempt knows since when rows may have been deleted.
+    const isMilestone = this.#isFirst || mark === "last";
     this.#isFirst = false;
     const { database, name } = definition;
     const made = records.of({
@@ -261,7 +307,7 @@ class SnapshotRows {
       source: source.of(this.#place, database, name, 0, mark),
       offset,
     });
-    const marked = mark === "last" ? made.map((record) => ({ ...record, isMilestone: true })) : made;
+    const marked = isMilestone ? made.map((record) => ({ ...record, isMilestone: true })) : made;
     return queue.add(marked, rowBytes(row));
   }
 }

@@ -1,28 +1,39 @@
 // Applies the binlog's statements that change tables' definitions or empty tables, and makes records of them.
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import type { QueryEvent } from "../binlog/query-event.ts";
-import { applyStatement, type SchemaChange, type StatementEffect } from "../ddl/statements.ts";
+import { applyStatement, type RowStatement, type SchemaChange, type StatementEffect } from "../ddl/statements.ts";
 import { shownChanges } from "../history/history-record.ts";
-import { failed } from "./failure.ts";
+import type { TableName } from "../tables/definitions.ts";
+import { failed, repairStep } from "./failure.ts";
 import type { LogReaderOptions } from "./log-reader.ts";
 import { idOf, isBuiltIn } from "./schema-store.ts";
 import { dialectOf } from "./server-facts.ts";
 import type { ChangePlace } from "./source-fields.ts";
 
+/** The bit of a session's options in which MariaDB logs `explicit_defaults_for_timestamp`. */
+const explicitTimestampsOption = 1 << 24;
+
 /** Applies a statement of the binlog to the definitions that the connector knows, and returns what it has changed. */
 export function effectsOf(
   sql: string,
   { database, session }: QueryEvent,
-  { facts, logger, skipsUnreadableStatements, store }: LogReaderOptions,
+  { facts, logger, programs, skipsUnreadableStatements, store }: LogReaderOptions,
 ): StatementEffect[] {
   const charsetOf = (collation: number | null): string | null => facts.charsets.get(collation ?? -1) ?? null;
+  if (session.isWithoutEffect === true) return [];
+  if (/\b(TRIGGER|VIEW|FUNCTION|PROCEDURE|RENAME)\b/i.test(sql.slice(0, 500))) programs.forget();
+  const hasOption = facts.isMariadb && facts.version >= 101_000 && session.options !== undefined;
   try {
     return applyStatement(sql, store.catalog, {
       database,
       dialect: dialectOf(facts, session.sqlMode),
-      serverCharset: charsetOf(session.databaseCollation) ?? charsetOf(session.serverCollation),
+      serverCharset: charsetOf(session.serverCollation),
+      charsetNow: (name) => facts.databases?.get(name)?.[0],
       hasExplicitTimestamps:
-        session.explicitTimestamps ?? facts.variables.get("explicit_defaults_for_timestamp") !== "OFF",
+        session.explicitTimestamps ??
+        (hasOption
+          ? (session.options! & explicitTimestampsOption) !== 0
+          : facts.variables.get("explicit_defaults_for_timestamp") !== "OFF"),
     });
   } catch (error) {
     const message = `the statement ${JSON.stringify(sql.slice(0, 200))} cannot be read: ${(error as Error).message}`;
@@ -30,6 +41,18 @@ export function effectsOf(
     failed(skipsUnreadableStatements ? "warn" : "fail", `${message}; ${nextStep}`, logger, error);
     return [];
   }
+}
+
+/** Fails, as far as the settings ask for it, if a change that the binlog has as a statement may concern the connector. */
+export async function checkRowStatement(statement: RowStatement, options: LogReaderOptions): Promise<void> {
+  const { choice, logger, onFailure, programs } = options;
+  const isRead = (table: TableName): boolean => choice.has(idOf(table));
+  const named = statement.tables.find(isRead);
+  const table = named ?? (await programs.tablesBehind(statement)).find(isRead);
+  if (table === undefined) return;
+  const way = named === undefined ? ", through a view, trigger or stored function" : "";
+  const problem = `${table.database}.${table.name} was changed by a statement whose rows are not in the binlog${way}`;
+  failed(onFailure, `${problem}; set binlog_format=ROW for all programs that write, ${repairStep}`, logger);
 }
 
 export interface StatementPlace {
@@ -40,13 +63,14 @@ export interface StatementPlace {
 
 export function recordsOf(effect: StatementEffect, at: StatementPlace, options: LogReaderOptions): SourceRecord[] {
   if (effect.kind === "schema") return schemaRecordsOf(effect, at, options);
-  const { choice, formats, logger, onFailure, records, source, store } = options;
+  if (effect.kind === "rows") return [];
+  const { choice, formats, notify, records, source, store } = options;
   const { database, name } = effect.table;
   if (!choice.has(idOf(effect.table))) return [];
-  if (effect.kind === "rows") {
-    const problem = `${database}.${name} was changed by a statement whose rows are not in the binlog`;
-    const nextStep = "set binlog_format=ROW for all programs that write, and start a new snapshot";
-    failed(onFailure, `${problem}; ${nextStep}`, logger);
+  if (effect.kind === "moved") {
+    notify(
+      `${effect.operation} has removed or added rows of ${database}.${name}, which the binlog does not have, so its topic lacks these changes; do the same in copies of the table, or empty them and read the table again with an incremental snapshot`,
+    );
     return [];
   }
   const definition = store.catalog.table(effect.table);
@@ -65,7 +89,7 @@ function schemaRecordsOf(change: SchemaChange, at: StatementPlace, options: LogR
   const { hasComments, nowMs, schemaRecords, source, store } = options;
   const { changes, database, ddl } = change;
   const isWanted = changes.length === 0 ? !isBuiltIn(database) : changes.some((each) => store.isCaptured(each));
-  if (schemaRecords === null || !isWanted || !store.keeps(change)) return [];
+  if (schemaRecords === null || !isWanted || !store.shows(change)) return [];
   const table = changes.at(-1)?.table.name ?? "";
   const record = schemaRecords.of(
     {

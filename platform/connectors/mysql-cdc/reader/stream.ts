@@ -1,6 +1,6 @@
 // Asks the server for its binlog, and passes the events to the reader one after another.
 import type { Logger } from "@blumfeld/core/base";
-import { EventDecoder } from "../binlog/events.ts";
+import { type BinlogEvent, EventDecoder } from "../binlog/events.ts";
 import { MysqlGtids } from "../position/gtid-set.ts";
 import type { LogStart } from "../position/log-position.ts";
 import { binlogEvents, register, requestPositionMax } from "../protocol/binlog-request.ts";
@@ -8,6 +8,7 @@ import type { ServerConnection } from "../protocol/connection.ts";
 import { ConnectionLost } from "../protocol/errors.ts";
 import type { LogReader } from "./log-reader.ts";
 import type { ServerFacts } from "./server-facts.ts";
+import type { Sessions } from "./sessions.ts";
 import { quoteText } from "./sql-text.ts";
 
 export interface StreamOptions {
@@ -32,18 +33,11 @@ export interface StreamOptions {
 
 /** Follows the binlog until the connection ends. That is always an error, because the server should wait for new events. */
 export async function streamLog(options: StreamOptions): Promise<never> {
-  const { connection, facts, logger, onPause, onStart, reader, serverId, silenceMsMax, start } = options;
+  const { connection, logger, onPause, onStart, reader, serverId, silenceMsMax, start } = options;
   const hasChecksums = await prepare(options);
   await register(connection, serverId);
   const byGtid = start.gtids !== null;
-  const isEncoded = byGtid && !facts.isMariadb;
-  const events = binlogEvents(connection, {
-    serverId,
-    file: byGtid ? "" : start.file,
-    position: byGtid ? 4 : start.position,
-    gtids: isEncoded ? new MysqlGtids(start.gtids!).encode() : null,
-    wantsStatements: options.wantsStatements && facts.isMariadb,
-  });
+  const events = request(options);
   logger.info(
     { file: start.file, position: start.position, gtids: start.gtids, serverId },
     "the connector reads the binlog",
@@ -67,6 +61,43 @@ export async function streamLog(options: StreamOptions): Promise<never> {
   }
 }
 
+type Request = Pick<StreamOptions, "connection" | "facts" | "serverId" | "signEveryMs" | "start" | "wantsStatements">;
+
+function request({ connection, facts, serverId, start, wantsStatements }: Request): AsyncGenerator<Buffer[]> {
+  const byGtid = start.gtids !== null;
+  return binlogEvents(connection, {
+    serverId,
+    file: byGtid ? "" : start.file,
+    position: byGtid ? 4 : start.position,
+    gtids: byGtid && !facts.isMariadb ? new MysqlGtids(start.gtids!).encode() : null,
+    wantsStatements: wantsStatements && facts.isMariadb,
+  });
+}
+
+const pastSilenceMsMax = 60_000;
+
+/** The events from `start` to the present end of the binlog, read on a connection of their own. */
+export async function* pastEvents(
+  sessions: Sessions,
+  facts: ServerFacts,
+  start: LogStart,
+  wantsStatements: boolean,
+): AsyncGenerator<BinlogEvent> {
+  const connection = await sessions.connect();
+  try {
+    const options = { connection, facts, start, serverId: 0, signEveryMs: 10_000, wantsStatements };
+    const decoder = new EventDecoder(await prepare(options));
+    const events = request(options);
+    for (;;) {
+      const { done, value } = await unlessSilent(connection, pastSilenceMsMax, events.next());
+      if (done) return;
+      for (const bytes of value) yield decoder.decode(bytes);
+    }
+  } finally {
+    sessions.end(connection);
+  }
+}
+
 /**
  * Waits for `answer`, and closes the connection if no byte arrives for `silenceMsMax`. A large event may take longer as a whole, as long as its bytes keep
  * coming.
@@ -85,7 +116,7 @@ export function unlessSilent<Answer>(
 }
 
 /** Tells the server, in session variables, what this connection can handle. Returns whether the events will end with checksums. */
-async function prepare({ connection, facts, signEveryMs, start }: StreamOptions): Promise<boolean> {
+async function prepare({ connection, facts, signEveryMs, start }: Request): Promise<boolean> {
   const nanoseconds = BigInt(signEveryMs) * 1_000_000n;
   const variables = [
     "@master_binlog_checksum=@@global.binlog_checksum",

@@ -40,7 +40,8 @@ export function presentRows(
   const end = hasHiddenEnd ? columns.length + 1 : columns.findIndex((column) => column.name === rowEndColumn);
   if (end < 0) return rows;
   const isPresent = (row: Row | null): boolean =>
-    row !== null && (row[end] === presentTransaction || (row[end] as bigint) >= presentMicros);
+    row !== null &&
+    (row[end] === undefined || row[end] === presentTransaction || (row[end] as bigint) >= presentMicros);
   return rows.map(({ after, before }) => {
     const change = { before: isPresent(before) ? before : null, after: isPresent(after) ? after : null };
     return change.before === null && change.after === null ? null : change;

@@ -5,10 +5,15 @@ export class Catalog {
   readonly #tables = new Map<string, TableDefinition>();
   /** The default character set of each database, for tables that name none. */
   readonly #charsets = new Map<string, string>();
+  readonly #dropped = new Set<string>();
   /** Whether the names of tables and databases are compared in lower case (`lower_case_table_names`). */
   readonly hasLowerCaseNames: boolean;
 
-  constructor(hasLowerCaseNames = false) {
+  readonly #below: Catalog | null;
+
+  /** `below`: a catalog whose tables can be looked up through this one, and which this one never changes. */
+  constructor(hasLowerCaseNames = false, below: Catalog | null = null) {
+    this.#below = below;
     this.hasLowerCaseNames = hasLowerCaseNames;
   }
 
@@ -25,7 +30,7 @@ export class Catalog {
   }
 
   table(name: TableName): TableDefinition | null {
-    return this.#tables.get(this.#key(name)) ?? null;
+    return this.#tables.get(this.#key(name)) ?? this.#below?.table(name) ?? null;
   }
 
   get tables(): readonly TableDefinition[] {
@@ -46,6 +51,13 @@ export class Catalog {
     return this.#charsets.get(this.written(database)) ?? null;
   }
 
+  /** Undefined if the catalog has never heard of the database. */
+  hasDatabase(database: string): boolean | undefined {
+    const name = this.written(database);
+    if (this.#charsets.has(name) || this.tables.some((table) => table.database === name)) return true;
+    return this.#dropped.has(name) ? false : undefined;
+  }
+
   setCharset(database: string, charset: string): void {
     this.#charsets.set(this.written(database), charset);
   }
@@ -53,6 +65,7 @@ export class Catalog {
   removeDatabase(database: string): readonly TableDefinition[] {
     const key = this.written(database);
     this.#charsets.delete(key);
+    this.#dropped.add(key);
     const removed = this.tables.filter((table) => this.written(table.database) === key);
     for (const table of removed) this.remove(table);
     return removed;

@@ -26,6 +26,11 @@ export interface ColumnDefinition {
   readonly comment: string | null;
 }
 
+export interface UniqueIndex {
+  readonly name: string;
+  readonly columns: readonly string[];
+}
+
 export interface TableDefinition extends TableName {
   readonly charsetName: string | null;
   /** The columns that identify a row: those of the primary key, else of the first unique index without nulls. */
@@ -35,6 +40,8 @@ export interface TableDefinition extends TableName {
    * Undefined if it is not known, because another version or Debezium has written the schema history.
    */
   readonly hasPrimaryKey?: boolean;
+  /** The unique indexes beside the primary key. Undefined if there are none, or if the schema history does not say. */
+  readonly uniqueIndexes?: readonly UniqueIndex[];
   readonly columns: readonly ColumnDefinition[];
   readonly comment: string | null;
   /** The column that says until when a row is valid, in a table of MariaDB with system versioning. Undefined if the table's definition does not name it. */

@@ -24,6 +24,7 @@ import { jsonText, readJson } from "../binlog/json-value.ts";
 import type { ColumnDefinition } from "../tables/definitions.ts";
 import { textDecoding } from "./character-sets.ts";
 import { inet4Text, inet6Text, uuidText } from "./network-types.ts";
+import type { ServerCharacterSets } from "./server-character-sets.ts";
 import { clockFromText, daysFromText, timeFromText, unscaledFromText } from "./text-values.ts";
 
 export interface ValueModes {
@@ -36,6 +37,7 @@ export interface ValueModes {
   readonly hasPreciseBigints: boolean;
   readonly times: TimePrecisionMode;
   readonly binary: BinaryMode;
+  readonly characterSets?: ServerCharacterSets;
 }
 
 export interface ColumnFormat {
@@ -113,8 +115,13 @@ function numberFormat(word: string, { length, scale }: ColumnDefinition, modes: 
     };
   }
   const isFloat = word === "FLOAT" || word === "FLOAT4";
+  // FLOAT(M,D) has four bytes too, but Debezium shows it as a double.
   if (isFloat && (scale !== null || (length ?? 0) <= floatBitsMax))
-    return { type: plainType("float32"), fromLog: same, fromText: (text) => Math.fround(numberOf(text)) };
+    return {
+      type: plainType(scale === null ? "float32" : "float64"),
+      fromLog: same,
+      fromText: (text) => Math.fround(numberOf(text)),
+    };
   if (isFloat || word === "DOUBLE" || word === "REAL" || word === "FLOAT8")
     return { type: plainType("float64"), fromLog: same, fromText: numberOf };
   if (word === "BOOL" || word === "BOOLEAN")
@@ -183,7 +190,7 @@ function padded(value: unknown, length: number): Buffer {
 function otherFormat(word: string, column: ColumnDefinition, modes: ValueModes): ColumnFormat {
   const isBinary = binaryWords.has(word) || column.typeName === "LONG VARBINARY" || column.charsetName === "binary";
   if (isBinary && column.values.length === 0) {
-    const length = word === "BINARY" ? (column.length ?? 1) : 0;
+    const length = /^(BINARY|CHAR|CHARACTER)$/.test(column.typeName) ? (column.length ?? 1) : 0;
     const pad = (value: unknown): Buffer => padded(value, length);
     return { type: binaryType(modes.binary) as ValueType, fromLog: pad, fromText: pad };
   }
@@ -199,7 +206,11 @@ function otherFormat(word: string, column: ColumnDefinition, modes: ValueModes):
   if (word === "JSON" && !modes.isMariadb) return jsonFormat;
   if (word === "VECTOR") return vectorFormat;
   const decode = textDecoding(column.charsetName);
-  return { type: plainType("string"), fromLog: (value) => decode(value as Buffer), fromText: utf8, isText: true };
+  const { characterSets } = modes;
+  const isUtf8 = decode === textDecoding(null);
+  const fromLog = (value: unknown): string =>
+    ((isUtf8 ? null : characterSets?.get(column.charsetName)) ?? decode)(value as Buffer);
+  return { type: plainType("string"), fromLog, fromText: utf8, isText: true };
 }
 
 function setFormat(values: readonly string[]): ColumnFormat {

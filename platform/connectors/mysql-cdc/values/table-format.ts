@@ -23,6 +23,11 @@ export class RowFormats {
     this.#modes = modes;
   }
 
+  /** Returns a promise if something has to be learned from the server before this table's rows in the binlog can be read. */
+  prepare({ columns }: TableDefinition): Promise<void> | null {
+    return this.#modes.characterSets?.learn(columns.map(({ charsetName }) => charsetName)) ?? null;
+  }
+
   of(definition: TableDefinition): RowFormat {
     let format = this.#known.get(definition);
     if (format === undefined) {

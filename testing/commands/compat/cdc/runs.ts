@@ -32,7 +32,15 @@ const runs: readonly CdcRun[] = [
   },
   {
     name: "cdc-mysql",
-    files: ["mariadb.system", "mysql-cases.system", "mysql-kills.long", "mysql-servers.long", "debezium-turns.long"],
+    files: [
+      "mariadb.system",
+      "mysql-cases.system",
+      "mariadb-in-use.system",
+      "mysql-in-use.long",
+      "mysql-kills.long",
+      "mysql-servers.long",
+      "debezium-turns.long",
+    ],
     async prepare() {
       await requireMariadb();
       await Promise.all([fetchMysql(), fetchJavaWorker(), fetchDebezium("mariadb")]);
