@@ -3,6 +3,7 @@ import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../cdc/
 import { TableChoice } from "../cdc/index.ts";
 import type { ServerConnection } from "./protocol/connection.ts";
 import { logIn } from "./protocol/login.ts";
+import { cascadeProblem, cascadeStep } from "./reader/foreign-keys.ts";
 import { idOf, isBuiltIn } from "./reader/schema-store.ts";
 import { learnFacts, type ServerFacts } from "./reader/server-facts.ts";
 import { findTables } from "./reader/snapshot-schema.ts";
@@ -32,11 +33,13 @@ export const checkMysql: DatabaseCheck = async (url, { tables: included }) => {
     };
     const choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     const tables = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
+    const cascades = await cascadeProblem(connection, facts, (table) => choice.has(idOf(table)));
     return [
       ...checkLog(facts),
       await checkKeptLog(connection),
       ...(await checkRights(connection)),
       await checkKeys(connection, tables),
+      ...(cascades === null ? [] : [lacking("warning", "foreign keys", cascades, { nextStep: cascadeStep })]),
     ];
   } finally {
     connection.close();
@@ -61,7 +64,7 @@ function checkLog({ isMariadb, variables, version }: ServerFacts): DatabaseFindi
     const text = `${name} is ${value}`;
     const nextStep = "Add it to the server's configuration too, and restart the programs that write";
     findings.push(
-      value === wanted
+      value.startsWith(wanted)
         ? fine("log", text)
         : lacking("problem", "log", `${text}, so the log does not have all values`, {
             nextStep,

@@ -2,7 +2,8 @@
 import { defineSource, type SourceConnector } from "@blumfeld/connect";
 import { unusedSettings } from "../cdc/index.ts";
 import { loginFrom } from "./reader/login-settings.ts";
-import { mariadbSettings, mysqlSettings, settingProblems, unusedMysqlSettings } from "./reader/settings.ts";
+import { unusedMysqlSettings } from "./reader/other-options.ts";
+import { mariadbSettings, mysqlSettings, settingProblems } from "./reader/settings.ts";
 
 interface Kind {
   readonly connector: "mysql" | "mariadb";

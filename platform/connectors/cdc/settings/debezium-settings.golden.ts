@@ -4,7 +4,8 @@ import { optionRuleFor, optionRulesOf } from "@blumfeld/core/settings";
 import { expect, test } from "vitest";
 import { goldenLines, missingGolden } from "../../../../testing/golden/index.ts";
 import { sourceConnectorSettings } from "../../../connect/settings/connector-settings.ts";
-import { mariadbSettings, unusedMysqlSettings } from "../../mysql-cdc/reader/settings.ts";
+import { unusedMysqlSettings } from "../../mysql-cdc/reader/other-options.ts";
+import { mariadbSettings } from "../../mysql-cdc/reader/settings.ts";
 import { postgresSettings, unusedPostgresSettings } from "../../postgres-cdc/base/settings.ts";
 import { unusedSettings } from "./unused-settings.ts";
 

@@ -43,6 +43,8 @@ export interface LogReaderOptions {
   /** What to do with the changes of a table whose definition is not known. `onFailure` is for changes that cannot be read. */
   readonly onUnknownTable: FailureMode;
   readonly skipsUnreadableStatements: boolean;
+  /** `schema.history.internal.ddl.filter`. */
+  readonly ignoredStatements?: readonly RegExp[];
   /** The servers whose row changes are read, by the server ids in GTIDs. Null: the changes of all servers are read. */
   readonly sources: GtidSources | null;
   readonly queue: Pick<RecordQueue, "add">;

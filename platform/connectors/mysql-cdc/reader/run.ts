@@ -1,5 +1,5 @@
 // One run of the connector, which lasts as long as its connections: finds out where to begin, takes a snapshot if one is needed, and then follows the binlog.
-import type { Config, Position } from "@blumfeld/connect";
+import { type Config, javaRegExp, type Position } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import { pause } from "../../base/pause.ts";
 import {
@@ -14,6 +14,7 @@ import {
   openSignalChannels,
   type ReaderRun,
   SchemaChangeRecords,
+  splitPatterns,
   TableChoice,
   type TimePrecisionMode,
 } from "../../cdc/index.ts";
@@ -26,6 +27,7 @@ import { ServerCharacterSets } from "../values/server-character-sets.ts";
 import { RowFormats } from "../values/table-format.ts";
 import { chunkSource } from "./chunk-source.ts";
 import type { FailureMode } from "./failure.ts";
+import { cascadeProblem, cascadeStep } from "./foreign-keys.ts";
 import { LogReader, type LogReaderOptions } from "./log-reader.ts";
 import { searchPrepared } from "./prepared-search.ts";
 import { explained, LogRemoved } from "./problems.ts";
@@ -126,6 +128,8 @@ export class Run {
     const facts = await learnFacts(control);
     const [problem] = logProblems(facts);
     if (problem !== undefined) throw new Error(problem);
+    const cascades = await cascadeProblem(control, facts, (table) => this.#choice.has(idOf(table)));
+    this.#run.notices.set("foreign keys", cascades === null ? null : `${cascades}. ${cascadeStep}`);
     const store = this.#storeFor(facts);
     const mode = settings.get("snapshot.mode").toLowerCase();
     const plan = planStart({ mode, offset: this.#run.from, hasStarted, config: this.#options.config });
@@ -278,6 +282,9 @@ export class Run {
       onUnknownTable: failureMode(settings.get("inconsistent.schema.handling.mode")),
       skipsUnreadableStatements: settings.get("schema.history.internal.skip.unparseable.ddl"),
       sources: settings.get("gtid.source.filter.dml.events") ? GtidSources.of(config) : null,
+      ignoredStatements: splitPatterns(settings.get("schema.history.internal.ddl.filter")).map((source) =>
+        javaRegExp(`(?is)${source}`, { isWhole: true }),
+      ),
       heldEventsMax: settings.get("binlog.buffer.size"),
       searchPrepared: (search) => searchPrepared(this.#sessions, facts, search),
       programs: new StoredPrograms((sql) => this.#sessions.query(sql), store.catalog, dialectOf(facts, 0n)),

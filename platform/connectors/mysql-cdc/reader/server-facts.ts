@@ -24,6 +24,7 @@ const wanted = [
   "collation_server",
   "explicit_defaults_for_timestamp",
   "gtid_mode",
+  "innodb_native_foreign_keys",
   "log_bin",
   "lower_case_table_names",
   "server_id",

@@ -29,10 +29,10 @@ import {
   NamePatterns,
   signalChannelSettings,
   timePrecisionSetting,
-  type UnusedSettings,
 } from "../../cdc/index.ts";
 import { historyClientSettings } from "../history/history-topic.ts";
 import { olderMysqlOptions } from "./older-options.ts";
+import { otherMysqlOptions } from "./other-options.ts";
 
 const connection = (name: string) => display("Connection", name);
 const snapshot = (name: string) => display("Snapshot", name);
@@ -60,6 +60,7 @@ function tlsModeSetting(fallback: (typeof tlsModes)[number]) {
 
 const ownSettings = definePluginSettings({
   ...olderMysqlOptions,
+  ...otherMysqlOptions("preferred"),
   "database.port": pluginSetting(int(3306, high, between(1, 65_535)), "The database's port.", connection("Port")),
   "database.server.id": pluginSetting(
     long(null, high, between(1, 4_294_967_295)),
@@ -188,6 +189,11 @@ const ownSettings = definePluginSettings({
     "Whether statements that cannot be read are left out. Else the task fails.",
     history("Skip DDL statements that cannot be parsed"),
   ),
+  "schema.history.internal.ddl.filter": pluginSetting(
+    string(null, low),
+    "Statements of the binlog that are ignored, as regular expressions. Those that change no table are ignored anyway.",
+    history("DDL filter"),
+  ),
   "schema.history.internal.store.only.captured.tables.ddl": pluginSetting(
     bool(false, low),
     "Whether the history has only the tables that the connector reads. Others cannot be added later without a snapshot.",
@@ -204,22 +210,10 @@ export const mysqlSettings = definePluginSettings({ ...commonSettings, ...signal
 /** As in MariaDB's drivers, TLS is off by default. */
 export const mariadbSettings = definePluginSettings({
   ...mysqlSettings,
+  ...otherMysqlOptions("disable"),
   "database.ssl.mode": tlsModeSetting("disable"),
 });
 export type MysqlSettings = SettingsOf<typeof mysqlSettings>;
-
-/** Settings of Debezium's connectors that have no effect here (see `unusedSettings`). */
-export const unusedMysqlSettings: UnusedSettings = {
-  "database.server.id.offset": ["10000", "one connection reads the binlog, with the number database.server.id"],
-  "connection.validation.timeout.ms": ["60000", "see connect.keep.alive.interval.ms"],
-  "connect.keep.alive": ["true", "the connector always notices a silent server; see connect.keep.alive.interval.ms"],
-  "use.nongraceful.disconnect": ["false", "connections are closed at once"],
-  "binlog.net.write.timeout": ["0", "the server waits for the connector for a day"],
-  "binlog.net.read.timeout": ["0", "the server waits for the connector for a day"],
-  "min.row.count.to.stream.results": ["1000", "tables of any size are read row by row"],
-  "enable.time.adjuster": ["false", "years have the number that the database has, also below 100"],
-  "incremental.snapshot.allow.schema.changes": ["false", "tables may always be altered during an incremental snapshot"],
-};
 
 export function settingProblems(values: MysqlSettings, config: Config): ConfigProblem[] {
   const problems = commonProblems(config, "database", ["source", "kafka", "file"]);
@@ -240,7 +234,7 @@ export function settingProblems(values: MysqlSettings, config: Config): ConfigPr
       }
   if ((config["gtid.source.includes"] ?? "").trim() !== "" && (config["gtid.source.excludes"] ?? "").trim() !== "")
     add("gtid.source.excludes", "cannot be set together with gtid.source.includes; keep one of them");
-  for (const name of ["gtid.source.includes", "gtid.source.excludes"])
+  for (const name of ["gtid.source.includes", "gtid.source.excludes", `${historyPrefix}.ddl.filter`])
     try {
       NamePatterns.of(config[name]);
     } catch (error) {

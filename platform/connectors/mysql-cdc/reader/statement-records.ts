@@ -17,10 +17,10 @@ const explicitTimestampsOption = 1 << 24;
 export function effectsOf(
   sql: string,
   { database, session }: QueryEvent,
-  { facts, logger, programs, skipsUnreadableStatements, store }: LogReaderOptions,
+  { facts, ignoredStatements, logger, programs, skipsUnreadableStatements, store }: LogReaderOptions,
 ): StatementEffect[] {
   const charsetOf = (collation: number | null): string | null => facts.charsets.get(collation ?? -1) ?? null;
-  if (session.isWithoutEffect === true) return [];
+  if (session.isWithoutEffect === true || ignoredStatements?.some((pattern) => pattern.test(sql))) return [];
   if (/\b(TRIGGER|VIEW|FUNCTION|PROCEDURE|RENAME)\b/i.test(sql.slice(0, 500))) programs.forget();
   const hasOption = facts.isMariadb && facts.version >= 101_000 && session.options !== undefined;
   try {

@@ -132,7 +132,7 @@ function testValues({ capture }: Lab): void {
   });
 }
 
-function testTransactions({ capture }: Lab): void {
+function testTransactions({ capture, isMariadb }: Lab): void {
   const insert = (id: number): string => `INSERT INTO t VALUES (${id}, 0, 0)`;
   // Either statement makes the server log the transaction's rows although they are rolled back.
   const [temporary, plain] = ["CREATE TEMPORARY TABLE scratch (a int)", "UPDATE plain SET a = a + 1"];
@@ -151,6 +151,16 @@ function testTransactions({ capture }: Lab): void {
     }
     await c.expectEqual("t", "plain");
     expect(c.shown("t")).toEqual([3, 4, 8, 9, 103, 104, 108, 109].map((id) => `c ${id}`));
+  });
+
+  test("whose foreign keys delete rows send these, or the status says that they do not", async () => {
+    const child = "CREATE TABLE child (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE)";
+    await using c = await capture([table("t"), child, insert(1), "INSERT INTO child VALUES (1)"]);
+    await c.sql("DELETE FROM t");
+    await c.expectEqual(isMariadb ? "t" : "child");
+    expect(c.notice).toEqual(
+      isMariadb ? expect.stringMatching(/CASCADE or SET NULL changes in d\d+\.child\. Let/) : null,
+    );
   });
 
   test("that are larger than the memory for them arrive whole, also over a restart", async () => {
@@ -367,7 +377,17 @@ function testMigrations({ capture, isMariadb }: Lab): void {
     if (isMariadb) await c.sql("ALTER TABLE t CONVERT PARTITION p10 TO TABLE old", "INSERT INTO old VALUES (1, 2, 3)");
     await c.sql("ALTER TABLE t DROP PARTITION p20");
     await c.expectEqual(isMariadb ? "old" : "t");
-    expect(c.notice).toMatch(/^DROP PARTITION has removed or added rows of d\d+\.t, .* incremental snapshot/);
+    expect(c.notice).toMatch(/^DROP PARTITION has removed or added rows of d\d+\.t, .* incremental snapshot/m);
+  });
+
+  test("that schema.history.internal.ddl.filter matches are ignored", async () => {
+    await using c = await capture([table("t")], { "schema.history.internal.ddl.filter": "alter table t comment.*" });
+    c.records = [];
+    await c.sql("ALTER TABLE t COMMENT\n'ignored'", "ALTER TABLE t ADD c int");
+    await c.catchUp();
+    expect(c.records.filter(({ topic }) => topic === "my")).toMatchObject([
+      { value: { ddl: "ALTER TABLE t ADD c int" } },
+    ]);
   });
 
   test("that the binlog does not have stop the task", async () => {
