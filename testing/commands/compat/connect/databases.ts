@@ -131,10 +131,20 @@ export async function startMariadb(options: readonly string[] = []): Promise<Dat
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-mariadb-"));
   const user = await asUser("mysql", folder);
   const data = `--datadir=${join(folder, "data")}`;
+  // A server that starts deletes all temporary tables in its `tmpdir`, also those of other servers.
+  const temporary = `--tmpdir=${folder}`;
   const rootLogin = "--auth-root-authentication-method=normal";
-  const [command, ...args] = [...user, "mariadb-install-db", "--no-defaults", data, rootLogin];
+  const [command, ...args] = [...user, "mariadb-install-db", "--no-defaults", data, temporary, rootLogin];
   await mustRun(command!, args);
-  return startMysqlLike(folder, [...user, mariadbProgram, "--no-defaults", data, "--skip-name-resolve", ...options]);
+  return startMysqlLike(folder, [
+    ...user,
+    mariadbProgram,
+    "--no-defaults",
+    data,
+    temporary,
+    "--skip-name-resolve",
+    ...options,
+  ]);
 }
 
 /** MySQL's server from conda-forge, because Debian has only MariaDB's. */
@@ -147,7 +157,7 @@ export async function startMysql(options: readonly string[] = []): Promise<Datab
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-mysql-"));
   // Unlike MariaDB, MySQL starts as any user, and even as root if `--user=root` says so.
   const user = process.getuid?.() === 0 ? ["--user=root"] : [];
-  const common = [mysqld, "--no-defaults", ...user, `--datadir=${join(folder, "data")}`];
+  const common = [mysqld, "--no-defaults", ...user, `--datadir=${join(folder, "data")}`, `--tmpdir=${folder}`];
   await mustRun(mysqld, [...common.slice(1), "--initialize-insecure"]);
   return startMysqlLike(folder, [...common, "--mysqlx=OFF", ...options]);
 }
