@@ -1,6 +1,6 @@
 // Keeps a connector's secrets out of logs, status and dead letters, also if another program's error message repeats them.
 import type { Logger } from "@blumfeld/core/base";
-import { inConnectTerms } from "../errors/client-terms.ts";
+import { inConnectTerms } from "./client-terms.ts";
 
 /** The length of the shortest secret that is hidden in texts. To hide shorter ones would also hide parts of ordinary words. */
 const secretCharactersMin = 4;

@@ -5,9 +5,9 @@
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
 import { type Config, RecordFailure } from "../../api/connector.ts";
 import { pause, type TaskControl, TaskSuperseded } from "../base/task-control.ts";
+import { inConnectTerms } from "../config/client-terms.ts";
 import type { ResolvedConfig } from "../config/resolved-config.ts";
 import { Secrets } from "../config/secrets.ts";
-import { inConnectTerms } from "../errors/client-terms.ts";
 import type { Restarts } from "../errors/restarts.ts";
 import type { RuntimeListener, TaskId } from "../runtime.ts";
 

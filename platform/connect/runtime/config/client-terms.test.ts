@@ -1,7 +1,7 @@
 import { KafkaError, Producer, producerOptionsFromProperties } from "@blumfeld/client";
 import { ErrorCode, type ErrorName } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
-import { Secrets } from "../config/secrets.ts";
+import { Secrets } from "./secrets.ts";
 
 const traceOf = (error: unknown): string => new Secrets([]).trace(error).replace(/^\s+at .*\n?/gm, "");
 
