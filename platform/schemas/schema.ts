@@ -42,6 +42,8 @@ export interface Schema {
   incompatibilitiesWith(writer: Schema, options?: CompatibilityOptions): readonly Incompatibility[];
   /** The same as `incompatibilitiesWith`, in steps. Only formats whose comparison may take long have this method. */
   comparisonWith?(writer: Schema, options?: CompatibilityOptions): Steps<readonly Incompatibility[]>;
+  /** Describes the differences from `writer` that registries call compatible although they change what values mean. */
+  warningsAbout?(writer: Schema): readonly string[];
   /** The names of the outermost fields: those of the record, of the object, or of the first message. */
   fieldNames(): readonly string[];
   /** The parts of the schema that have tags, such as `PII`. Only tags in the schema's text count, and not those in its metadata. */

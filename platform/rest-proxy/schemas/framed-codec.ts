@@ -54,6 +54,6 @@ const isBytes = (schema: Schema): boolean => schema instanceof AvroSchema && sch
 
 function rawBytes(text: string): Buffer {
   const value: unknown = JSON.parse(text);
-  if (typeof value === "string") return Buffer.from(value, "latin1");
-  throw new ValueError("a text with a character for each byte is expected");
+  if (typeof value === "string" && !/[\u0100-\uffff]/.test(value)) return Buffer.from(value, "latin1");
+  throw new ValueError("a string with one character up to U+00FF for each byte is expected");
 }

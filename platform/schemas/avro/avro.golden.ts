@@ -4,7 +4,8 @@ import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import { type ResolvedReference, ValueError } from "../schema.ts";
 import { type AvroSchema, parseAvro } from "./index.ts";
 import { type Json, type JsonObject, parseJson, writeJson } from "./json.ts";
-import { valueFromJson, valueToJson } from "./json-values.ts";
+import { valueFromJson } from "./json-input.ts";
+import { valueToJson } from "./json-values.ts";
 import type { AvroType } from "./types.ts";
 
 interface Line {

@@ -363,3 +363,57 @@ function outcome(codec: AvroCodec, bytes: Buffer): unknown {
     return (error as ValueError).message;
   }
 }
+
+describe.each([true, false])("a logical type that differs from the writer's, compiled: %s", (isCompiled) => {
+  const decimal = (scale: number, base: object = { type: "bytes" }) => ({
+    ...base,
+    logicalType: "decimal",
+    precision: 4,
+    scale,
+  });
+  const fixed = { type: "fixed", name: "F", size: 2 };
+  const long = (logicalType: string) => ({ type: "long", logicalType });
+  const int = (logicalType: string) => ({ type: "int", logicalType });
+  const read = (from: unknown, to: unknown, v: unknown, options = {}): unknown => {
+    const writer = parseAvro(JSON.stringify(record("R", { v: from })));
+    const reader = codecOf(record("R", { v: to }), { writer, isCompiled, ...options });
+    return (reader.decode(writer.codec().encode({ v })) as { v: unknown }).v;
+  };
+  const day = new Date("2026-01-01T00:00:00Z");
+
+  test.each([
+    [decimal(2), decimal(4), "-12.34", "-12.3400"],
+    [decimal(3, fixed), decimal(1, fixed), "-1.200", "-1.2"],
+    [["null", decimal(2)], decimal(2), "12.34", "12.34"],
+    [["null", decimal(2)], [decimal(3), "null"], "1.25", "1.250"],
+    [long("timestamp-millis"), long("timestamp-micros"), day, "2026-01-01T00:00:00Z"],
+    [long("timestamp-nanos"), long("timestamp-millis"), "2026-01-01T00:00:00Z", day],
+    [int("time-millis"), long("time-micros"), "12:00:00.500", "12:00:00.500"],
+    [int("date"), long("local-timestamp-millis"), "1969-12-31", "1969-12-31T00:00:00"],
+    ["long", long("timestamp-millis"), day.getTime(), day],
+  ])("%j is converted to %j", (from, to, written, expected) => expect(read(from, to, written)).toEqual(expected));
+
+  test.each([
+    [decimal(2), decimal(1), "12.34"],
+    [decimal(0, fixed), decimal(2, fixed), "9999"],
+    [decimal(2), "string", "12.34"],
+    ["string", decimal(2), "12.34"],
+    [long("timestamp-micros"), long("timestamp-millis"), "2026-01-01T00:00:00.000001Z"],
+    [long("timestamp-millis"), long("timestamp-nanos"), new Date("9999-01-01T00:00:00Z")],
+    [long("timestamp-millis"), long("local-timestamp-millis"), day],
+    [int("date"), int("time-millis"), "2026-01-01"],
+  ])("%j is not misread as %j", (from, to, written) =>
+    expect(() => read(from, to, written)).toThrow(/^v: .* was written, and /),
+  );
+
+  test("stored values are converted too", () => {
+    const stored = read(long("timestamp-millis"), long("local-timestamp-micros"), day, { logicalTypes: false });
+    expect(stored).toBe(day.getTime() * 1000);
+  });
+});
+
+test("a strict encoding refuses a member that its record does not have", () => {
+  const codec = codecOf(record("R", { inner: ["null", record("I", { total: { type: "int", default: 0 } })] }));
+  expect(() => codec.encodeStrictly({ inner: { totl: 5 } })).toThrow("inner.totl is not a field of I, which has total");
+  expect([...codec.encodeStrictly({ inner: {} })]).toEqual([2, 0]);
+});

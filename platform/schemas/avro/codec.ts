@@ -58,6 +58,11 @@ export class AvroCodec implements SchemaCodec {
     return encodeWith(this.type, value, this.isStored);
   }
 
+  /** Like `encode`, for a value that a person has typed: a member that its record does not have is refused. */
+  encodeStrictly(value: unknown): Buffer {
+    return encodeWith(this.type, value, this.isStored, true);
+  }
+
   /** Decodes a value. Bytes after the value are ignored, as in Avro's Java library. */
   decode(bytes: Uint8Array): unknown {
     return this.read(bytes, false);

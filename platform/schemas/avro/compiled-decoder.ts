@@ -2,7 +2,7 @@
 import { BadBytes, BytesIn } from "./bytes-in.ts";
 import { blocks, SkipperSource } from "./compiled-skipper.ts";
 import { key, SourceBuilder } from "./compiled-source.ts";
-import { defaultOf, logicalOf, makeSparseFor, setMember } from "./decode.ts";
+import { convertedOf, defaultOf, logicalOf, makeSparseFor, setMember } from "./decode.ts";
 import { type DefaultValue, fieldCountOf, type RecordStep, type Step } from "./plan.ts";
 
 export type Decoder = (source: BytesIn) => unknown;
@@ -22,6 +22,7 @@ const library = {
     if (Number.isNaN(date.getTime())) throw badBytes;
     return date;
   },
+  convertedOf,
   defaultOf,
   logicalOf,
   makeSparseFor,
@@ -60,6 +61,8 @@ class DecoderSource {
         return step.logical.name === "timestamp-millis"
           ? `dateOf(${this.value(step.value)})`
           : `logicalOf(${this.builder.constant(step)}, ${this.value(step.value)}, t)`;
+      case "convert":
+        return `convertedOf(${this.builder.constant(step)}, ${this.value(step.value)})`;
       case "error":
         return "bad()";
       case "array":

@@ -32,6 +32,7 @@ export class SkipperSource {
         return "t.long()";
       case "enum":
         return `(${this.builder.constant(step.symbols)}[t.int()] ?? bad())`;
+      case "convert":
       case "logical":
       case "tag":
         return this.value(step.value);

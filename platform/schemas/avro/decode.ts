@@ -75,6 +75,8 @@ export class StepReader {
         return { [step.name]: this.read(step.value) };
       case "logical":
         return logicalOf(step, this.read(step.value) as Stored, source);
+      case "convert":
+        return convertedOf(step, this.read(step.value) as Stored);
       case "error":
         throw new BadBytes(step.message);
       default:
@@ -171,6 +173,14 @@ export function branchAt({ branches }: Extract<Step, { op: "union" }>, index: nu
   if (branch === undefined)
     throw new BadBytes(`the union has ${branches.length} branches, and none with the number ${index}`);
   return branch;
+}
+
+export function convertedOf({ change }: Extract<Step, { op: "convert" }>, stored: Stored): Stored {
+  const { convert, read, written } = change;
+  const value = convert?.(stored) ?? null;
+  if (value !== null) return value;
+  const reason = convert === null ? "has another meaning" : "cannot hold this value exactly";
+  throw new BadBytes(`${written} was written, and ${read} ${reason}; read it as ${written}`);
 }
 
 export function logicalOf({ logical }: Extract<Step, { op: "logical" }>, stored: Stored, source: BytesIn): unknown {

@@ -10,22 +10,36 @@ import { type AvroType, branchName, type RecordType } from "./types.ts";
 import { branchOf, formOfValue, unionForm } from "./value-forms.ts";
 
 /** Encodes a value. If the value does not fit, throws a ValueError that names the field, its value and what is allowed there. */
-export function encodeWith(type: AvroType, value: unknown, isStored: boolean): Buffer {
+export function encodeWith(type: AvroType, value: unknown, isStored: boolean, isStrict = false): Buffer {
   try {
-    return encodeInto((target) => new TypeWriter(target, isStored).write(type, value), value);
+    return encodeInto((target) => new TypeWriter(target, isStored, isStrict).write(type, value), value);
   } catch (error) {
     if (isStackOverflow(error)) throw new ValueError("the value is nested too deeply for this program's stack");
     throw error;
   }
 }
 
+/** The error for a member of a value that is not a field of its record. `path` ends with the member's name. */
+export function unknownField({ fields, name }: RecordType, path: readonly (string | number)[]): ValueError {
+  const names = `${fields
+    .slice(0, 20)
+    .map((field) => field.name)
+    .join(", ")}${fields.length > 20 ? ", …" : ""}`;
+  return new ValueError(
+    `${pathText(path).slice(0, 200)} is not a field of ${name}, which has ${names || "none"}`,
+    pathText(path),
+  );
+}
+
 class TypeWriter {
   private readonly target: BytesOut;
   private readonly isStored: boolean;
+  private readonly isStrict: boolean;
   private readonly path: (string | number)[] = [];
 
-  constructor(target: BytesOut, isStored: boolean) {
+  constructor(target: BytesOut, isStored: boolean, isStrict: boolean) {
     this.target = target;
+    this.isStrict = isStrict;
     this.isStored = isStored;
   }
 
@@ -98,6 +112,10 @@ class TypeWriter {
         `the value is nested deeper than ${avroLimits.valueDepthMax} levels. Does it hold itself?`,
         pathText(this.path.slice(0, 10)),
       );
+    if (this.isStrict) {
+      const unknown = Object.keys(value as object).find((key) => !type.fields.some(({ name }) => name === key));
+      if (unknown !== undefined) throw unknownField(type, [...this.path, unknown]);
+    }
     for (const field of type.fields) {
       const member = (value as Readonly<Record<string, unknown>>)[field.name];
       if (member !== undefined || field.defaultValue === undefined) this.inside(field.name, field.type, member);

@@ -10,20 +10,23 @@ export type JsonObject = ReadonlyMap<string, Json>;
 export const isJsonObject = (value: Json | undefined): value is JsonObject => value instanceof Map;
 export const isJsonArray = (value: Json | undefined): value is readonly Json[] => Array.isArray(value);
 
-export function parseJson(text: string): Json {
+/** `onFraction` gets each number that has a fraction or an exponent, as it is written. */
+export function parseJson(text: string, onFraction?: (literal: string) => void): Json {
   if (text.length > avroLimits.textLengthMax)
     throw new SchemaError(`the schema has ${text.length} characters, ${avroLimits.textLengthMax} are allowed`);
-  return new JsonReader(text).document();
+  return new JsonReader(text, onFraction).document();
 }
 
 const numberForm = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y;
 
 class JsonReader {
   private readonly text: string;
+  private readonly onFraction: ((literal: string) => void) | undefined;
   private position = 0;
   private depth = 0;
 
-  constructor(text: string) {
+  constructor(text: string, onFraction?: (literal: string) => void) {
+    this.onFraction = onFraction;
     this.text = text;
   }
 
@@ -141,7 +144,9 @@ class JsonReader {
     this.position += digits.length;
     if (/[\w.]/.test(this.text[this.position] ?? ""))
       throw this.error("a number ends with a character that it cannot have");
-    return fraction === undefined && exponent === undefined ? BigInt(digits) : Number(digits);
+    if (fraction === undefined && exponent === undefined) return BigInt(digits);
+    this.onFraction?.(digits);
+    return Number(digits);
   }
 
   private takes(mark: string): boolean {

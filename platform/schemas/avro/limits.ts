@@ -33,6 +33,8 @@ export const avroLimits = {
   decimalBytesMax: 4096,
   /** How many digits a decimal number may have after its point to be converted to or from text, which has all of them. PostgreSQL has the same limit. */
   decimalScaleMax: 16_383,
+  /** By how many digits the scales of a writer's and a reader's decimal may differ. Each digit makes a value longer. */
+  decimalShiftMax: 100,
   /** How many elements of arrays in one message may take no bytes, such as nulls. The size of the message does not limit their number. */
   elementsWithoutBytesMax: 1_000_000,
   /**

@@ -163,10 +163,16 @@ function isoOf(date: Date, name: string): string | null {
   return iso.endsWith("T00:00:00.000Z") ? iso.slice(0, -14) : null;
 }
 
-function decimalText(bytes: Uint8Array, scale: number): string | null {
+/** The integer in a decimal's bytes. Null if they are too many to convert. */
+export function unscaledOf(bytes: Uint8Array): bigint | null {
   if (bytes.length > avroLimits.decimalBytesMax) return null;
   const hex = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
-  const unscaled = hex === "" ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${hex}`));
+  return hex === "" ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${hex}`));
+}
+
+function decimalText(bytes: Uint8Array, scale: number): string | null {
+  const unscaled = unscaledOf(bytes);
+  if (unscaled === null) return null;
   const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
   const sign = unscaled < 0n ? "-" : "";
   return scale === 0 ? sign + digits : `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
@@ -185,7 +191,11 @@ function decimalBytes(value: unknown, { precision, scale }: DecimalType, size: n
   if (whole === "" || scale > avroLimits.decimalScaleMax || /[1-9]/.test(fraction.slice(scale))) return null;
   const digits = `${whole}${fraction.slice(0, scale).padEnd(scale, "0")}`.replace(/^0+(?=\d)/, "");
   if (digits.length > precision) return null;
-  const unscaled = BigInt(digits) * (sign === "-" ? -1n : 1n);
+  return unscaledBytes(BigInt(digits) * (sign === "-" ? -1n : 1n), size);
+}
+
+/** The bytes of a decimal's integer. `size`: that of a fixed type, or 0 for as few bytes as possible. */
+export function unscaledBytes(unscaled: bigint, size: number): Uint8Array {
   const magnitude = unscaled < 0n ? -unscaled - 1n : unscaled;
   const byteCount = size > 0 ? size : Math.floor((magnitude === 0n ? 0 : magnitude.toString(2).length) / 8) + 1;
   const hex = BigInt.asUintN(byteCount * 8, unscaled).toString(16);

@@ -4,6 +4,7 @@
 import { SchemaError } from "../schema.ts";
 import { defaultBytes } from "./defaults.ts";
 import { avroLimits, isStackOverflow } from "./limits.ts";
+import { type LogicalChange, logicalChange } from "./logical-change.ts";
 import type { LogicalType } from "./logical-types.ts";
 import { Renaming, SameUnions } from "./resolution.ts";
 import { type AvroType, branchName, type Field, type RecordType, simpleName, type UnionType } from "./types.ts";
@@ -18,6 +19,7 @@ export type Step =
   | { readonly op: "union"; readonly branches: readonly Step[] }
   | { readonly op: "tag"; readonly name: string; readonly value: Step }
   | { readonly op: "logical"; readonly logical: LogicalType; readonly value: Step }
+  | { readonly op: "convert"; readonly change: LogicalChange; readonly value: Step }
   | RecordStep
   /** An error: the schemas do not fit each other at this place. Only messages that reach this step cannot be read. */
   | ErrorStep;
@@ -70,6 +72,23 @@ export function planOf(writer: AvroType, reader: AvroType, isStored: boolean): S
   }
 }
 
+/** The changes of logical types in a plan, each with the path of its first field, such as `items[].price`. */
+export function logicalChangesIn(plan: Step): readonly (LogicalChange & { readonly path: string })[] {
+  const found: (LogicalChange & { readonly path: string })[] = [];
+  const paths = new Map([[plan, ""]]);
+  const visit = (step: Step, path: string) => paths.has(step) || paths.set(step, path);
+  for (const [step, path] of paths) {
+    if (step.op === "convert") found.push({ ...step.change, path });
+    else if (step.op === "tag" || step.op === "logical") visit(step.value, path);
+    else if (step.op === "array") visit(step.items, `${path}[]`);
+    else if (step.op === "map") visit(step.values, `${path}[]`);
+    else if (step.op === "union") for (const branch of step.branches) visit(branch, path);
+    else if (step.op === "record")
+      for (const { name, value } of step.reads) visit(value, path === "" ? name : `${path}.${name}`);
+  }
+  return found;
+}
+
 const tooRecursive = "the two schemas are too deeply recursive for one to read the other";
 
 const promotions: Readonly<Record<string, PlainStep["op"]>> = {
@@ -110,10 +129,12 @@ class Planner {
     if (++this.depth > avroLimits.comparedDepthMax) throw new SchemaError(tooRecursive);
     const step = this.stepInside(writer, reader);
     this.depth--;
-    const logical = reader.kind === "union" || this.isStored ? null : reader.logical;
-    return logical === null || step.op === "error" || logical.name === "big-decimal"
-      ? step
-      : { op: "logical", logical, value: step };
+    // Each branch of a union has its own step for the logical type.
+    if (writer.kind === "union" || reader.kind === "union" || step.op === "error") return step;
+    const change = logicalChange(writer, reader, this.isStored);
+    const value: Step = change === null ? step : { op: "convert", change, value: step };
+    const logical = this.isStored ? null : reader.logical;
+    return logical === null || logical.name === "big-decimal" ? value : { op: "logical", logical, value };
   }
 
   private stepInside(writer: AvroType, reader: AvroType): Step {

@@ -14,6 +14,7 @@ import { incompatibilities } from "./compatibility.ts";
 import { type Json, parseJson } from "./json.ts";
 import { normalForm } from "./normal-form.ts";
 import { type Names, parseTypes } from "./parse.ts";
+import { logicalChangesIn, planOf } from "./plan.ts";
 import { taggedParts } from "./tags.ts";
 import { writeSchema } from "./text.ts";
 import { type AvroType, isNamed } from "./types.ts";
@@ -86,6 +87,13 @@ export class AvroSchema implements Schema {
 
   incompatibilitiesWith(writer: Schema, options?: CompatibilityOptions): readonly Incompatibility[] {
     return incompatibilities(this.root, avroRoot(writer), options);
+  }
+
+  warningsAbout(writer: Schema): readonly string[] {
+    return logicalChangesIn(planOf(avroRoot(writer), this.root, false)).map(({ convert, path, read, written }) => {
+      const ours = convert === null ? "refuse such values" : "convert the values that fit, and refuse the others";
+      return `${path === "" ? "the value" : path} is written as ${written} and read as ${read}. Blumfeld's readers ${ours}; other Avro readers may change them without an error`;
+    });
   }
 
   fieldNames(): readonly string[] {

@@ -1,7 +1,8 @@
 // Converts values of a schema to JSON text and back, in the form that REST proxies and command-line tools use. For Avro, this is Avro's own JSON encoding,
-// which names the branch of each union's value. For Protobuf, it is Protobuf's JSON mapping. For JSON Schema, the text is the encoded value itself.
+// which names the branch of each union's value; plain JSON is accepted too. For Protobuf, it is Protobuf's JSON mapping. For JSON Schema, the text is the encoded value itself.
 import { parseJson as parseAvroJson, writeJson as writeAvroJson } from "../avro/json.ts";
-import { valueFromJson, valueToJson } from "../avro/json-values.ts";
+import { valueFromJson } from "../avro/json-input.ts";
+import { valueToJson } from "../avro/json-values.ts";
 import { AvroSchema } from "../avro/schema.ts";
 import { parseValue } from "../json-schema/values.ts";
 import { ProtobufSchema } from "../protobuf/schema.ts";
@@ -23,7 +24,7 @@ function avroForm(schema: AvroSchema): JsonForm {
   return {
     encode(text) {
       try {
-        return codec.encode(valueFromJson(schema.root, parseAvroJson(text)));
+        return codec.encode(valueFromJson(schema.root, parseAvroJson(text), text));
       } catch (error) {
         throw error instanceof SchemaError ? new ValueError(error.message) : error;
       }

@@ -1,7 +1,7 @@
 // Encodes the key or value of a new record with a schema of the registry, from JSON in which whole numbers keep their digits.
 import { refuseRules } from "@blumfeld/registry/client";
 import { payloadPrefix, writeIndexes } from "@blumfeld/registry/framing";
-import { ProtobufSchema, schemaFormats } from "@blumfeld/schemas";
+import { AvroSchema, ProtobufSchema, schemaFormats } from "@blumfeld/schemas";
 import { badRequest } from "../base/console-error.ts";
 import { parseExact } from "../decoding/exact-json.ts";
 import { withBytes } from "../decoding/value-text.ts";
@@ -35,6 +35,7 @@ export async function encodeWithSchema(
   } catch (error) {
     throw badRequest(`the text is no JSON: ${(error as Error).message}`);
   }
-  const payload = schema.codec().encode(stored.type === "AVRO" ? withBytes(value) : value);
+  const payload =
+    schema instanceof AvroSchema ? schema.codec().encodeStrictly(withBytes(value)) : schema.codec().encode(value);
   return Buffer.concat([payloadPrefix(stored.id, Buffer.alloc(0)), payload]);
 }
