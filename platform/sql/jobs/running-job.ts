@@ -261,6 +261,8 @@ export class RunningJob {
     if (!this.#hasBegun) return true;
     // The error does not come from the rows but from the statement. After a restart, the statement would fail at once again.
     if (error instanceof SqlError && error.stage !== "run") return true;
+    // A schema keeps its rules, so it would be refused again.
+    if (error instanceof Error && error.name === "RuleError") return true;
     // The client gets the rows of a SELECT as they come. After a restart it would get those since the last checkpoint again, so the job is not restarted.
     if (this.#results !== null && (this.#run?.written ?? []).some((count) => count > 0)) return true;
     const { failureRate } = this.#job.settings;
