@@ -124,6 +124,11 @@ export const refusals = {
     (seconds: number) =>
       `Comparing the schema with the versions of its subject takes longer than ${seconds} s. Delete old versions, or choose a compatibility level that is not transitive`,
   ),
+  notComparable: row(
+    422,
+    (reason: string) =>
+      `The schema cannot be compared with a version of its subject: ${reason}. Make it smaller, or set the compatibility level to NONE`,
+  ),
   storeFailed: row(50001, (reason: string) => `Register operation failed: ${reason}`),
   timedOut: row(50002, () => "Register operation timed out"),
   forwardingFailed: row(

@@ -87,6 +87,8 @@ export interface CodecOptions {
   readonly message?: string;
   /** Only for JSON Schema: also check values when they are decoded. In the other formats, bytes that do not fit cannot be read anyway. */
   readonly isDecodedValueChecked?: boolean;
+  /** Only for JSON Schema: also check `format`, such as `date-time`. Default: it is only an annotation. */
+  readonly areFormatsChecked?: boolean;
 }
 
 export interface SchemaCodec {
@@ -112,10 +114,17 @@ export class SchemaError extends Error {
   override readonly name = "SchemaError";
   /** The place of the mistake in the schema's text: a JSON path, or `line:column`. */
   readonly path: string;
+  readonly #missing: string | null;
 
-  constructor(message: string, path = "") {
+  constructor(message: string, path = "", missing: string | null = null) {
     super(message);
     this.path = path;
+    this.#missing = missing;
+  }
+
+  /** The name of another schema that this one uses and that no reference has. Null for any other mistake. */
+  get missing(): string | null {
+    return this.#missing;
   }
 }
 

@@ -1,6 +1,13 @@
 // Checks whether a schema is compatible with the versions of a subject, at the subject's compatibility level. If it is not, the reasons have the same wording
 // as in Confluent's registry, because users and tests search for these texts.
-import type { CompatibilityOptions, Incompatibility, Schema, SchemaType } from "@blumfeld/schemas";
+import {
+  type CompatibilityOptions,
+  type Incompatibility,
+  type Schema,
+  SchemaError,
+  type SchemaType,
+} from "@blumfeld/schemas";
+import { refusals } from "../refusals.ts";
 import type { Metadata, SchemaVersion } from "../state/schema-record.ts";
 import type { ConfigInScope, Registry } from "./registry.ts";
 import type { Steps } from "./steps.ts";
@@ -57,8 +64,12 @@ function* incompatibilities(
   writer: Schema,
   options: CompatibilityOptions,
 ): Steps<readonly Incompatibility[]> {
-  if (reader.comparisonWith === undefined) return reader.incompatibilitiesWith(writer, options);
-  return yield* reader.comparisonWith(writer, options);
+  try {
+    if (reader.comparisonWith === undefined) return reader.incompatibilitiesWith(writer, options);
+    return yield* reader.comparisonWith(writer, options);
+  } catch (error) {
+    throw error instanceof SchemaError ? refusals.notComparable(error.message) : error;
+  }
 }
 
 /**

@@ -1,4 +1,5 @@
 // Tests the rules of the Schema Registry's API one by one, with a registry in memory.
+import { parseAvro } from "@blumfeld/schemas";
 import { describe, expect, test } from "vitest";
 import { RegistryFixture } from "../testing/registry-fixture.ts";
 
@@ -352,4 +353,17 @@ describe("rule sets", () => {
     ])
       expect(body).toEqual({ error_code: 42210, message: expect.stringContaining(reason) });
   });
+});
+
+test("a comparison beyond its limit gets 422, and a large one within it has pauses", () => {
+  const union = (count: number) => Array.from({ length: count }, (_, index) => ({ ...record(), name: `R${index}` }));
+  const registry = new RegistryFixture();
+  registry.register("a", union(1100));
+  expect(registry.ask("POST", "/subjects/a/versions", text(union(1101)))).toMatchObject({
+    status: 422,
+    body: { message: expect.stringContaining("too large") },
+  });
+  const [old, next] = [800, 801].map((count) => parseAvro(JSON.stringify(union(count))));
+  expect([...next!.comparisonWith(old!)].length).toBeGreaterThan(1);
+  expect([next!.incompatibilitiesWith(old!).length, old!.incompatibilitiesWith(next!).length]).toEqual([0, 1]);
 });

@@ -73,13 +73,18 @@ function bytesOf(value: unknown): Uint8Array {
   throw new TypeError(`the value is of type ${typeof value}, not a Uint8Array`);
 }
 
+export interface JsonSchemaSerdeOptions extends SchemaSerdeOptions {
+  /** Whether a string that is written must have its `format`, such as `date-time`. Default: false. */
+  readonly checkFormats?: boolean;
+}
+
 /** A `Serde` for JSON Schema. Values that do not fit the schema are refused before they are sent. */
-export function jsonSchema<Value>(options: SchemaSerdeOptions): Serde<Value> {
+export function jsonSchema<Value>({ checkFormats = false, ...options }: JsonSchemaSerdeOptions): Serde<Value> {
   return schemaSerde<Value>("JSON Schema", options, {
     format: jsonSchemaFormat,
     recordName: (schema) => recordName(schema, []),
     writer(schema) {
-      const codec = schema.codec();
+      const codec = schema.codec({ areFormatsChecked: checkFormats });
       return { encode: (value) => codec.encode(value), indexes: noIndexes };
     },
     reader(writer, own) {

@@ -1,7 +1,8 @@
 // Finds the reasons why a reader's schema cannot read what was written with a writer's schema. Schema registries return these reasons to their clients. So they
 // are the same as those that SchemaCompatibility in Apache Avro's Java library finds, in the same order and at the same locations.
 import { SchemaError } from "../schema.ts";
-import { avroLimits, isStackOverflow } from "./limits.ts";
+import type { Steps } from "../steps.ts";
+import { avroLimits } from "./limits.ts";
 import {
   type AvroType,
   type Field,
@@ -31,14 +32,48 @@ export interface Difference {
   readonly field?: Field;
 }
 
-export function differences(reader: AvroType, writer: AvroType): readonly Difference[] {
-  try {
-    return new Comparison().compare(reader, writer, "");
-  } catch (error) {
-    if (isStackOverflow(error)) throw new SchemaError(tooRecursive);
-    throw error;
+/** Throws a SchemaError if the comparison exceeds a limit. */
+export function* differences(reader: AvroType, writer: AvroType): Steps<readonly Difference[]> {
+  // The differences between pairs of types, by the reader's type and then the writer's. While a pair is being compared,
+  // its list is empty, which ends the recursion. If the same pair occurs at several places, its differences always have
+  // the locations of the first place, as in Avro's Java library.
+  const known = new Map<AvroType, Map<AvroType, readonly Difference[]>>();
+  const open: { readonly pair: Pair; readonly work: Work }[] = [];
+  let pair: Pair | null = [reader, writer, ""];
+  let found = none;
+  for (let [stepCount, pairCount] = [0, 0]; ; stepCount++) {
+    if (stepCount % 1024 === 1023) yield;
+    if (pair !== null) {
+      const answers: Map<AvroType, readonly Difference[]> = known.get(pair[0]) ?? new Map();
+      const answer = answers.get(pair[1]);
+      found = answer ?? none;
+      if (answer === undefined) {
+        // The branches of a union that are skipped for their names take time too.
+        pairCount +=
+          pair[0].kind === "union" && pair[0].branches.length > comparedBranchesMax ? pair[0].branches.length : 1;
+        if (pairCount > avroLimits.comparedPairsMax || open.length >= avroLimits.comparedDepthMax)
+          throw new SchemaError(tooRecursive, pair[2]);
+        known.set(pair[0], answers.set(pair[1], none));
+        open.push({ pair, work: compareTypes(...pair) });
+      }
+    }
+    const last = open.at(-1)!;
+    const next: IteratorResult<Pair, readonly Difference[]> = last.work.next(found);
+    pair = next.done === true ? null : next.value;
+    if (next.done !== true) continue;
+    found = next.value;
+    known.get(last.pair[0])!.set(last.pair[1], found);
+    open.pop();
+    if (open.length === 0) return found;
   }
 }
+
+type Pair = readonly [reader: AvroType, writer: AvroType, path: string];
+/** The comparison of one pair. It yields the pairs inside it and gets their differences, so it needs no deep stack. */
+type Work = Generator<Pair, readonly Difference[], readonly Difference[]>;
+
+/** In a union with more branches, those with another name than the writer's type are skipped without a comparison. */
+const comparedBranchesMax = 32;
 
 const tooRecursive = "the two schemas are too large, or too deeply recursive, to compare";
 
@@ -52,113 +87,83 @@ const promotions: Readonly<Record<string, readonly string[]>> = {
   string: ["bytes"],
 };
 
-class Comparison {
-  /**
-   * The differences between pairs of types, by the reader's type and then the writer's. While a pair is being compared, its list is empty, which ends the
-   * recursion.
-   */
-  private readonly known = new Map<AvroType, Map<AvroType, readonly Difference[]>>();
-  private pairCount = 0;
-  private depth = 0;
-
-  /** Compares two types. If the same pair occurs at several places, its differences always have the locations of the first place, as in Avro's Java library. */
-  compare(reader: AvroType, writer: AvroType, path: string): readonly Difference[] {
-    let answers = this.known.get(reader);
-    if (answers === undefined) {
-      answers = new Map();
-      this.known.set(reader, answers);
-    }
-    const known = answers.get(writer);
-    if (known !== undefined) return known;
-    if (++this.pairCount > avroLimits.comparedPairsMax || ++this.depth > avroLimits.comparedDepthMax)
-      throw new SchemaError(tooRecursive, path);
-    answers.set(writer, none);
-    const found = this.compareTypes(reader, writer, path);
-    answers.set(writer, found);
-    this.depth--;
-    return found;
-  }
-
-  private compareTypes(reader: AvroType, writer: AvroType, path: string): readonly Difference[] {
-    if (writer.kind === "union")
-      return reader.kind === "union"
-        ? join(writer.branches, (branch, index) => this.missingBranch(reader, branch, `${path}/${index}`))
-        : join(writer.branches, (branch, index) => this.compare(reader, branch, `${path}/${index}`));
-    if (reader.kind === "union") {
-      const isRead = reader.branches.some((branch) => this.compare(branch, writer, "").length === 0);
-      return isRead ? none : [missingBranch(reader, writer, path)];
-    }
-    if (reader.kind !== writer.kind) {
-      if (promotions[reader.kind]?.includes(writer.kind)) return none;
-      const message = `reader type: ${upper(reader)} not compatible with writer type: ${upper(writer)}`;
-      return [{ type: "TYPE_MISMATCH", location: path, message, reader, writer }];
-    }
-    if (reader.kind === "array") return this.compare(reader.items, (writer as typeof reader).items, `${path}/items`);
-    if (reader.kind === "map") return this.compare(reader.values, (writer as typeof reader).values, `${path}/values`);
-    return isNamed(reader) ? this.compareNamed(reader, writer as NamedType, path) : none;
-  }
-
-  private missingBranch(reader: AvroType, branch: AvroType, path: string): readonly Difference[] {
-    return this.compare(reader, branch, "").length === 0 ? none : [missingBranch(reader, branch, path)];
-  }
-
-  private compareNamed(reader: NamedType, writer: NamedType, path: string): readonly Difference[] {
-    const found: Difference[] = [];
-    if (!hasNameOf(reader, writer)) {
-      const message = `expected: ${writer.name}`;
-      found.push({ type: "NAME_MISMATCH", location: `${path}/name`, message, reader, writer });
-    }
-    if (reader.kind === "record") return [...found, ...this.compareFields(reader, writer as RecordType, path)];
-    if (reader.kind === "fixed") {
-      const { size } = writer as typeof reader;
-      const message = `expected: ${size}, found: ${reader.size}`;
-      if (reader.size !== size)
-        found.push({ type: "FIXED_SIZE_MISMATCH", location: `${path}/size`, message, reader, writer });
-      return found;
-    }
-    const missing = missingSymbols(reader.symbols, (writer as typeof reader).symbols);
-    if (missing.length > 0 && reader.defaultSymbol === null) {
-      const message = `[${missing.join(", ")}]`;
-      found.push({ type: "MISSING_ENUM_SYMBOLS", location: `${path}/symbols`, message, reader, writer });
+function* compareTypes(reader: AvroType, writer: AvroType, path: string): Work {
+  if (writer.kind === "union") {
+    let found = none;
+    for (const [index, branch] of writer.branches.entries()) {
+      const at = `${path}/${index}`;
+      if (reader.kind !== "union") found = joined(found, yield [reader, branch, at]);
+      else if ((yield [reader, branch, ""]).length > 0) found = joined(found, [missingBranch(reader, branch, at)]);
     }
     return found;
   }
-
-  private compareFields(reader: RecordType, writer: RecordType, path: string): readonly Difference[] {
-    const written = new Map(writer.fields.map((field) => [field.name, field]));
-    return join(reader.fields, (field, index) => {
-      const at = `${path}/fields/${index}`;
-      const sources = [field.name, ...field.aliases].flatMap((name) => written.get(name) ?? []);
-      if (sources.length > 1) {
-        const message = `field ${field.name} stands for several fields: ${sources.map(({ name }) => name).join(", ")}`;
-        return [{ type: "NAME_MISMATCH", location: at, message, reader, writer, field }];
-      }
-      if (sources.length === 1) return this.compare(field.type, sources[0]!.type, `${at}/type`);
-      if (field.defaultValue !== undefined) return none;
-      // The writer's record lacks the field, and the field has no default. Usually, this is the difference to report. But if the field's type is an enum with a
-      // default of its own, Avro's Java library compares this enum with the writer's whole record and reports that mismatch. The result here must be the same.
-      if (field.type.kind === "enum" && field.type.defaultSymbol !== null)
-        return this.compare(field.type, writer, `${at}/type`);
-      return [{ type: "READER_FIELD_MISSING_DEFAULT_VALUE", location: at, message: field.name, reader, writer, field }];
-    });
+  if (reader.kind === "union") {
+    const isLarge = reader.branches.length > comparedBranchesMax;
+    for (const branch of reader.branches) {
+      if (isLarge && isNamed(branch) && !(isNamed(writer) && hasNameOf(branch, writer))) continue;
+      if ((yield [branch, writer, ""]).length === 0) return none;
+    }
+    return [missingBranch(reader, writer, path)];
   }
+  if (reader.kind !== writer.kind) {
+    if (promotions[reader.kind]?.includes(writer.kind)) return none;
+    const message = `reader type: ${upper(reader)} not compatible with writer type: ${upper(writer)}`;
+    return [{ type: "TYPE_MISMATCH", location: path, message, reader, writer }];
+  }
+  if (reader.kind === "array") return yield [reader.items, (writer as typeof reader).items, `${path}/items`];
+  if (reader.kind === "map") return yield [reader.values, (writer as typeof reader).values, `${path}/values`];
+  return isNamed(reader) ? yield* compareNamed(reader, writer as NamedType, path) : none;
 }
 
-/**
- * Joins the differences of all parts, such as the fields of a record, up to `incompatibilityCountMax`. If a type occurs often, the differences inside it are
- * repeated for each occurrence.
- */
-function join<Part>(
-  parts: readonly Part[],
-  differencesOf: (part: Part, index: number) => readonly Difference[],
-): readonly Difference[] {
-  let found = none;
-  for (const [index, part] of parts.entries()) {
-    const more = differencesOf(part, index);
-    if (more.length === 0 || found.length >= avroLimits.incompatibilityCountMax) continue;
-    found = found.length === 0 ? more : [...found, ...more].slice(0, avroLimits.incompatibilityCountMax);
+function* compareNamed(reader: NamedType, writer: NamedType, path: string): Work {
+  const found: Difference[] = [];
+  if (!hasNameOf(reader, writer)) {
+    const message = `expected: ${writer.name}`;
+    found.push({ type: "NAME_MISMATCH", location: `${path}/name`, message, reader, writer });
+  }
+  if (reader.kind === "record") return [...found, ...(yield* compareFields(reader, writer as RecordType, path))];
+  if (reader.kind === "fixed") {
+    const { size } = writer as typeof reader;
+    const message = `expected: ${size}, found: ${reader.size}`;
+    if (reader.size !== size)
+      found.push({ type: "FIXED_SIZE_MISMATCH", location: `${path}/size`, message, reader, writer });
+    return found;
+  }
+  const missing = missingSymbols(reader.symbols, (writer as typeof reader).symbols);
+  if (missing.length > 0 && reader.defaultSymbol === null) {
+    const message = `[${missing.join(", ")}]`;
+    found.push({ type: "MISSING_ENUM_SYMBOLS", location: `${path}/symbols`, message, reader, writer });
   }
   return found;
+}
+
+function* compareFields(reader: RecordType, writer: RecordType, path: string): Work {
+  const written = new Map(writer.fields.map((field) => [field.name, field]));
+  let found = none;
+  for (const [index, field] of reader.fields.entries()) {
+    const at = `${path}/fields/${index}`;
+    const sources = [field.name, ...field.aliases].flatMap((name) => written.get(name) ?? []);
+    let more = none;
+    if (sources.length > 1) {
+      const message = `field ${field.name} stands for several fields: ${sources.map(({ name }) => name).join(", ")}`;
+      more = [{ type: "NAME_MISMATCH", location: at, message, reader, writer, field }];
+    } else if (sources.length === 1) more = yield [field.type, sources[0]!.type, `${at}/type`];
+    else if (field.defaultValue !== undefined) continue;
+    // The writer's record lacks the field, and the field has no default. Usually, this is the difference to report. But if the field's type is an enum with a
+    // default of its own, Avro's Java library compares this enum with the writer's whole record and reports that mismatch. The result here must be the same.
+    else if (field.type.kind === "enum" && field.type.defaultSymbol !== null)
+      more = yield [field.type, writer, `${at}/type`];
+    else
+      more = [{ type: "READER_FIELD_MISSING_DEFAULT_VALUE", location: at, message: field.name, reader, writer, field }];
+    found = joined(found, more);
+  }
+  return found;
+}
+
+/** Joins differences, up to `incompatibilityCountMax`. Those inside a type are repeated wherever the type occurs. */
+function joined(found: readonly Difference[], more: readonly Difference[]): readonly Difference[] {
+  if (more.length === 0 || found.length >= avroLimits.incompatibilityCountMax) return found;
+  return found.length === 0 ? more : [...found, ...more].slice(0, avroLimits.incompatibilityCountMax);
 }
 
 const upper = (type: AvroType): string => type.kind.toUpperCase();

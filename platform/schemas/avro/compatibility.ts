@@ -1,14 +1,15 @@
 // Describes the differences between two schemas for people: what differs, and which change of the schema that is being registered would be compatible.
 import type { CompatibilityOptions, Incompatibility } from "../schema.ts";
+import type { Steps } from "../steps.ts";
 import { type Difference, differences } from "./compare.ts";
 import { type AvroType, branchName, type FixedType, simpleName } from "./types.ts";
 
-export function incompatibilities(
+export function* incompatibilities(
   reader: AvroType,
   writer: AvroType,
   { changed = "reader" }: CompatibilityOptions = {},
-): readonly Incompatibility[] {
-  return differences(reader, writer).map((difference) => ({
+): Steps<readonly Incompatibility[]> {
+  return (yield* differences(reader, writer)).map((difference) => ({
     errorType: difference.type,
     path: difference.location === "" ? "/" : difference.location,
     description: descriptionOf(difference, changed),

@@ -255,7 +255,7 @@ function choicesOf({ branches }: UnionType, json: Json): readonly Choice[] {
   const isNamed = choices.length > 0;
   for (const kind of plainKinds(json))
     for (const [index, branch] of branches.entries())
-      if (branch.kind === kind && takesPlain(branch, json, isNamed)) choices.push([index, json]);
+      if (branch.kind === kind && takesPlain(branch as SingleType, json, isNamed)) choices.push([index, json]);
   return choices;
 }
 

@@ -70,7 +70,7 @@ class TypeParser {
     });
     for (const { name, path, use } of this.unresolved) {
       const type = this.names.get(name);
-      if (type === undefined) throw new SchemaError(`no type has the name ${JSON.stringify(name)}`, path);
+      if (type === undefined) throw new SchemaError(`no type has the name ${JSON.stringify(name)}`, path, name);
       use(type);
     }
     return { root: root!, names: this.names, definedTwice: this.definedTwice };

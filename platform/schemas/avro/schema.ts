@@ -1,12 +1,14 @@
 // An Avro schema with the interface that all formats share.
-import type {
-  CompatibilityOptions,
-  Incompatibility,
-  ResolvedReference,
-  Schema,
-  SchemaFormat,
-  TaggedPart,
+import {
+  type CompatibilityOptions,
+  type Incompatibility,
+  type ResolvedReference,
+  type Schema,
+  SchemaError,
+  type SchemaFormat,
+  type TaggedPart,
 } from "../schema.ts";
+import { finish, type Steps } from "../steps.ts";
 import { canonicalForm, fingerprint } from "./canonical-form.ts";
 import { checkTypes } from "./check.ts";
 import { AvroCodec, type AvroCodecOptions } from "./codec.ts";
@@ -14,7 +16,7 @@ import { incompatibilities } from "./compatibility.ts";
 import { type Json, parseJson } from "./json.ts";
 import { normalForm } from "./normal-form.ts";
 import { type Names, parseTypes } from "./parse.ts";
-import { logicalChangesIn, planOf } from "./plan.ts";
+import { logicalChangesIn, planOf, type Step } from "./plan.ts";
 import { taggedParts } from "./tags.ts";
 import { writeSchema } from "./text.ts";
 import { type AvroType, isNamed } from "./types.ts";
@@ -86,11 +88,23 @@ export class AvroSchema implements Schema {
   }
 
   incompatibilitiesWith(writer: Schema, options?: CompatibilityOptions): readonly Incompatibility[] {
+    return finish(this.comparisonWith(writer, options));
+  }
+
+  comparisonWith(writer: Schema, options?: CompatibilityOptions): Steps<readonly Incompatibility[]> {
     return incompatibilities(this.root, avroRoot(writer), options);
   }
 
   warningsAbout(writer: Schema): readonly string[] {
-    return logicalChangesIn(planOf(avroRoot(writer), this.root, false)).map(({ convert, path, read, written }) => {
+    if (![this, writer].some((one) => one.textAs("resolved").includes('"logicalType"'))) return [];
+    let plan: Step;
+    try {
+      plan = planOf(avroRoot(writer), this.root, false);
+    } catch (error) {
+      if (error instanceof SchemaError) return [`older data cannot be read: ${error.message}`];
+      throw error;
+    }
+    return logicalChangesIn(plan).map(({ convert, path, read, written }) => {
       const ours = convert === null ? "refuse such values" : "convert the values that fit, and refuse the others";
       return `${path === "" ? "the value" : path} is written as ${written} and read as ${read}. Blumfeld's readers ${ours}; other Avro readers may change them without an error`;
     });

@@ -9,10 +9,10 @@ import { ProtobufSchema } from "../protobuf/schema.ts";
 import { type JsonForm, type Schema, SchemaError, ValueError } from "../schema.ts";
 
 /** `message`: for Protobuf, the full name of the message type. Default: the first one of the schema. */
-export function jsonFormOf(schema: Schema, message?: string): JsonForm {
+export function jsonFormOf(schema: Schema, message?: string, areFormatsChecked = false): JsonForm {
   if (schema instanceof AvroSchema) return avroForm(schema);
   if (schema instanceof ProtobufSchema) return schema.jsonForm(message);
-  const codec = schema.codec();
+  const codec = schema.codec({ areFormatsChecked });
   return {
     encode: (text) => codec.encode(parseValue(text)),
     decode: (bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8"),

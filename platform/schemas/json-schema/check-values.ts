@@ -1,7 +1,8 @@
-// Checks of `type`, `enum` and `const`, and of numbers and texts. In JSON Schema formats are annotations, so they are not checked.
+// Checks of `type`, `enum` and `const`, and of numbers and texts.
 import { type Check, Failure } from "./check-run.ts";
 import { decimalOf, isMultipleOf } from "./decimal.ts";
 import { equalityKey } from "./equality.ts";
+import { formatChecks } from "./formats.ts";
 import { isJsonArray, type Json, JsonNumber } from "./json-text.ts";
 import type { Source } from "./validator.ts";
 import { excerpt } from "./value-path.ts";
@@ -130,7 +131,13 @@ function textChecks(source: Source): (Check | null)[] {
   const minimum = countOf(source, "minLength");
   const given = source.get("pattern");
   const pattern = typeof given === "string" ? source.pattern(given) : null;
+  const { format } = source;
+  const hasFormat = typeof format === "string" ? formatChecks.get(format) : undefined;
   return [
+    hasFormat === undefined
+      ? null
+      : (value) =>
+          typeof value === "string" && !hasFormat(value) ? new Failure(value, `have the format ${format}`) : null,
     maximum === null
       ? null
       : (value) =>

@@ -22,7 +22,9 @@ export function checkSchema(resources: Resources): void {
       try {
         resources.resolve(reference, resource);
       } catch (error) {
-        throw error instanceof SchemaError ? new SchemaError(error.message, `${path}/${keyword}`) : error;
+        throw error instanceof SchemaError
+          ? new SchemaError(error.message, `${path}/${keyword}`, error.missing)
+          : error;
       }
     }
     eachSubschema(schema, (subschema, pointer) => visit(subschema, resource, `${path}/${pointer}`));

@@ -10,8 +10,11 @@ import { parseValue, writeValue } from "./values.ts";
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** Creates the codec of a schema. Throws a `SchemaError` if the schema cannot be used for checks, for example because a reference leads nowhere. */
-export function jsonCodec(resources: Resources, { isDecodedValueChecked = false, writer }: CodecOptions): SchemaCodec {
-  const check = compileSchema(resources);
+export function jsonCodec(
+  resources: Resources,
+  { areFormatsChecked, isDecodedValueChecked = false, writer }: CodecOptions,
+): SchemaCodec {
+  const check = compileSchema(resources, areFormatsChecked);
   return {
     encode(value) {
       const text = writeValue(value);

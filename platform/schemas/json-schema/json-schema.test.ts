@@ -83,3 +83,46 @@ describe("references", () => {
     expect(accepts(text, references, { price: "3" })).toBe(false);
   });
 });
+
+describe("meta-schemas", () => {
+  const uris = [
+    ...[4, 6, 7].map((draft) => `http://json-schema.org/draft-0${draft}/schema#`),
+    ...["2019-09", "2020-12"].map((draft) => `https://json-schema.org/draft/${draft}/schema`),
+  ];
+  it.each(uris)("%s is built in", ($ref) => {
+    const text = JSON.stringify({ properties: { form: { $ref } } });
+    const nested = (inner: object) => ({ form: { properties: { a: { items: inner } } } });
+    expect(accepts(text, [], nested({ type: ["string", "null"], minLength: 1 }))).toBe(true);
+    for (const wrong of [{ type: "strin" }, { minLength: -1 }, { required: "a" }])
+      expect(accepts(text, [], nested(wrong))).toBe(false);
+    expect(accepts(text, [], nested({ minimum: 1, exclusiveMinimum: true }))).toBe($ref.includes("04"));
+    expect(parse(text).incompatibilitiesWith(parse(text))).toEqual([]);
+  });
+
+  it("have their parts at the usual pointers", () => {
+    const text = '{"$ref":"http://json-schema.org/draft-07/schema#/definitions/nonNegativeInteger"}';
+    expect([0, -1].map((value) => accepts(text, [], value))).toEqual([true, false]);
+  });
+});
+
+it.each([
+  ["date-time", ["2026-02-28T12:00:00.5+01:00", "1998-12-31t15:59:60-08:00"], ["soon", "2026-02-28T12:00:00"]],
+  ["date", ["2024-02-29"], ["2026-02-29", "2026-13-01"]],
+  ["time", ["23:59:60Z"], ["22:59:60Z", "24:00:00Z"]],
+  ["duration", ["P1DT12H", "P2W"], ["P", "PT", "P1H"]],
+  ["email", ["a.b+c@example.org", '"a b"@[127.0.0.1]'], ["a..b@example.org", "a@"]],
+  ["hostname", ["a-1.example"], ["-a", "a_b", ""]],
+  ["ipv4", ["192.168.0.1"], ["1.2.3", "1.2.3.4.", "01.2.3.4"]],
+  ["ipv6", ["::ffff:1.2.3.4"], ["1::2::3"]],
+  ["uri", ["urn:a:b", "http://a/%20#b"], ["/a", "http://a b"]],
+  ["uuid", ["f81d4fae-7dec-11d0-a765-00a0c91e6bf6"], ["f81d4fae"]],
+  ["json-pointer", ["", "/a~1b"], ["a", "/~"]],
+])("the format %s is checked only on request", (format, right, wrong) => {
+  const text = JSON.stringify({ format });
+  const codec = parse(text).codec({ areFormatsChecked: true });
+  for (const value of [...right, 5]) expect(codec.decode(codec.encode(value))).toBe(value);
+  for (const value of wrong) {
+    expect(() => codec.encode(value)).toThrow(`have the format ${format}`);
+    expect(accepts(text, [], value)).toBe(true);
+  }
+});

@@ -1,9 +1,10 @@
-// Finds the schema that a `$ref` means: a place in the same text, a schema with an `$id` or an anchor, or a registered reference. Nothing is fetched from the
+// Finds the schema that a `$ref` means: a place in the same text, a schema with an `$id` or an anchor, a registered reference, or a meta-schema. Nothing is fetched from the
 // network.
 import { type ResolvedReference, SchemaError } from "../schema.ts";
-import { isJsonArray, isJsonObject, type Json, type JsonObject } from "./json-text.ts";
+import { isJsonArray, isJsonObject, type Json, type JsonObject, parseJson } from "./json-text.ts";
 import { type Draft, defaultDraft, draftOf, eachSubschema } from "./keywords.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
+import { metaSchemaAt } from "./meta-schemas.ts";
 
 /** The text of a schema, or a part of it that has its own `$id`. A URI without a fragment means one of these. */
 export interface Resource {
@@ -48,7 +49,7 @@ export class Resources {
     const hash = reference.indexOf("#");
     const address = hash < 0 ? reference : reference.slice(0, hash);
     const resource = address === "" ? from : this.#resourceAt(address, from);
-    if (resource === undefined) throw unresolved(reference);
+    if (resource === undefined) throw unresolved(reference, address);
     const fragment = decodeFragment(hash < 0 ? "" : reference.slice(hash + 1));
     if (fragment === "") return { schema: resource.root, resource };
     if (fragment.startsWith("/")) return this.#follow(fragment, resource, reference);
@@ -74,8 +75,14 @@ export class Resources {
     return (
       this.#byReference.get(address) ??
       (uri === undefined ? undefined : (this.#byUri.get(uri) ?? this.#byReference.get(uri))) ??
-      this.#byUri.get(resolveUri(address, nowhere) ?? address)
+      this.#byUri.get(resolveUri(address, nowhere) ?? address) ??
+      this.#metaSchema(uri ?? address)
     );
+  }
+
+  #metaSchema(uri: string): Resource | undefined {
+    const text = metaSchemaAt(uri);
+    return text === undefined ? undefined : this.#addDocument(parseJson(text), uri, defaultDraft);
   }
 
   #follow(pointer: string, start: Resource, reference: string): Place {
@@ -160,11 +167,13 @@ function decodeFragment(fragment: string): string {
   }
 }
 
-function unresolved(reference: string): SchemaError {
+function unresolved(reference: string, missing: string | null = null): SchemaError {
   const isRemote = /^[a-z][a-z\d+.-]*:/i.test(reference);
   return new SchemaError(
     `$ref ${JSON.stringify(reference)} names nothing in this schema or its references${
       isRemote ? "; nothing is fetched from the network: register that schema and name it as a reference" : ""
     }`,
+    "",
+    missing,
   );
 }

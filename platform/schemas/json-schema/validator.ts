@@ -68,24 +68,31 @@ export class Source {
     return isJsonObject(members) ? [...members] : [];
   }
 
+  /** The format that strings must have. Undefined if the schema names none, or if formats are not checked. */
+  get format(): Json | undefined {
+    return this.#compiler.areFormatsChecked ? this.get("format") : undefined;
+  }
+
   pattern(source: string): Pattern {
     return this.#compiler.patterns.get(source);
   }
 }
 
 /** Compiles a schema into a function that checks values. Throws a `SchemaError` for patterns that cannot be matched, and for references that lead nowhere. */
-export function compileSchema(resources: Resources): Check {
-  return new Compiler(resources).compile();
+export function compileSchema(resources: Resources, areFormatsChecked = false): Check {
+  return new Compiler(resources, areFormatsChecked).compile();
 }
 
 class Compiler {
   readonly #resources: Resources;
   readonly #known = new Map<JsonObject, Check>();
+  readonly areFormatsChecked: boolean;
   readonly patterns = new Patterns();
   /** The targets of references are compiled after the schema that contains the references, so that a long chain of references does not fill the stack. */
   readonly #waiting: (() => void)[] = [];
 
-  constructor(resources: Resources) {
+  constructor(resources: Resources, areFormatsChecked: boolean) {
+    this.areFormatsChecked = areFormatsChecked;
     this.#resources = resources;
   }
 

@@ -161,7 +161,13 @@ class Loader {
     if (builtIn !== undefined) return this.#addBuiltIn(builtIn);
     const text = this.#references.get(path)?.text ?? confluentFile(path) ?? googleTypeFile(path);
     if (text === undefined)
-      sources.fail(`The import "${path}" is no reference of this schema and no file that every registry has.`);
+      throw sources.inFile(
+        new SchemaError(
+          `The import "${path}" is no reference of this schema and no file that every registry has.`,
+          "",
+          path,
+        ),
+      );
     if (++this.#depth > protobufLimits.importDepthMax)
       sources.fail(`Imports are nested more than ${protobufLimits.importDepthMax} levels deep.`);
     this.#open(text, path, new Sources(text, path));
