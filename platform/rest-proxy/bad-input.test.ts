@@ -1,6 +1,6 @@
 // Tests that the proxy answers invalid requests quickly and clearly, and that clients with such requests do not disturb others.
 import { connect } from "node:net";
-import { Admin } from "@blumfeld/client";
+import { Admin, Consumer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
@@ -41,6 +41,36 @@ test("JSON nested 100,000 deep is refused, in each API", async () => {
   );
   expect([first!.error_code, others]).toEqual([400, []]);
   expect((await rest.ask("POST", "/consumers/g", { body: `{"name":${deep}}` })).status).toBe(400);
+});
+
+test("a request with more records than are kept in memory is checked whole, then written in order", async () => {
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await admin.createTopic({ name: "sliced", partitions: 2 });
+  const count = restLimits.keptRecordsMax + restLimits.sliceRecordsMax + 1;
+  const partitionOf = (index: number): number => (index < 10_000 ? index % 2 : 0);
+  const list = Array.from({ length: count }, (_, index) => ({
+    value: btoa(`${index}`),
+    partition: partitionOf(index),
+  }));
+  const wrong = await rest.ask("POST", "/topics/sliced", { body: { records: [...list, { value: "*" }] } });
+  expect(wrong.status).toBe(422);
+  const { body } = await rest.ask("POST", "/topics/sliced", { body: { records: list } });
+  const { offsets } = body as { offsets: { partition: number; offset: number }[] };
+  await using consumer = new Consumer({ bootstrapServers: broker.bootstrap });
+  await consumer.assignTopics(["sliced"], "beginning");
+  const places: string[] = [];
+  for await (const { offset, partition, value } of consumer.messages({ until: "end" }))
+    places[Number(value)] = `${partition} ${offset}`;
+  const expected = list
+    .map((_, index) => `${partitionOf(index)} ${index < 10_000 ? index >> 1 : index - 5_000}`)
+    .join();
+  expect(places.join() === expected).toBe(true);
+  expect(offsets.map(({ offset, partition }) => `${partition} ${offset}`).join() === expected).toBe(true);
+});
+
+test("JSON with more objects than fit into memory is refused before they are made", async () => {
+  const answer = await rest.ask("POST", "/consumers/g", { body: `[${"{},".repeat(1_000_000)}{}]` });
+  expect([answer.status, answer.text]).toEqual([413, expect.stringContaining("more than 1000000 objects")]);
 });
 
 test("a body that is larger than the limit is refused before it has arrived", async () => {

@@ -352,7 +352,7 @@ test.each([
   ["POST", "/topics/two", { body: '{"records":[{"value":01}]}', headers: typeOf("json") }, 400, 400],
   ["POST", "/topics/two", { body: '{"records":[{"value":1}]} x', headers: typeOf("json") }, 400, 400],
   ["POST", "/consumers/g", { body: { format: "xml" } }, 422, 42204],
-  ["POST", "/consumers/g", { body: { "auto.offset.reset": "newest" } }, 400, 40001],
+  ["POST", "/consumers/g", { body: { "auto.offset.reset": "newest" } }, 422, 42204],
   ["POST", "/consumers/g", { body: { strange: 1 } }, 422, 422],
   ["GET", "/no/such/path", {}, 404, 404],
   ["PUT", "/topics", {}, 405, 405],

@@ -1,6 +1,6 @@
 // Tests the v3 API over HTTP, with a broker and a Schema Registry in this process.
 import { request } from "node:http";
-import { Admin, Consumer } from "@blumfeld/client";
+import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { startRegistry } from "@blumfeld/registry";
 import type { RunningService } from "@blumfeld/service";
@@ -31,7 +31,9 @@ beforeAll(async () => {
   const { body } = await rest.ask("GET", "/v3/clusters");
   cluster = `/v3/clusters/${(body as { data: { cluster_id: string }[] }).data[0]!.cluster_id}`;
   await using admin = new Admin({ bootstrapServers: broker.bootstrap });
-  await admin.createTopics(["orders", "schemas", "many", "long"].map((name) => ({ name, partitions: 3 })));
+  await admin.createTopics(
+    ["orders", "schemas", "many", "long", "ruled", "marked"].map((name) => ({ name, partitions: 3 })),
+  );
 }, startMsMax + 20_000);
 afterAll(async () => {
   await proxy?.close();
@@ -73,7 +75,7 @@ test("each record has an answer, in order, and a wrong one does not end the stre
     key: { type: "BINARY", size: 3 },
     value: { type: "JSON", size: 7 },
   });
-  expect(answers.map(({ error_code }) => error_code)).toEqual([200, 200, 200, 422, 422, 400, 422, 200]);
+  expect(answers.map(({ error_code }) => error_code)).toEqual([200, 200, 200, 400, 400, 400, 400, 200]);
   await using consumer = new Consumer({ bootstrapServers: broker.bootstrap });
   consumer.assign([{ topic: "orders", partition: 1, startAt: "beginning" }]);
   const found = await consumer.poll(50_000);
@@ -105,7 +107,7 @@ test("JSON of another kind than a record has refuses only that record", async ()
   // The last record but one has an unescaped tab, which JSON does not allow. The proxy answers it with an error and ends the stream, so the last record gets no
   // answer.
   const answers = await produce("orders", records.join(""));
-  expect(answers.map(({ error_code }) => error_code)).toEqual([400, 400, 400, 400, 400, 400, 422, 200, 400]);
+  expect(answers.map(({ error_code }) => error_code)).toEqual([400, 400, 400, 400, 400, 400, 400, 200, 400]);
 });
 
 test("the first answer comes while the request is still sent", async () => {
@@ -139,9 +141,11 @@ test("data with a schema: by its text, by its version, by the subject's newest",
     value,
     { schema_version: 1, data: { id: "x" } },
     { schema_version: 9, data: { id: 2 } },
+    { type: "AVRO", schema_id: 1, data: { id: 2 } },
+    { schema_id: 1, data: { id: 2, nmae: "x" } },
   ];
   const answers = await produce("schemas", parts.map((part) => JSON.stringify({ value: part })).join(""));
-  expect(answers.map(({ error_code }) => error_code)).toEqual([200, 200, 200, 200, 422, 422]);
+  expect(answers.map(({ error_code }) => error_code)).toEqual([200, 200, 200, 200, 400, 400, 400, 400]);
   const told = { type: "AVRO", subject: "schemas-value", schema_id: 1, schema_version: 1, size: 6 };
   expect(answers.slice(0, 4).map((answer) => answer.value)).toEqual([
     told,
@@ -149,6 +153,71 @@ test("data with a schema: by its text, by its version, by the subject's newest",
     told,
     { ...told, subject: "schemas-shop.Order" },
   ]);
+});
+
+async function register(subject: string, body: object): Promise<{ id: number; guid: string }> {
+  const response = await fetch(`${registry.url}/subjects/${subject}/versions`, {
+    method: "POST",
+    body: JSON.stringify(body),
+  });
+  return (await response.json()) as { id: number; guid: string };
+}
+
+const avroType = "application/vnd.kafka.avro.v2+json";
+
+test("data whose schema has a rule is refused, however the schema is named", async () => {
+  const schema = '"string"';
+  const { id } = await register("ruled-value", {
+    schema,
+    ruleSet: { domainRules: [{ name: "hide", type: "ENCRYPT" }] },
+  });
+  const parts = [{}, { schema_id: id }, { schema_version: 1 }, { type: "AVRO", schema }];
+  const answers = await produce(
+    "ruled",
+    parts.map((part) => JSON.stringify({ value: { ...part, data: "x" } })).join(""),
+  );
+  const message = expect.stringContaining("its rule hide (ENCRYPT) is not supported");
+  expect(answers).toEqual(parts.map(() => ({ error_code: 400, message })));
+  const body = { value_schema_id: id, records: [{ value: "x" }] };
+  const v2 = await rest.ask("POST", "/topics/ruled", { body, headers: { "content-type": avroType } });
+  expect(v2.body).toEqual({ error_code: 42207, message });
+  expect(await valuesIn("ruled")).toEqual([]);
+});
+
+test("ids in headers and keys that are numbers are read, and a record with an unknown schema is named", async () => {
+  const { guid, id } = await register("marked-value", { schema: '["null","string"]' });
+  const headers = { __value_schema_id: Buffer.from(`01${guid.replaceAll("-", "")}`, "hex") };
+  const hi = Buffer.of(2, 4, 104, 105);
+  // The second key begins like data of the schema, whose null takes one of its last three bytes.
+  const keys = [
+    Buffer.of(0, 0, 0, 0, 0, 0, 0, 200),
+    Buffer.of(0, 0, 0, 0, id, 0, 0, 1),
+    Buffer.of(0, 0, 1, 155, 9, 9, 9, 9),
+  ];
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  await producer.send(keys.map((key) => ({ topic: "marked", partition: 0, key, value: hi, headers })));
+  await producer.send({ topic: "marked", partition: 0, value: Buffer.of(0, 0, 0, 9, 9, 0) });
+
+  const events = await fetch(`${proxy.url}${cluster}/topics/marked/records?from=beginning`);
+  let text = "";
+  for await (const chunk of events.body!) {
+    text += Buffer.from(chunk).toString();
+    if (text.includes('"offset":3')) break;
+  }
+  expect(text).toContain(`"value":{"type":"AVRO","schema_id":${id},"data":{"string":"hi"}}`);
+
+  const instance = "/consumers/marked/instances/one";
+  await rest.ask("POST", "/consumers/marked", {
+    body: { name: "one", format: "avro", "auto.offset.reset": "earliest" },
+  });
+  await rest.ask("POST", `${instance}/assignments`, { body: { partitions: [{ topic: "marked", partition: 0 }] } });
+  const records: unknown[] = [];
+  let read = await rest.ask("GET", `${instance}/records`, { headers: { accept: avroType } });
+  for (; read.status === 200; read = await rest.ask("GET", `${instance}/records`, { headers: { accept: avroType } }))
+    records.push(...(read.body as unknown[]));
+  expect(records).toMatchObject(keys.map((key) => ({ key: key.toString("latin1"), value: { string: "hi" } })));
+  expect(read.text).toMatch(/offset 3 of marked-0 .*2313 not found.* offset 4 skips it/);
+  await rest.ask("DELETE", instance);
 });
 
 test("a batch tells which of its records were stored", async () => {
@@ -159,7 +228,7 @@ test("a batch tells which of its records were stored", async () => {
   ];
   const { body, status } = await rest.ask("POST", path, { body: { entries } });
   expect(status).toBe(207);
-  expect(body).toMatchObject({ successes: [{ id: "a", error_code: 200 }], failures: [{ id: "b", error_code: 422 }] });
+  expect(body).toMatchObject({ successes: [{ id: "a", error_code: 200 }], failures: [{ id: "b", error_code: 400 }] });
   const wrong = [[], [...entries, ...entries], Array.from({ length: 11 }, (_, id) => ({ id: `${id}` })), [{ id: "" }]];
   for (const one of wrong)
     expect((await rest.ask("POST", path, { body: { entries: one } })).body).toMatchObject({ error_code: 42208 });
@@ -320,6 +389,8 @@ test.each([
   ["GET", "/topics/orders/configs/none", {}, 404, 404],
   ["GET", "/consumer-groups/none", {}, 404, 40405],
   ["POST", "/topics", { body: {} }, 422, 422],
+  ["POST", "/topics", {}, 422, 42206],
+  ["POST", "/topics", { body: { topic_name: "a b" } }, 422, 42206],
   ["POST", "/topics", { body: { topic_name: "a", partitions_count: -1 } }, 422, 422],
   ["POST", "/topics", { body: { topic_name: "a", replication_factor: 9 } }, 400, 40002],
   ["POST", "/topics", { body: { topic_name: "a", configs: [{ name: "x", value: "1" }] } }, 400, 40002],

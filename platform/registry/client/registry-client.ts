@@ -89,17 +89,17 @@ export class RegistryClient {
    * returned.
    */
   async subjectsOf(key: number | string): Promise<readonly string[]> {
-    const ids = typeof key === "number" ? [key] : await this.#idsOf(key);
+    const ids =
+      typeof key === "number"
+        ? [key]
+        : (await this.idsOf(key)).flatMap(({ context, id }) => (context === "." ? [id] : []));
     const uses = await Promise.all(ids.map((id) => this.#http.ask("GET", `/schemas/ids/${id}/versions`)));
     return (uses as readonly (readonly { readonly subject: string }[])[]).flat().map(({ subject }) => subject);
   }
 
-  async #idsOf(guid: string): Promise<readonly number[]> {
-    const uses = (await this.#http.ask("GET", `/schemas/guids/${guid}/ids`)) as readonly {
-      readonly context: string;
-      readonly id: number;
-    }[];
-    return uses.filter(({ context }) => context === ".").map(({ id }) => id);
+  /** The id that the schema with this GUID has in each context. The default context is named `.`. */
+  async idsOf(guid: string): Promise<readonly { readonly context: string; readonly id: number }[]> {
+    return (await this.#http.ask("GET", `/schemas/guids/${guid}/ids`)) as { context: string; id: number }[];
   }
 
   /** The compatibility level that applies to the subject: its own, or else that of its context, or else that of the whole registry. */
@@ -111,6 +111,21 @@ export class RegistryClient {
       level: compatibilityLevel ?? "BACKWARD",
       policy: compatibilityPolicy === "LENIENT" ? "LENIENT" : "STRICT",
     };
+  }
+
+  /** The mode that applies to the subject, such as READONLY. */
+  async mode(subject: string): Promise<string> {
+    const own = this.#http.ask("GET", `/mode/${encodeURIComponent(subject)}?defaultToGlobal=true`);
+    const answer = (await this.#unless(40409, own, null)) ?? (await this.#http.ask("GET", "/mode"));
+    return (answer as { readonly mode: string }).mode;
+  }
+
+  /** The registry's reasons why the schema is not compatible with the subject's versions. Empty if it is. */
+  async incompatibilities(subject: string, { references, text, type }: NewSchema): Promise<readonly string[]> {
+    const path = `/compatibility${pathOf(subject)}/versions?verbose=true`;
+    const answer = await this.#http.ask("POST", path, { schema: text, schemaType: type, references });
+    const { is_compatible: isCompatible, messages = [] } = answer as { is_compatible: boolean; messages?: string[] };
+    return isCompatible ? [] : messages.length > 0 ? messages : ["The registry calls the schema incompatible"];
   }
 
   /** Registers the schema, unless the subject has it already. */

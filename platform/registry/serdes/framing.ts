@@ -30,7 +30,7 @@ export function headerValue(guid: string, indexes: Buffer): Buffer {
   return Buffer.concat([Buffer.of(1), Buffer.from(guid.replaceAll("-", ""), "hex"), indexes]);
 }
 
-const headerBytesMin = 17;
+export const headerBytesMin = 17;
 
 export function readFrame(message: Buffer, header: Buffer | null | undefined): Framed {
   if (header !== null && header !== undefined) {

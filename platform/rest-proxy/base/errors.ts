@@ -9,7 +9,6 @@ import { JsonProblem } from "./json-problem.ts";
 export const restCodes = {
   kafkaAuthentication: 40101,
   kafkaAuthorization: 40301,
-  invalidConsumerConfig: 40001,
   kafkaRefuses: 40002,
   topicNotFound: 40401,
   partitionNotFound: 40402,
@@ -123,5 +122,6 @@ function kafkaError(error: KafkaError): HttpError {
   return refusal(retriable ? restCodes.kafkaRetriable : restCodes.kafka, message, error);
 }
 
-/** The code with which an error is reported inside a v3 stream. */
-export const streamCodeOf = ({ code, status }: HttpError): number => (kafkasOwn.has(code) ? code : status);
+/** The code with which an error is reported inside a v3 stream. A record with wrong data gets 400 there. */
+export const streamCodeOf = ({ code, status }: HttpError): number =>
+  kafkasOwn.has(code) ? code : status === 422 && code !== 422 ? 400 : status;

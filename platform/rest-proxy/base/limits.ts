@@ -5,6 +5,15 @@ const mebibyte = 1024 * 1024;
 export const restLimits = {
   /** How large the body of a v2 produce request may be. Its records are produced only when all of it has arrived and is valid. */
   produceBodyBytesMax: 64 * mebibyte,
+  /** A v2 request is read, written and answered in slices of at most this size. Other requests run between them. */
+  sliceRecordsMax: 4096,
+  sliceBytesMax: 4 * mebibyte,
+  /** How many of its records are kept in memory between their check and their write. Others are read a second time. */
+  keptRecordsMax: 32_768,
+  /** How large one key or value with a schema may be. Each JSON value in it counts 1, an object or array 8. */
+  schemaDataWeightMax: 2_000_000,
+  /** How many headers one record may have. */
+  headerCountMax: 100_000,
   /** How large one record of a v3 produce stream may be, as JSON. */
   streamedRecordBytesMax: 16 * mebibyte,
   /** How deeply the JSON of a body may be nested. */

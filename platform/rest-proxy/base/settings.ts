@@ -80,6 +80,10 @@ export const restSettings = defineServiceSettings({
     password(null, low),
     "The login to the Schema Registry, as USER:PASSWORD.",
   ),
+  "blumfeld.json.schema.check.formats": setting(
+    bool(false, low),
+    "Whether a string that is produced with a JSON Schema must have its `format`, such as `date-time`.",
+  ),
   "api.v3.produce.rate.limit.cache.expiry.ms": setting(int(3_600_000, low), needless),
   "consumer.threads": setting(int(50, low), needless),
   "max.poll.records": setting(int(30, low), needless),

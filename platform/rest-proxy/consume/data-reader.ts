@@ -1,10 +1,11 @@
 // Writes the keys and values of fetched records as JSON, in the format of a v2 consumer instance.
+import { isUtf8 } from "node:buffer";
 import type { RecordCursor } from "@blumfeld/core/model";
+import { RegistryCallError } from "@blumfeld/registry/client";
 import { refusal, restCodes } from "../base/errors.ts";
-import { JsonProblem } from "../base/json-problem.ts";
 import type { DataFormat } from "../base/media-types.ts";
-import { JsonReader } from "../json/json-reader.ts";
-import type { SchemaStore } from "../schemas/schema-store.ts";
+import { jsonIn } from "../json/json-reader.ts";
+import type { SchemaReader, SchemaStore } from "../schemas/schema-store.ts";
 import { schemaTypes } from "../schemas/wanted-schema.ts";
 import type { ChunkWriter } from "./chunk-writer.ts";
 
@@ -16,9 +17,6 @@ export interface RecordPlace {
   readonly topic: string;
   readonly partition: number;
 }
-
-/** Converts the bytes that follow a schema's id to JSON. */
-type Decode = (payload: Buffer) => string;
 
 export class DataReader {
   readonly #format: DataFormat;
@@ -76,16 +74,16 @@ export class DataReader {
   }
 
   #writeWithSchemas(writer: ChunkWriter, cursor: RecordCursor, place: RecordPlace): Promise<void> | null {
-    const key = this.#decoderFor(cursor.key, "key", cursor, place);
+    const key = this.#textOf("key", cursor, place);
     // If the value is refused immediately, nobody waits for the key's schema. If the request for this schema then fails, the unhandled error would end the
     // process. This line prevents that.
     if (key instanceof Promise) key.catch(() => {});
-    const value = this.#decoderFor(cursor.value, "value", cursor, place);
-    const write = (decodeKey: Decode | null, decodeValue: Decode | null): void => {
+    const value = this.#textOf("value", cursor, place);
+    const write = (keyText: string, valueText: string): void => {
       writer.ascii(this.#startOf(place.topic));
-      writer.text(decoded(cursor.key, decodeKey, cursor, place));
+      writer.text(keyText);
       writer.ascii(',"value":');
-      writer.text(decoded(cursor.value, decodeValue, cursor, place));
+      writer.text(valueText);
       this.#end(writer, cursor, place);
     };
     if (key instanceof Promise || value instanceof Promise)
@@ -94,50 +92,46 @@ export class DataReader {
     return null;
   }
 
-  /** Finds the function that decodes a key or a value. Null if the key or the value is null, or if it is a key without a schema. */
-  #decoderFor(
-    bytes: Buffer | null,
-    part: "key" | "value",
-    cursor: RecordCursor,
-    place: RecordPlace,
-  ): Decode | null | Promise<Decode | null> {
-    if (bytes === null) return null;
-    if (bytes[0] !== 0 || bytes.length < frameBytes) {
-      if (part === "key") return null;
-      throw unreadable(place, cursor, "has no schema id");
-    }
-    const wanted = schemaTypes[this.#format];
-    const check = ({ decode, type }: { readonly decode: Decode; readonly type: string }): Decode => {
-      if (type !== wanted) throw unreadable(place, cursor, `has a schema of the type ${type}`);
-      return decode;
+  /** A record's key or value as JSON. */
+  #textOf(part: "key" | "value", cursor: RecordCursor, place: RecordPlace): string | Promise<string> {
+    const own = cursor[part];
+    if (own === null) return "null";
+    const refuse = (error: unknown): never => {
+      // The record is not at fault if the registry is away or refuses the proxy's login.
+      if (error instanceof RegistryCallError && error.status !== 404) throw error;
+      throw unreadable(place, cursor, `has a ${part} whose schema cannot be used (${(error as Error).message})`);
     };
-    const reader = this.#schemas.readerFor(bytes.readInt32BE(1), place.topic, part);
-    return reader instanceof Promise ? reader.then(check) : check(reader);
+    const decode = (bytes: Buffer): string | Promise<string> => {
+      if (bytes[0] !== 0 || bytes.length < frameBytes) {
+        if (part === "key") return plainKey(own);
+        throw unreadable(place, cursor, "has no schema id");
+      }
+      const id = bytes.readInt32BE(1);
+      // A key that is a long, a double or a UUID may begin like one with a schema.
+      const isGuess = part === "key" && bytes === own && (id <= 0 || own.length === 8 || own.length === 16);
+      const decodeWith = (reader: SchemaReader | null): string => {
+        const isOfFormat = reader?.type === schemaTypes[this.#format];
+        try {
+          if (isOfFormat) return reader!.decode(bytes.subarray(frameBytes));
+        } catch (error) {
+          if (!isGuess) throw unreadable(place, cursor, `does not fit its schema: ${(error as Error).message}`);
+        }
+        if (isGuess) return plainKey(own);
+        throw unreadable(place, cursor, `has a schema of the type ${reader!.type}`);
+      };
+      const reader = isGuess
+        ? this.#schemas.guessedReader(id, place.topic, part, refuse)
+        : this.#schemas.readerFor(id, place.topic, part);
+      return reader instanceof Promise ? reader.then(decodeWith, refuse) : decodeWith(reader);
+    };
+    const framed = cursor.headerCount > 0 ? this.#schemas.framed(own, cursor, place.topic, part) : own;
+    return framed instanceof Promise ? framed.then(decode, refuse) : decode(framed);
   }
 }
 
-/** Returns the JSON in these bytes, without white space between its parts. Null if the bytes are not valid JSON. */
-export function jsonIn(bytes: Buffer): Buffer | null {
-  try {
-    const reader = new JsonReader(bytes);
-    const json = reader.compact(reader.skip());
-    return reader.isAtEnd() ? json : null;
-  } catch (error) {
-    if (error instanceof JsonProblem) return null;
-    throw error;
-  }
-}
-
-function decoded(bytes: Buffer | null, decode: Decode | null, cursor: RecordCursor, place: RecordPlace): string {
-  if (bytes === null) return "null";
-  // Many programs write keys as plain text, even if the values have schemas. So a key without a schema is returned as text.
-  if (decode === null) return JSON.stringify(bytes.toString("utf8"));
-  try {
-    return decode(bytes.subarray(frameBytes));
-  } catch (error) {
-    throw unreadable(place, cursor, `does not fit its schema: ${(error as Error).message}`);
-  }
-}
+/** Many programs write keys without a schema. Text is returned as it is, and other bytes as one character each. */
+const plainKey = (bytes: Buffer): string =>
+  JSON.stringify(bytes.toString(bytes[0] !== 0 && isUtf8(bytes) ? "utf8" : "latin1"));
 
 function unreadable({ partition, topic }: RecordPlace, { offset }: RecordCursor, complaint: string): Error {
   const skip = `POST …/positions with the offset ${offset + 1} skips it, and an instance with another format reads it`;

@@ -87,39 +87,54 @@ export class JsonReader {
    * is another kind of value here.
    */
   members(onMember: (key: string) => void): void {
+    for (let key = this.firstKey(); key !== null; key = this.nextKey()) onMember(key);
+  }
+
+  /** Enters an object, and returns the key of its first member. Null if it has none. */
+  firstKey(): string | null {
     if (this.peek() !== openObject) this.#refuseKind("an object is expected");
     this.at++;
-    if (this.peek() === closeObject) {
-      this.at++;
-      return;
-    }
-    for (;;) {
-      if (this.peek() !== quote) this.fail("a key in double quotes is expected");
-      const key = this.text();
-      this.#take(colon, '":" is expected after a key');
-      onMember(key);
-      const next = this.peek();
-      this.at++;
-      if (next === closeObject) return;
-      if (next !== comma) this.fail('"," or "}" is expected', this.at - 1);
-    }
+    if (this.peek() !== closeObject) return this.#key();
+    this.at++;
+    return null;
+  }
+
+  /** After a member's value, returns the key of the next member. Null at the end of the object. */
+  nextKey(): string | null {
+    const next = this.peek();
+    this.at++;
+    if (next === closeObject) return null;
+    if (next !== comma) this.fail('"," or "}" is expected', this.at - 1);
+    return this.#key();
+  }
+
+  #key(): string {
+    if (this.peek() !== quote) this.fail("a key in double quotes is expected");
+    const key = this.text();
+    this.#take(colon, '":" is expected after a key');
+    return key;
   }
 
   /** Calls back for each item of an array, which the callback has to read or skip. */
   items(onItem: () => void): void {
+    for (let hasItem = this.firstItem(); hasItem; hasItem = this.nextItem()) onItem();
+  }
+
+  /** Enters an array, and returns whether it has an item. */
+  firstItem(): boolean {
     if (this.peek() !== openArray) this.#refuseKind("an array is expected");
     this.at++;
-    if (this.peek() === closeArray) {
-      this.at++;
-      return;
-    }
-    for (;;) {
-      onItem();
-      const next = this.peek();
-      this.at++;
-      if (next === closeArray) return;
-      if (next !== comma) this.fail('"," or "]" is expected', this.at - 1);
-    }
+    if (this.peek() !== closeArray) return true;
+    this.at++;
+    return false;
+  }
+
+  /** After an item, returns whether another one follows. */
+  nextItem(): boolean {
+    const next = this.peek();
+    this.at++;
+    if (next !== closeArray && next !== comma) this.fail('"," or "]" is expected', this.at - 1);
+    return next === comma;
   }
 
   /** Reads a string. Throws an HttpError 400 with the message `otherwise` if there is another kind of value here. */
@@ -341,6 +356,18 @@ export class JsonReader {
     } catch {
       return this.fail("a text has a character or an escape that JSON does not allow", start);
     }
+  }
+}
+
+/** Returns the JSON in these bytes, without white space between its parts. Null if the bytes are not valid JSON. */
+export function jsonIn(bytes: Buffer): Buffer | null {
+  try {
+    const reader = new JsonReader(bytes);
+    const json = reader.compact(reader.skip());
+    return reader.isAtEnd() ? json : null;
+  } catch (error) {
+    if (error instanceof JsonProblem) return null;
+    throw error;
   }
 }
 

@@ -1,6 +1,7 @@
 // Reads one record of a v3 produce request: `{"partition_id":0,"headers":[…],"key":DATA,"value":DATA,"timestamp":"…"}`. Everything is optional. If the record
 // has the same field twice, the last one counts, as for other readers of JSON.
 import { HttpError } from "@blumfeld/service";
+import { restLimits } from "../base/limits.ts";
 import { timeIn } from "../base/time-text.ts";
 import type { JsonReader } from "../json/json-reader.ts";
 import { decodeBase64 } from "./base64.ts";
@@ -106,6 +107,8 @@ function readPart(reader: JsonReader): PartRequest {
 function readHeaders(reader: JsonReader): (readonly [string, Buffer | null])[] {
   const headers: (readonly [string, Buffer | null])[] = [];
   reader.items(() => {
+    if (headers.length === restLimits.headerCountMax)
+      throw new HttpError(413, `A record may have at most ${restLimits.headerCountMax} headers`);
     let headerName: string | null = null;
     let value: Buffer | null = null;
     reader.members((name) => {

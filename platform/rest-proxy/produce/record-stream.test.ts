@@ -184,10 +184,10 @@ test("an error names the same place in the body, wherever the body is cut", asyn
 });
 
 test("a record whose key has an unknown schema and whose value is wrong too is only refused", async () => {
-  const wrong = '{"key":{"type":"AVRO","schema_id":9,"data":1},"value":{"type":"BINARY","data":1}}';
+  const wrong = '{"key":{"schema_id":9,"data":1},"value":{"type":"BINARY","data":1}}';
   const { answers } = await produced([Buffer.from(`${wrong}{"value":{"type":"JSON","data":1}}`)]);
   // If the proxy left a rejected promise unhandled here, Vitest would report an error, and outside of tests Node.js would end the process.
-  expect(answers.map(({ error_code: code }) => code)).toEqual([422, 200]);
+  expect(answers.map(({ error_code: code }) => code)).toEqual([400, 200]);
 });
 
 test("a fast client that reads no answers is held up, and all memory is given back at the end", async () => {

@@ -10,7 +10,7 @@ import {
 } from "@blumfeld/client";
 import type { Clock, Counter } from "@blumfeld/core/base";
 import { HttpError } from "@blumfeld/service";
-import { refusal, restCodes } from "../base/errors.ts";
+import { unprocessable } from "../base/errors.ts";
 import { JsonProblem } from "../base/json-problem.ts";
 import { restLimits } from "../base/limits.ts";
 import type { MemoryBudget } from "../clients/memory-budget.ts";
@@ -119,7 +119,7 @@ class RecordStream {
         if (next === null || this.#queue.isLeft) break;
         if (next.done === true) {
           this.#splitter.end();
-          if (count === 0) throw refusal(restCodes.invalidPayload, "The body is empty: a record is expected");
+          if (count === 0) throw unprocessable("The body is empty: a record is expected");
           break;
         }
         const arrivedBytes = next.value.reduce((sum, { length }) => sum + length, 0);

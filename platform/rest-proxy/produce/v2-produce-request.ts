@@ -2,6 +2,7 @@
 // places of keys and values in the body are noted at first, because the schemas may come after the records. If a JSON object has the same field twice, the last
 // one counts.
 import { unprocessable } from "../base/errors.ts";
+import { restLimits } from "../base/limits.ts";
 import type { JsonPlace, JsonReader } from "../json/json-reader.ts";
 
 export interface V2Record {
@@ -16,31 +17,70 @@ export interface V2Schema {
 }
 
 export interface V2ProduceRequest {
-  readonly records: readonly V2Record[];
+  /** The records. Only the first ones are kept in memory; each iteration reads the others from the body again. */
+  readonly records: Iterable<V2Record>;
+  readonly hasKeys: boolean;
+  readonly hasValues: boolean;
+  readonly hasPartitions: boolean;
   readonly keySchema: V2Schema;
   readonly valueSchema: V2Schema;
 }
 
-/** Throws a JsonProblem if the body is not JSON, and an HttpError with the status 422 if it is not a produce request. */
-export function readV2ProduceRequest(reader: JsonReader): V2ProduceRequest {
-  const records: V2Record[] = [];
-  const [keySchema, valueSchema]: V2Schema[] = [
-    { text: null, id: null },
-    { text: null, id: null },
-  ];
-  reader.members((name) => {
-    if (name === "records") {
-      records.length = 0;
-      if (!reader.takeNull()) reader.items(() => records.push(readRecord(reader)));
-    } else if (name === "key_schema") keySchema!.text = reader.takeNull() ? null : reader.text();
-    else if (name === "key_schema_id") keySchema!.id = reader.takeNull() ? null : reader.integer();
-    else if (name === "value_schema") valueSchema!.text = reader.takeNull() ? null : reader.text();
-    else if (name === "value_schema_id") valueSchema!.id = reader.takeNull() ? null : reader.integer();
+type RecordList = Omit<V2ProduceRequest, "keySchema" | "valueSchema">;
+
+/**
+ * Rejects with a JsonProblem if the body is not JSON, and with an HttpError 422 if it is not a produce request.
+ * `pause` lets other requests run; it is awaited after each slice of a large body.
+ */
+export async function readV2ProduceRequest(reader: JsonReader, pause: () => Promise<void>): Promise<V2ProduceRequest> {
+  let list: RecordList | null = null;
+  const keySchema: V2Schema = { text: null, id: null };
+  const valueSchema: V2Schema = { text: null, id: null };
+  let count = 0;
+  for (let name = reader.firstKey(); name !== null; name = reader.nextKey()) {
+    if (name === "records") list = reader.takeNull() ? null : await readRecords(reader, pause);
+    else if (name === "key_schema") keySchema.text = reader.takeNull() ? null : reader.text();
+    else if (name === "key_schema_id") keySchema.id = reader.takeNull() ? null : reader.integer();
+    else if (name === "value_schema") valueSchema.text = reader.takeNull() ? null : reader.text();
+    else if (name === "value_schema_id") valueSchema.id = reader.takeNull() ? null : reader.integer();
     else throw unknownV2Field(name);
-  });
+    if (++count % restLimits.sliceRecordsMax === 0) await pause();
+  }
   if (!reader.isAtEnd()) reader.fail("text follows the end of the JSON");
-  if (records.length === 0) throw unprocessable("records may not be empty");
-  return { records, keySchema: keySchema!, valueSchema: valueSchema! };
+  if (list === null) throw unprocessable("records may not be empty");
+  const { hasKeys, hasPartitions, hasValues, records } = list;
+  return { records, hasKeys, hasValues, hasPartitions, keySchema, valueSchema };
+}
+
+/** Checks the list of records. Null if it is empty. */
+async function readRecords(reader: JsonReader, pause: () => Promise<void>): Promise<RecordList | null> {
+  const kept: V2Record[] = [];
+  let [hasKeys, hasValues, hasPartitions] = [false, false, false];
+  let [count, restAt] = [0, 0];
+  for (let hasItem = reader.firstItem(); hasItem; hasItem = reader.nextItem()) {
+    if (count === restLimits.keptRecordsMax) restAt = reader.at;
+    const record = readRecord(reader);
+    if (count < restLimits.keptRecordsMax) kept.push(record);
+    hasKeys ||= record.key !== null;
+    hasValues ||= record.value !== null;
+    hasPartitions ||= record.partition !== undefined;
+    if (++count % restLimits.sliceRecordsMax === 0) await pause();
+  }
+  const records = restAt === 0 ? kept : { [Symbol.iterator]: () => withRest(kept, reader, restAt) };
+  return count === 0 ? null : { records, hasKeys, hasValues, hasPartitions };
+}
+
+function* withRest(kept: readonly V2Record[], reader: JsonReader, restAt: number): Generator<V2Record> {
+  yield* kept;
+  let at = restAt;
+  for (let hasItem = true; hasItem; ) {
+    // Encoding a record moves the reader.
+    reader.at = at;
+    const record = readRecord(reader);
+    hasItem = reader.nextItem();
+    at = reader.at;
+    yield record;
+  }
 }
 
 export const unknownV2Field = (name: string): Error => unprocessable(`Unrecognized field: ${name.slice(0, 100)}`);

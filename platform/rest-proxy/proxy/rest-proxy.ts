@@ -57,7 +57,8 @@ export class RestProxy {
     this.instanceMsMax = settings.get("consumer.instance.timeout.ms");
     this.instances = new Instances(timers, this.instanceMsMax);
     const registry = new RegistryClient(registryConnectionFrom(settings));
-    this.schemas = new SchemaStore(registry, clock, settings.isGiven("schema.registry.url"));
+    const areFormatsChecked = settings.get("blumfeld.json.schema.check.formats");
+    this.schemas = new SchemaStore(registry, clock, settings.isGiven("schema.registry.url"), areFormatsChecked);
     this.longAnswers = new LongAnswers(timers);
     this.rateLimit = rateLimitFrom(settings, clock);
     this.streamMsMax = settings.get("streaming.connection.max.duration.ms");

@@ -3,15 +3,19 @@
 import { payloadPrefix, readIndexes, writeIndexes } from "@blumfeld/registry/framing";
 import { recordName } from "@blumfeld/registry/record-names";
 import { AvroSchema, type JsonForm, jsonFormOf, ProtobufSchema, type Schema, ValueError } from "@blumfeld/schemas";
+import { refusal } from "../base/errors.ts";
+import { restLimits } from "../base/limits.ts";
+import { jsonIn } from "../json/json-reader.ts";
 
 /** Returns the function that writes values with this schema. */
-export function framedWriter(schema: Schema, id: number): (text: string) => Buffer {
-  const form = jsonFormOf(schema);
+export function framedWriter(schema: Schema, id: number, areFormatsChecked: boolean): (text: string) => Buffer {
+  const form = jsonFormOf(schema, undefined, areFormatsChecked);
   const prefix = payloadPrefix(
     id,
     schema instanceof ProtobufSchema ? writeIndexes(schema.messageIndexes()) : Buffer.alloc(0),
   );
   return (text) => {
+    if (text.length > restLimits.schemaDataWeightMax / 8) checkWeight(text);
     const payload = isBytes(schema) ? rawBytes(text) : form.encode(text);
     const bytes = Buffer.allocUnsafe(prefix.length + payload.length);
     bytes.set(prefix);
@@ -20,8 +24,23 @@ export function framedWriter(schema: Schema, id: number): (text: string) => Buff
   };
 }
 
+/** Refuses valid JSON that would take too much memory as objects, before they are made. */
+function checkWeight(text: string): void {
+  let weight = 0;
+  let isString = false;
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === '"') isString = !isString;
+    else if (character === "\\") at++;
+    else if (!isString) weight += character === "," ? 1 : character === "{" || character === "[" ? 7 : 0;
+  }
+  const bound = restLimits.schemaDataWeightMax;
+  if (weight > bound)
+    throw refusal(413, `The data has more than ${bound} JSON values, where an object or array counts 8; split it up`);
+}
+
 /** Returns the function that reads values which were written with this schema. `payload`: what follows the schema's id. */
-export function framedReader(schema: Schema): (payload: Buffer) => string {
+export function framedReader(schema: Schema, part: "key" | "value"): (payload: Buffer) => string {
   if (schema instanceof ProtobufSchema) {
     const forms = new Map<string, JsonForm>();
     return (payload) => {
@@ -33,8 +52,20 @@ export function framedReader(schema: Schema): (payload: Buffer) => string {
     };
   }
   const form = jsonFormOf(schema);
+  // The text becomes part of a response or of an event's line, which it must not break.
+  if (schema.type === "JSON")
+    return (payload) => {
+      const json = jsonIn(payload);
+      if (json === null) throw new ValueError("the data is not JSON");
+      return json.toString("utf8");
+    };
   if (isBytes(schema)) return (payload) => JSON.stringify(payload.toString("latin1"));
-  return (payload) => form.decode(payload);
+  const codec = part === "key" && schema instanceof AvroSchema ? schema.codec({ logicalTypes: false }) : null;
+  return (payload) => {
+    // Avro ignores bytes after a value. But a key of eight bytes that has some is a number, and has no schema.
+    if (payload.length === 3) codec?.check(payload);
+    return form.decode(payload);
+  };
 }
 
 /**

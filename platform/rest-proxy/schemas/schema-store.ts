@@ -1,6 +1,7 @@
 // Finds the schemas of produced and consumed data in the Schema Registry, and keeps the functions that write and read with them. Only the first record with a
 // schema waits for the registry's answer.
 import type { Clock } from "@blumfeld/core/base";
+import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import {
   RecentMap,
   type RegisteredSchema,
@@ -9,6 +10,7 @@ import {
   refuseRules,
   type StoredSchema,
 } from "@blumfeld/registry/client";
+import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import { type Schema, type SchemaType, schemaFormats } from "@blumfeld/schemas";
 import { refusal, restCodes } from "../base/errors.ts";
 import { restLimits } from "../base/limits.ts";
@@ -47,6 +49,8 @@ interface Found {
 export class SchemaStore {
   readonly #client: RegistryClient;
   readonly #clock: Clock;
+  readonly #areFormatsChecked: boolean;
+  readonly #headerIds: HeaderIds;
   readonly #writers = new RecentMap<string, { readonly writer: SchemaWriter; readonly endMs: number }>(
     restLimits.schemaCountMax,
   );
@@ -59,9 +63,11 @@ export class SchemaStore {
   /** Whether the settings name the registry's address. */
   readonly isNamed: boolean;
 
-  constructor(client: RegistryClient, clock: Clock, isNamed: boolean) {
+  constructor(client: RegistryClient, clock: Clock, isNamed: boolean, areFormatsChecked = false) {
+    this.#areFormatsChecked = areFormatsChecked;
     this.#client = client;
     this.#clock = clock;
+    this.#headerIds = new HeaderIds(client);
     this.isNamed = isNamed;
   }
 
@@ -88,7 +94,13 @@ export class SchemaStore {
       const { id, schema, subject, version } = await this.#find(wanted, mayRegister);
       if (wanted.type !== null && schema.type !== wanted.type)
         throw refusal(restCodes.invalidSchema, `The schema ${id} has the type ${schema.type}, not ${wanted.type}`);
-      const writer = { type: schema.type, subject, id, version, encode: framedWriter(schema, id) };
+      const writer = {
+        type: schema.type,
+        subject,
+        id,
+        version,
+        encode: framedWriter(schema, id, this.#areFormatsChecked),
+      };
       const isNewest = wanted.text === null && wanted.id === null && wanted.version === null;
       const endMs = isNewest ? this.#clock.monotonicMs() + newestMsMax : Number.POSITIVE_INFINITY;
       this.#writers.set(key, { writer, endMs });
@@ -114,6 +126,12 @@ export class SchemaStore {
     });
   }
 
+  /** If a header of the record names the schema of these bytes, returns them with its id in front. Else as they are. */
+  framed(bytes: Buffer, cursor: RecordCursor, topic: string, part: "key" | "value"): Buffer | Promise<Buffer> {
+    const header = schemaHeader(cursorHeaders(cursor), part);
+    return header === null ? bytes : this.#headerIds.framed(header, bytes, `${topic}-${part}`);
+  }
+
   /** Returns the reader for messages of a topic with this schema id, or a promise if the schema is not known yet. */
   readerFor(id: number, topic: string, part: "key" | "value"): SchemaReader | Promise<SchemaReader> {
     const subject = `${topic}-${part}`;
@@ -122,7 +140,7 @@ export class SchemaStore {
     if (known !== undefined) return known;
     return this.#once(`read ${key}`, async () => {
       const schema = await this.#parse(await this.#client.schema(id, subject), "read");
-      const reader = { type: schema.type, decode: framedReader(schema) };
+      const reader = { type: schema.type, decode: framedReader(schema, part) };
       this.#readers.set(key, reader);
       return reader;
     });
@@ -130,16 +148,20 @@ export class SchemaStore {
 
   /**
    * Like `readerFor`, for data that only look as if they had a schema, such as a number of eight bytes. Returns null if the schema cannot be found. That is
-   * remembered for a short time, so that the registry is not asked for each record.
+   * remembered for a short time, so that the registry is not asked for each record. An outage is not remembered; `onOutage` decides the result.
    */
-  guessedReader(id: number, topic: string, part: "key" | "value"): SchemaReader | null | Promise<SchemaReader | null> {
+  guessedReader(
+    id: number,
+    topic: string,
+    part: "key" | "value",
+    onOutage: (error: Error) => null = () => null,
+  ): SchemaReader | null | Promise<SchemaReader | null> {
     const key = `${id} ${topic}-${part}`;
     if (this.#clock.monotonicMs() < (this.#unreadable.get(key) ?? Number.NEGATIVE_INFINITY)) return null;
     const reader = this.readerFor(id, topic, part);
     if (!(reader instanceof Promise)) return reader;
     return reader.catch((error: unknown) => {
-      // The registry may be back for the next record, which must then be decoded.
-      if (error instanceof RegistryCallError && error.isOutage) return null;
+      if (error instanceof RegistryCallError && error.isOutage) return onOutage(error);
       this.#unreadable.set(key, this.#clock.monotonicMs() + unreadableMsMax);
       return null;
     });

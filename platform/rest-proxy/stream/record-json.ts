@@ -1,10 +1,9 @@
-// Writes a record for a stream, in the form in which the v3 API takes records: `{"partition_id","offset","timestamp","headers","key":DATA,"value":DATA}`. So
-// what is read can be produced again.
+// Writes a record for a stream, in the form in which the v3 API takes records: `{"partition_id","offset","timestamp","headers","key":DATA,"value":DATA}`.
 import { isUtf8 } from "node:buffer";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import { timeText } from "../base/time-text.ts";
 import type { ChunkWriter } from "../consume/chunk-writer.ts";
-import { jsonIn } from "../consume/data-reader.ts";
+import { jsonIn } from "../json/json-reader.ts";
 import type { SchemaReader, SchemaStore } from "../schemas/schema-store.ts";
 import { v3NameOf } from "../schemas/wanted-schema.ts";
 
@@ -30,8 +29,8 @@ export class RecordJson {
 
   /** Writes the record. Returns a promise if one of its schemas has to be fetched first. */
   write(writer: ChunkWriter, cursor: RecordCursor, partition: number): Promise<void> | null {
-    const key = this.#schemaOf(cursor.buffer, cursor.keyPosition, cursor.keyLength, "key");
-    const value = this.#schemaOf(cursor.buffer, cursor.valuePosition, cursor.valueLength, "value");
+    const key = this.#decoded(cursor, "key");
+    const value = this.#decoded(cursor, "value");
     if (!(key instanceof Promise) && !(value instanceof Promise)) {
       this.#write(writer, cursor, partition, key, value);
       return null;
@@ -39,13 +38,7 @@ export class RecordJson {
     return Promise.all([key, value]).then(([first, second]) => this.#write(writer, cursor, partition, first, second));
   }
 
-  #write(
-    writer: ChunkWriter,
-    cursor: RecordCursor,
-    partition: number,
-    key: SchemaReader | null,
-    value: SchemaReader | null,
-  ): void {
+  #write(writer: ChunkWriter, cursor: RecordCursor, partition: number, key: string | null, value: string | null): void {
     writer.ascii(`{"partition_id":${partition},"offset":${cursor.offset},"timestamp":"${timeText(cursor.timestamp)}"`);
     if (cursor.headerCount > 0) {
       const headers = cursorHeaders(cursor).map((header) => ({
@@ -61,13 +54,12 @@ export class RecordJson {
     writer.ascii("}");
   }
 
-  #part(writer: ChunkWriter, buffer: Buffer, start: number, length: number, schema: SchemaReader | null): void {
+  #part(writer: ChunkWriter, buffer: Buffer, start: number, length: number, decoded: string | null): void {
     if (length < 0) return writer.ascii("null");
     const end = start + length;
     if (this.#format === "auto") {
-      const bytes = buffer.subarray(start, end);
-      const decoded = schema === null ? null : decodedBy(schema, bytes);
       if (decoded !== null) return writer.text(decoded);
+      const bytes = buffer.subarray(start, end);
       const json = jsonIn(bytes);
       if (json !== null) {
         writer.ascii('{"type":"JSON","data":');
@@ -81,15 +73,18 @@ export class RecordJson {
     writer.ascii('"}');
   }
 
-  /** If a key or value begins with the id of a schema, returns the reader for this schema. Null if there is no such id, or if the schema is not found. */
-  #schemaOf(
-    buffer: Buffer,
-    start: number,
-    length: number,
-    part: Part,
-  ): SchemaReader | null | Promise<SchemaReader | null> {
-    if (this.#format !== "auto" || length < frameBytes || buffer[start] !== 0 || !this.#schemas.isNamed) return null;
-    return this.#schemas.guessedReader(buffer.readInt32BE(start + 1), this.#topic, part);
+  /** The JSON for a key or value that has a schema. Null if it names none, or if the schema is not found. */
+  #decoded(cursor: RecordCursor, part: Part): string | null | Promise<string | null> {
+    const own = this.#format === "auto" && this.#schemas.isNamed ? cursor[part] : null;
+    if (own === null) return null;
+    const decode = (bytes: Buffer): string | null | Promise<string | null> => {
+      if (bytes.length < frameBytes || bytes[0] !== 0) return null;
+      const reader = this.#schemas.guessedReader(bytes.readInt32BE(1), this.#topic, part);
+      if (reader instanceof Promise) return reader.then((found) => found && decodedBy(found, bytes));
+      return reader && decodedBy(reader, bytes);
+    };
+    const framed = cursor.headerCount > 0 ? this.#schemas.framed(own, cursor, this.#topic, part) : own;
+    return framed instanceof Promise ? framed.then(decode, () => null) : decode(framed);
   }
 }
 

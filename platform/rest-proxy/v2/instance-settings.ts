@@ -55,7 +55,7 @@ function oneOf<const Value extends string>(fields: Fields, name: string, values:
   const found = values.find((value) => value === String(given).toLowerCase());
   if (found !== undefined) return found;
   throw refusal(
-    restCodes.invalidConsumerConfig,
+    restCodes.invalidConsumerSetting,
     `${name} is ${String(given).slice(0, 40)}; it may be ${values.join(", ")}`,
   );
 }
@@ -66,7 +66,7 @@ function numberOf(fields: Fields, name: string, least: number, most: number): nu
   const number = Number(given);
   if (Number.isInteger(number) && number >= least && number <= most) return number;
   throw refusal(
-    restCodes.invalidConsumerConfig,
+    restCodes.invalidConsumerSetting,
     `${name} is ${String(given).slice(0, 40)}; it is a number from ${least} to ${most}`,
   );
 }

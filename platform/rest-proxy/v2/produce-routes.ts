@@ -8,16 +8,16 @@ import {
   type RecordMetadata,
 } from "@blumfeld/client";
 import { answer } from "@blumfeld/service";
-import { isAuthError, restCodes, restErrorOf, unprocessable } from "../base/errors.ts";
+import { isAuthError, unprocessable } from "../base/errors.ts";
 import { numberInPath } from "../base/fields.ts";
 import { restLimits } from "../base/limits.ts";
 import { formatOfContent, v2Type } from "../base/media-types.ts";
 import { JsonReader } from "../json/json-reader.ts";
-import { offsetLines } from "../produce/offset-lines.ts";
 import { packRequest } from "../produce/packed-request.ts";
 import { resultsOf } from "../produce/record-answer.ts";
 import { v2EncoderFor } from "../produce/v2-data.ts";
-import { readV2ProduceRequest } from "../produce/v2-produce-request.ts";
+import { readV2ProduceRequest, type V2Record } from "../produce/v2-produce-request.ts";
+import { V2Results } from "../produce/v2-results.ts";
 import type { RestProxy } from "../proxy/rest-proxy.ts";
 import type { RestCall, RestRoute } from "../proxy/route.ts";
 import { recordPacker } from "../wasm/record-packer.ts";
@@ -47,45 +47,89 @@ async function produce(call: RestCall, partition: number | undefined): Promise<u
   const { headers, params, proxy, user } = call;
   const topic = params.topic_name!;
   const format = formatOfContent(headers);
+  const results = new V2Results();
   if (format === "binary") {
-    const results = await proxy.producers.use(user, (producer) =>
+    const packed = await proxy.producers.use(user, (producer) =>
       producePacked(producer, call.body as Buffer, { topic, partition, timestamp: proxy.ports.clock.wallMs() }),
     );
-    if (results !== null) return answerWith(proxy, results, null, null);
+    if (packed !== null) {
+      for (const { count, first } of packed) results.add(first, count);
+      return answerWith(proxy, results, null, null);
+    }
   }
   const reader = new JsonReader(call.body as Buffer);
   if (reader.isAtEnd()) throw unprocessable("The body is empty: records are expected");
-  const { keySchema, records, valueSchema } = readV2ProduceRequest(reader);
-  const parts = { reader, format, topic, schemas: proxy.schemas, mayWrite: proxy.mayWrite(user, topic) };
-  const keys = await v2EncoderFor(
-    "key",
-    keySchema,
-    records.some(({ key }) => key !== null),
-    parts,
-  );
-  const values = await v2EncoderFor(
-    "value",
-    valueSchema,
-    records.some(({ value }) => value !== null),
-    parts,
-  );
-  const sent = records.map((record): ProducerRecord => {
-    if (partition !== undefined && record.partition !== undefined) throw unprocessable("Unrecognized field: partition");
-    return {
+  const pause = () => new Promise<void>((resolve) => proxy.ports.timers.after(0, resolve));
+  const request = await readV2ProduceRequest(reader, pause);
+  if (partition !== undefined && request.hasPartitions) throw unprocessable("Unrecognized field: partition");
+  const isReadAgain = !Array.isArray(request.records);
+  const parts = { reader, isReadAgain, format, topic, schemas: proxy.schemas, mayWrite: proxy.mayWrite(user, topic) };
+  const keys = await v2EncoderFor("key", request.keySchema, request.hasKeys, parts);
+  const values = await v2EncoderFor("value", request.valueSchema, request.hasValues, parts);
+  const encoded = () =>
+    slicesOf(request.records, (record) => ({
       topic,
       key: record.key === null ? null : keys.encode(record.key),
       value: record.value === null ? null : values.encode(record.value),
       partition: partition ?? record.partition,
-    };
-  });
-  const results = await proxy.producers.use(user, (producer) => resultsOf(producer.send(sent), sent.length));
-  return answerWith(
-    proxy,
-    results.map((first) => ({ count: 1, first })),
-    keys.schemaId,
-    values.schemaId,
-  );
+    }));
+  const kept = await checked(encoded(), pause);
+  await proxy.producers.use(user, (producer) => send(producer, kept === null ? encoded() : [kept], results, pause));
+  return answerWith(proxy, results, keys.schemaId, values.schemaId);
 }
+
+type Encoded = ProducerRecord & { readonly key: Buffer | null; readonly value: Buffer | null };
+
+interface Slice {
+  readonly records: readonly Encoded[];
+  readonly bytes: number;
+  readonly isLast: boolean;
+}
+
+function* slicesOf(all: Iterable<V2Record>, encode: (record: V2Record) => Encoded): Generator<Slice> {
+  let records: Encoded[] = [];
+  let bytes = 0;
+  for (const record of all) {
+    if (records.length >= restLimits.sliceRecordsMax || bytes >= restLimits.sliceBytesMax) {
+      yield { records, bytes, isLast: false };
+      [records, bytes] = [[], 0];
+    }
+    const one = encode(record);
+    records.push(one);
+    bytes += (one.key?.length ?? 0) + (one.value?.length ?? 0);
+  }
+  yield { records, bytes, isLast: true };
+}
+
+/** Encodes all records, so that none is written if one is wrong. Returns them, or null if they are too many to keep. */
+async function checked(slices: Iterable<Slice>, pause: () => Promise<void>): Promise<Slice | null> {
+  let kept: readonly Encoded[] | null = [];
+  let bytes = 0;
+  for (const slice of slices) {
+    bytes += slice.bytes;
+    kept = kept?.concat(slice.records) ?? null;
+    if (bytes > restLimits.produceBodyBytesMax || (kept?.length ?? 0) > restLimits.keptRecordsMax) kept = null;
+    if (!slice.isLast) await pause();
+  }
+  return kept && { records: kept, bytes, isLast: true };
+}
+
+/** Sends one slice after the other. If the cluster cannot be reached for one, the rest get its error at once. */
+async function send(producer: Producer, slices: Iterable<Slice>, results: V2Results, pause: () => Promise<void>) {
+  let outage: KafkaError | null = null;
+  for (const { isLast, records } of slices) {
+    if (outage !== null) results.add(outage, records.length);
+    else {
+      const sent = await resultsOf(producer.send(records), records.length);
+      for (const one of sent) results.add(one, 1);
+      if (sent.every(isOutage)) outage = sent[0]!;
+    }
+    if (!isLast) await pause();
+  }
+}
+
+const isOutage = (result: RecordMetadata | KafkaError): result is KafkaError =>
+  result instanceof KafkaError && (result.retriable || result.code === "CLIENT_TIMEOUT" || isAuthError(result));
 
 /** Sends the records of a request in which only the values differ. Null if it is another request. */
 async function producePacked(
@@ -100,52 +144,21 @@ async function producePacked(
 }
 
 function answerWith(
-  { counted }: RestProxy,
-  results: readonly PackedResult[],
+  { counted, ports }: RestProxy,
+  results: V2Results,
   keySchemaId: number | null,
   valueSchemaId: number | null,
 ): unknown {
-  const offsets: Buffer[] = [];
-  let storedCount = 0;
-  let refusedCount = 0;
-  for (const { count, first } of results) {
-    if (first instanceof KafkaError) refusedCount += count;
-    else storedCount += count;
-    offsets.push(offsetsOf(first, count));
-  }
+  const { refusedCount, status, storedCount } = results;
   counted.stored.add(storedCount);
   if (refusedCount > 0) counted.refused.add(refusedCount);
-  // There is a comma after each record. The one after the last is overwritten by the end of the list.
-  const all = Buffer.concat([Buffer.from('{"offsets":['), ...offsets]);
-  const end = `],"key_schema_id":${keySchemaId},"value_schema_id":${valueSchemaId}}`;
-  const body = Buffer.concat([all.subarray(0, -1), Buffer.from(end)]);
-  return answer({ status: refusedCount === 0 ? 200 : statusOf(results), headers: { "content-type": v2Type }, body });
-}
-
-/**
- * The HTTP status of a response that reports refused records. It is an error only if a record was refused because of the login or a missing permission. All
- * other errors are only in the response's body.
- */
-function statusOf(results: readonly PackedResult[]): number {
-  for (const { first } of results)
-    if (first instanceof KafkaError && isAuthError(first)) return restErrorOf(first).status;
-  return 200;
-}
-
-/** What the answer says about `count` records whose offsets follow each other, each followed by a comma. */
-function offsetsOf(first: RecordMetadata | KafkaError, count: number): Buffer {
-  if (!(first instanceof KafkaError))
-    return offsetLines(
-      `{"partition":${first.partition},"offset":`,
-      first.offset,
-      ',"error_code":null,"error":null},',
-      count,
-    );
-  const code = isAuthError(first)
-    ? restErrorOf(first).code
-    : first.retriable
-      ? restCodes.kafkaRetriable
-      : restCodes.kafka;
-  const refused = { partition: null, offset: null, error_code: code, error: first.message };
-  return Buffer.from(`${JSON.stringify(refused)},`.repeat(count));
+  const pieces = results.pieces(keySchemaId, valueSchemaId);
+  const streamed = async function* () {
+    for (const piece of pieces) {
+      yield piece;
+      await new Promise<void>((resolve) => ports.timers.after(0, resolve));
+    }
+  };
+  const body = storedCount + refusedCount > restLimits.keptRecordsMax ? streamed() : Buffer.concat([...pieces]);
+  return answer({ status, headers: { "content-type": v2Type }, body });
 }

@@ -119,18 +119,17 @@ async function batch(call: RestCall): Promise<unknown> {
 function readEntries(reader: JsonReader): readonly RecordRequest[] {
   const { batchEntriesMax, batchIdLengthMax } = restLimits;
   const entries: RecordRequest[] = [];
+  let count = 0;
   if (reader.isAtEnd()) throw refusal(restCodes.invalidPayload, "The body is empty: entries are expected");
   reader.members((name) => {
     if (name !== "entries") throw unknownField(name);
     entries.length = 0;
-    reader.items(() => entries.push(readRecordRequest(reader)));
+    count = 0;
+    reader.items(() => (++count > batchEntriesMax ? reader.skip() : entries.push(readRecordRequest(reader))));
   });
   if (!reader.isAtEnd()) reader.fail("text follows the end of the JSON");
-  if (entries.length === 0 || entries.length > batchEntriesMax)
-    throw refusal(
-      restCodes.invalidBatch,
-      `A batch has 1 to ${batchEntriesMax} entries, and this one has ${entries.length}`,
-    );
+  if (count === 0 || count > batchEntriesMax)
+    throw refusal(restCodes.invalidBatch, `A batch has 1 to ${batchEntriesMax} entries, and this one has ${count}`);
   const ids = new Set<string>();
   for (const { id } of entries) {
     if (id === null || id === "" || id.length > batchIdLengthMax)

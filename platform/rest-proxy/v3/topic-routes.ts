@@ -1,5 +1,6 @@
 // The routes of the v3 API for topics.
 import type { NewTopic, TopicDescription } from "@blumfeld/client";
+import { topicNameProblem } from "@blumfeld/core/model";
 import { answer } from "@blumfeld/service";
 import { refusal, restCodes, unprocessable } from "../base/errors.ts";
 import {
@@ -91,6 +92,7 @@ async function create(call: RestCall): Promise<unknown> {
     "configs",
     "validate_only",
   ];
+  if (call.body === undefined) throw refusal(restCodes.invalidPayload, "The body is empty: topic_name is expected");
   const fields = fieldsOf(call.body, known);
   const topic = newTopic(fields);
   const validateOnly = flagOf(fields, "validate_only");
@@ -105,6 +107,8 @@ async function create(call: RestCall): Promise<unknown> {
 
 function newTopic(fields: Fields): NewTopic {
   const name = requiredText(fields, "topic_name");
+  const problem = topicNameProblem(name);
+  if (problem !== null) throw refusal(restCodes.invalidPayload, problem);
   const partitions = integerOf(fields, "partitions_count", 1) ?? undefined;
   const replicationFactor = integerOf(fields, "replication_factor", 1) ?? undefined;
   const assignments = listOf(fields, "replicas_assignments", ["partition_id", "broker_ids"]);

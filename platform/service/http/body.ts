@@ -16,6 +16,9 @@ export const bodyMsMax = 60_000;
 /** How deeply JSON may be nested. */
 export const jsonDepthMax = 1_000;
 
+/** How many objects and arrays JSON may have. Each takes some twenty times the memory of its shortest text. */
+const jsonObjectCountMax = 1_000_000;
+
 export class BodyReader {
   private readonly timers: Timers;
   private readonly memory: BodyMemory;
@@ -106,8 +109,7 @@ function tooLarge(bytesMax: number): HttpError {
 /** Parses a body. Returns undefined for an empty one. Throws an HttpError if it is not valid JSON or is nested too deeply. */
 export function parseJson(bytes: Buffer): unknown {
   if (bytes.length === 0) return undefined;
-  if (bytes.length > 2 * jsonDepthMax && depthOf(bytes) > jsonDepthMax)
-    throw new HttpError(400, `The JSON nests deeper than ${jsonDepthMax} levels`);
+  if (bytes.length > 2 * jsonDepthMax) checkShape(bytes);
   try {
     return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
   } catch (error) {
@@ -119,10 +121,10 @@ const [quote, backslash, openBrace, openBracket, closeBrace, closeBracket] = [..
   letter.charCodeAt(0),
 );
 
-/** Returns how deeply the objects and lists in this JSON text are nested. */
-function depthOf(bytes: Buffer): number {
+/** Refuses JSON whose objects and arrays are nested too deeply, or are too many. */
+function checkShape(bytes: Buffer): void {
   let depth = 0;
-  let deepest = 0;
+  let count = 0;
   let isText = false;
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at];
@@ -131,9 +133,9 @@ function depthOf(bytes: Buffer): number {
       else if (byte === quote) isText = false;
     } else if (byte === quote) isText = true;
     else if (byte === openBrace || byte === openBracket) {
-      depth += 1;
-      if (depth > deepest) deepest = depth;
+      if (++depth > jsonDepthMax) throw new HttpError(400, `The JSON nests deeper than ${jsonDepthMax} levels`);
+      if (++count > jsonObjectCountMax)
+        throw new HttpError(413, `The JSON has more than ${jsonObjectCountMax} objects and arrays`);
     } else if (byte === closeBrace || byte === closeBracket) depth -= 1;
   }
-  return deepest;
 }

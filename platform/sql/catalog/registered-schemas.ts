@@ -3,6 +3,7 @@ import { DataError, type Schema } from "@blumfeld/connect";
 import { registeredData } from "@blumfeld/connect/registered-data";
 import { RegistryCallError, RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
 import { readIndexes } from "@blumfeld/registry/framing";
+import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import { type AvroSchema, avroFormat, type ProtobufSchema, protobufFormat } from "@blumfeld/schemas";
 import { SqlError } from "../errors.ts";
 import { columnsOfAvro } from "../formats/avro/columns-of.ts";
@@ -37,11 +38,20 @@ export class RegisteredSchemas {
   readonly #isNamed: boolean;
   readonly #url: string;
   readonly #client: RegistryClient;
+  readonly #headerIds: HeaderIds;
 
   constructor(connection: RegistryConnection | null) {
     this.#isNamed = connection !== null;
     this.#url = String(connection?.url ?? urlDefault);
     this.#client = new RegistryClient(connection ?? { url: urlDefault, retryCount: 0 });
+    this.#headerIds = new HeaderIds(this.#client);
+  }
+
+  /** If a header names the schema of a key or value, returns the bytes with its id in front. Else as they are. */
+  async framed(bytes: Buffer, headers: Parameters<typeof schemaHeader>[0], topic: string, part: "key" | "value") {
+    const header = schemaHeader(headers, part);
+    if (header === null) return bytes;
+    return (await this.#found(async () => this.#headerIds.framed(header, bytes, `${topic}-${part}`))) ?? bytes;
   }
 
   /** `values`: the newest records' values, in which the schema's id is looked for. Null: the records have no registered schema. */
@@ -117,7 +127,7 @@ export class RegisteredSchemas {
    * Asks the registry for a schema. Returns null if there is none. If the user has named no registry, also returns null if the call to the default registry
    * fails, because the topic may not use a registry at all.
    */
-  async #found(ask: () => Promise<FoundSchema>): Promise<FoundSchema | null> {
+  async #found<Found>(ask: () => Promise<Found>): Promise<Found | null> {
     try {
       return await ask();
     } catch (error) {

@@ -55,7 +55,7 @@ export class TopicTables {
     if (!(await this.names()).includes(topic)) return null;
     const { options } = consumerOptionsFromProperties(this.#properties);
     await using consumer = new Consumer({ ...options, autoCommit: false });
-    const { keys, values } = await sampled(consumer, topic);
+    const { keys, values } = await sampled(consumer, topic, this.#schemas);
     const format = (await this.#schemas.formatOf(topic, values, keys)) ?? plainFormat(values);
     const { rows } = format;
     return { records: this.#table(topic, format, []), rows: rows ? this.#table(topic, rows, rows.key) : null };
@@ -98,7 +98,11 @@ function plainFormat(values: readonly Buffer[]): TopicFormat {
 }
 
 /** The values of a topic's newest records, and the keys of those that have both. */
-async function sampled(consumer: Consumer, topic: string): Promise<{ keys: Buffer[]; values: Buffer[] }> {
+async function sampled(
+  consumer: Consumer,
+  topic: string,
+  schemas: RegisteredSchemas,
+): Promise<{ keys: Buffer[]; values: Buffer[] }> {
   const keys: Buffer[] = [];
   const values: Buffer[] = [];
   const partitions = (await consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition }));
@@ -118,10 +122,10 @@ async function sampled(consumer: Consumer, topic: string): Promise<{ keys: Buffe
     signal,
     until: read.map(({ offset, partition }) => ({ topic, partition, offset })),
   })) {
-    for (const { key, value } of batch) {
+    for (const { headers, key, value } of batch) {
       if (value === null) continue;
-      values.push(Buffer.from(value as Uint8Array));
-      if (key !== null) keys.push(Buffer.from(key as Uint8Array));
+      values.push(await schemas.framed(Buffer.from(value as Uint8Array), headers, topic, "value"));
+      if (key !== null) keys.push(await schemas.framed(Buffer.from(key as Uint8Array), headers, topic, "key"));
     }
   }
   return { keys, values };

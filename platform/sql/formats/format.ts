@@ -1,6 +1,7 @@
 // What a format such as `json` offers. A table names it in the option `format`, `key.format` or `value.format`. A format turns the bytes of Kafka records into
 // rows, and rows into bytes.
 import type { RowKind } from "@blumfeld/flow/rows";
+import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { SqlType } from "../types/type.ts";
 import type { Row } from "../values/value.ts";
 
@@ -41,6 +42,8 @@ export interface RowReader {
   read(bytes: Buffer | null, take: RowTaker): void;
   /** Fetches what `read` will need for these bytes, such as a schema from the Schema Registry. Null: everything is there. */
   prepare?(bytes: Buffer): Promise<void> | null;
+  /** The Schema Registry of a format whose records name their schema. They may name it in a header too. */
+  readonly registry?: RegistryConnection;
   /** Reads the key of a record without a value as a delete. Used only if the table has `appliedKey`. */
   readonly tombstones?: RowReader;
 }

@@ -1,7 +1,9 @@
 // Turns Kafka records into rows with the columns that a query reads.
 import type { MessageBatch } from "@blumfeld/client";
-import type { RecordCursor } from "@blumfeld/core/model";
+import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import { asTombstone, type RowInput, type RowKind, rowKinds } from "@blumfeld/flow/rows";
+import { RegistryClient } from "@blumfeld/registry/client";
+import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import type { Format, RowReader } from "../../formats/format.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost } from "../connector.ts";
@@ -29,6 +31,9 @@ export class RecordReader implements BatchReader {
   readonly #tombstones: RowReader | null;
   /** Whether the query reads only columns of the record's value. Then the rows of the value's reader are passed on as they are. */
   readonly #isPlain: boolean;
+  readonly #topic: string;
+  /** For the keys and for the values. Null if their format has no Schema Registry. */
+  readonly #headerIds: Readonly<Record<"key" | "value", HeaderIds | null>>;
 
   constructor(
     table: ConnectedTable,
@@ -67,20 +72,45 @@ export class RecordReader implements BatchReader {
     const hasKeyInValue = table.primaryKey.every((column) => places.inValue[column]! >= 0);
     this.#tombstones = (table.applied && hasKeyInValue && this.#value.tombstones) || null;
     this.#isPlain = !options.isUpsert && this.#parts.every(({ from }) => from === "value");
+    this.#topic = rest.topic ?? "";
+    const idsOf = (reader: RowReader | null) =>
+      reader?.registry ? new HeaderIds(new RegistryClient(reader.registry)) : null;
+    const hasOwnKey = this.#key?.registry !== undefined || this.#tombstones === null;
+    this.#headerIds = { key: idsOf(hasOwnKey ? this.#key : this.#value), value: idsOf(this.#value) };
+  }
+
+  /** A record's key or value, with its schema's id in front if a header has that. A promise only before `prepare`. */
+  #bytes(cursor: RecordCursor, part: "key" | "value"): Buffer | null | Promise<Buffer> {
+    const bytes = part === "key" ? cursor.key : cursor.value;
+    if (cursor.headerCount === 0 || bytes === null) return bytes;
+    const ids = this.#headerIds[part];
+    const header = ids && schemaHeader(cursorHeaders(cursor), part);
+    return header === null ? bytes : ids!.framed(header, bytes, `${this.#topic}-${part}`);
+  }
+
+  #prepared(cursor: RecordCursor, part: "key" | "value"): Buffer | null {
+    const bytes = this.#bytes(cursor, part);
+    if (!(bytes instanceof Promise)) return bytes;
+    bytes.catch(() => {});
+    throw new Error("the headers of one batch name too many different schemas");
   }
 
   /** Fetches what the formats need to decode the records before the offset `until`, such as schemas. Null: nothing is missing. */
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null {
     if (this.#value.prepare === undefined && this.#key?.prepare === undefined) return null;
     const waits: Promise<void>[] = [];
+    const prepare = (reader: RowReader | null, bytes: Buffer | null | Promise<Buffer>): void => {
+      const wait =
+        bytes instanceof Promise
+          ? bytes.then((framed) => reader?.prepare?.(framed) ?? undefined)
+          : bytes && reader?.prepare?.(bytes);
+      if (wait) waits.push(wait);
+    };
     const cursor = batch.cursor();
     while (cursor.next() && cursor.offset < until) {
-      const { key, value } = cursor;
-      const forKey = key === null ? null : (this.#key?.prepare?.(key) ?? null);
-      const forValue =
-        (value === null ? key && this.#tombstones?.prepare?.(key) : this.#value.prepare?.(value)) ?? null;
-      if (forKey !== null) waits.push(forKey);
-      if (forValue !== null) waits.push(forValue);
+      if (this.#key !== null) prepare(this.#key, this.#bytes(cursor, "key"));
+      if (cursor.valueLength >= 0) prepare(this.#value, this.#bytes(cursor, "value"));
+      else if (this.#tombstones !== null) prepare(this.#tombstones, this.#bytes(cursor, "key"));
     }
     return waits.length === 0 ? null : Promise.all(waits);
   }
@@ -97,9 +127,9 @@ export class RecordReader implements BatchReader {
       if (offset >= until) break;
       try {
         if (this.#isPlain) {
-          const { value } = cursor;
+          const value = this.#prepared(cursor, "value");
           if (value !== null) this.#value.read(value, take);
-          else this.#tombstones?.read(cursor.key, take);
+          else this.#tombstones?.read(this.#prepared(cursor, "key"), take);
         } else this.#readParts(cursor, place, take);
       } catch (error) {
         throw new Error(`${topic}-${partition}, offset ${offset}: ${(error as Error).message}`, { cause: error });
@@ -111,13 +141,15 @@ export class RecordReader implements BatchReader {
   #readParts(cursor: RecordCursor, place: Place, take: (kind: RowKind, row: Row) => void): void {
     let key: Row = [];
     if (this.#key !== null && cursor.key !== null)
-      this.#key.read(cursor.key, (_kind, row) => {
+      this.#key.read(this.#prepared(cursor, "key"), (_kind, row) => {
         key = row;
       });
-    const { value } = cursor;
+    const value = this.#prepared(cursor, "value");
     if (value === null) {
       if (this.#isUpsert) take(rowKinds.delete, this.#row(cursor, place, key, []));
-      this.#tombstones?.read(cursor.key, (kind, row) => take(kind, asTombstone(this.#row(cursor, place, key, row))));
+      this.#tombstones?.read(this.#prepared(cursor, "key"), (kind, row) =>
+        take(kind, asTombstone(this.#row(cursor, place, key, row))),
+      );
       return;
     }
     this.#value.read(value, (kind, row) =>

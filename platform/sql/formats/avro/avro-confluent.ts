@@ -29,6 +29,7 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
     const context = contextOf(table);
     const toRow = rowFromStored(columns, table);
     const reader: RowReader = {
+      registry: connection,
       prepare: (bytes) => serde.prepareRead!(bytes, context, noHeaders),
       read(bytes, take) {
         if (bytes === null) return;

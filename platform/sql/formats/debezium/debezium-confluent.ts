@@ -48,6 +48,7 @@ type Read = (struct: unknown, take: RowTaker) => void;
 
 /** Reads Debezium's messages, and the keys of their tombstones. */
 export class MessageReader implements RowReader {
+  readonly registry: RegistryConnection;
   readonly #table: FormatTable;
   readonly #columns: readonly Field[];
   readonly #options: MessageOptions;
@@ -59,6 +60,7 @@ export class MessageReader implements RowReader {
   readonly #keyReads = new WeakMap<Schema, Read>();
 
   constructor(table: FormatTable, wanted: readonly number[], options: MessageOptions) {
+    this.registry = options.connection;
     this.#table = table;
     this.#columns = wanted.map((place) => table.columns[place]!);
     this.#options = options;

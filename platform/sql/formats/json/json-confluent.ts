@@ -43,6 +43,7 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
     const { connection, more, subject } = optionsOf(table, session);
     const rows = jsonRowReader(table, wanted, more.read, name);
     return {
+      registry: connection,
       prepare: ruleCheck(connection, subject),
       read(bytes, take) {
         if (bytes !== null) rows.read(payloadOf(bytes), take);

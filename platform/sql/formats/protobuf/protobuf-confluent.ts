@@ -35,6 +35,7 @@ export const protobufConfluent = (session: SessionRegistry): Format => ({
     const serde = protobuf<Row>({ registry }, (messageType) => rowFromMessage(columns, table, messageType));
     const context = contextOf(table);
     return {
+      registry,
       prepare: (bytes) => serde.prepareRead!(bytes, context, noHeaders),
       read(bytes, take) {
         if (bytes === null) return;

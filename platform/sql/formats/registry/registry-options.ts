@@ -64,7 +64,7 @@ function connectionOf(
   return isOfSession ? { ...session, ...own, url: session.url } : { ...own, url: url! };
 }
 
-/** Record headers that are always empty: the schema's id is looked for in the bytes before the payload, not in a header. */
+/** Record headers that are always empty: the Kafka source has put an id from a header before the payload. */
 export const noHeaders = { header: () => undefined };
 
 export const contextOf = ({ isKey, topic }: FormatTable): SerdeContext => ({
