@@ -1,8 +1,8 @@
 // `blum schema`: shows, checks and registers the schemas of a schema registry, writes them to files, and generates TypeScript from them.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { RegistryCallError } from "@blumfeld/registry/client";
-import { type Incompatibility, SchemaError } from "@blumfeld/schemas";
+import { type NewSchema, RegistryCallError, type SchemaVersion } from "@blumfeld/registry/client";
+import { type Incompatibility, SchemaError, schemaFormats } from "@blumfeld/schemas";
 import { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
@@ -11,6 +11,7 @@ import { type RegistryFlags, registryOf, withRegistry } from "../schema/registry
 import { type CheckedSchema, checkSchema, differencesOf, parsed } from "../schema/schema-check.ts";
 import { readable, readSchemaFiles, type SchemaFile, writeSchemaFile } from "../schema/schema-file.ts";
 import { typeScriptOf } from "../schema/schema-types.ts";
+import { type LinkedFile, withUsedFiles } from "../schema/used-files.ts";
 
 const examples = `
 Examples:
@@ -22,7 +23,8 @@ Examples:
   blum schema generate schemas --out src/schemas
                                                TypeScript types and typed topics; without files, from the registry
 
-A file is named after its subject. It ends with .avsc (Avro), .json (JSON Schema) or .proto (Protobuf).`;
+A file is named after its subject. It ends with .avsc (Avro), .json (JSON Schema) or .proto (Protobuf).
+A folder includes the folders below it. Files that a schema uses are found, and registered before it.`;
 
 interface SchemaFlags extends RegistryFlags {
   readonly json?: boolean;
@@ -121,26 +123,48 @@ async function show(io: CliIo, subject: string, version = "latest", flags: Schem
 async function register(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
   const registry = registryOf(io, flags);
   const registered: { readonly subject: string; readonly id: number }[] = [];
-  for (const file of readSchemaFiles(paths, flags.subject))
-    registered.push({ subject: file.subject, id: (await registry.register(file.subject, file)).id });
+  const files = await withUsedFiles(readSchemaFiles(paths, flags.subject), registry);
+  const versions = new Map<LinkedFile, number | null>();
+  for (const file of files) {
+    const schema = withVersions(file, versions)!;
+    const { id } = await telling(file, () => registry.register(file.subject, schema));
+    registered.push({ subject: file.subject, id });
+    if (files.some(({ uses }) => uses.some((use) => use.file === file)))
+      versions.set(file, ((await registry.lookUp(file.subject, schema)) as SchemaVersion).version);
+  }
   report(io, flags, registered, () => registered.map(({ id, subject }) => `${subject}: id ${id}\n`).join(""));
+}
+
+/** The file's schema with references to the files that it uses. Null if one of these has no version in the registry. */
+function withVersions(file: LinkedFile, versions: ReadonlyMap<LinkedFile, number | null>): NewSchema | null {
+  const found = file.uses.map(({ file: used, name }) => ({
+    name,
+    subject: used.subject,
+    version: versions.get(used) ?? 0,
+  }));
+  if (found.some(({ version }) => version === 0)) return null;
+  return { type: file.type, text: file.text, references: [...file.references, ...found] };
 }
 
 async function check(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
   const registry = registryOf(io, flags);
   const checked: CheckedSchema[] = [];
-  for (const file of readSchemaFiles(paths, flags.subject))
-    checked.push(await telling(file, () => checkSchema(registry, file.subject, file)));
-  report(io, flags, checked, () =>
-    checked
-      .map(({ differences, level, refusedBy, subject }) =>
-        refusedBy === null
-          ? `${subject}: compatible (${level})\n`
-          : `${subject}: not compatible with version ${refusedBy} (${level})\n${differencesText(differences)}`,
-      )
-      .join(""),
-  );
-  if (checked.some(({ refusedBy }) => refusedBy !== null)) process.exitCode = exitCode.failed;
+  const versions = new Map<LinkedFile, number | null>();
+  for (const file of await withUsedFiles(readSchemaFiles(paths, flags.subject), registry)) {
+    const schema = withVersions(file, versions);
+    const unregistered = schema === null ? await file.resolved() : null;
+    checked.push(await telling(file, () => checkSchema(registry, file.subject, schema ?? file, unregistered)));
+    versions.set(file, checked.at(-1)!.version);
+  }
+  report(io, flags, checked, () => checked.map(verdictText).join(""));
+  if (checked.some(({ differences }) => differences.length > 0)) process.exitCode = exitCode.failed;
+}
+
+function verdictText({ differences, level, refusedBy, subject, warnings }: CheckedSchema): string {
+  if (differences.length === 0)
+    return `${subject}: compatible (${level})\n${warnings.map((warning) => `  warning: ${warning}\n`).join("")}`;
+  const verdict = refusedBy === null ? "would be refused" : `not compatible with version ${refusedBy} (${level})`;
+  return `${subject}: ${verdict}\n${differencesText(differences)}`;
 }
 
 const differencesText = (differences: readonly Incompatibility[]): string =>
@@ -153,6 +177,8 @@ async function telling<Result>({ path }: SchemaFile, act: () => Promise<Result>)
   try {
     return await act();
   } catch (error) {
+    if (error instanceof RegistryCallError && error.status === 422)
+      throw new CliFailure(`${path}: ${error.message}`, error.nextStep);
     if (!(error instanceof SchemaError)) throw error;
     throw new CliFailure(`${path}${error.path === "" ? "" : ` at ${error.path}`}: ${error.message}`);
   }
@@ -188,8 +214,10 @@ async function generate(io: CliIo, paths: readonly string[], flags: SchemaFlags)
   const registry = registryOf(io, flags);
   const schemas = [];
   if (paths.length > 0)
-    for (const file of readSchemaFiles(paths))
-      schemas.push({ subject: file.subject, schema: await telling(file, () => parsed(registry, file, true)) });
+    for (const file of await withUsedFiles(readSchemaFiles(paths), registry)) {
+      const parse = async () => schemaFormats[file.type].parse(file.text, await file.resolved());
+      schemas.push({ subject: file.subject, schema: await telling(file, parse) });
+    }
   else
     for (const subject of await registry.subjects())
       schemas.push({ subject, schema: await parsed(registry, await registry.version(subject, "latest")) });

@@ -1,7 +1,13 @@
-// Compares a schema with the registered versions of its subject, as the registry does before it registers a schema. Says for each incompatible difference what
-// would be compatible.
-import type { NewSchema, RegistryClient } from "@blumfeld/registry/client";
-import { type Incompatibility, type Schema, type SchemaType, schemaFormats } from "@blumfeld/schemas";
+// Says whether the registry would take a schema, without registering it. The verdict is the registry's. A comparison
+// here adds what would be compatible, and decides alone only if the registry cannot be asked about the schema.
+import { type NewSchema, RegistryCallError, type RegistryClient, type SchemaVersion } from "@blumfeld/registry/client";
+import {
+  type Incompatibility,
+  type ResolvedReference,
+  type Schema,
+  type SchemaType,
+  schemaFormats,
+} from "@blumfeld/schemas";
 
 /** Parses a schema. Gets the schemas that it refers to from the registry. Throws a `SchemaError` if the text is not a schema. */
 export async function parsed(registry: RegistryClient, schema: NewSchema, isNew = false): Promise<Schema> {
@@ -11,26 +17,90 @@ export async function parsed(registry: RegistryClient, schema: NewSchema, isNew 
 export interface CheckedSchema {
   readonly subject: string;
   readonly level: string;
-  /** The newest registered version that is incompatible with the schema. Null if the schema is compatible. */
+  /** The version that has this schema already. Null if it would be a new one. */
+  readonly version: number | null;
+  /** The newest registered version that is incompatible with the schema. Null if there is none. */
   readonly refusedBy: number | null;
+  /** Why the registry would refuse the schema. Empty if it would take it. */
   readonly differences: readonly Incompatibility[];
+  /** Changes that the registry takes although they may change what values mean. */
+  readonly warnings: readonly string[];
 }
 
-export async function checkSchema(registry: RegistryClient, subject: string, file: NewSchema): Promise<CheckedSchema> {
-  const schema = await parsed(registry, file, true);
+/** `unregistered`: everything that the schema uses, if the registry does not have all of that yet. */
+export async function checkSchema(
+  registry: RegistryClient,
+  subject: string,
+  file: NewSchema,
+  unregistered: readonly ResolvedReference[] | null = null,
+): Promise<CheckedSchema> {
   const { level, policy } = await registry.compatibility(subject);
-  const versions = [...(await registry.versions(subject))].sort((a, b) => b - a);
-  const compared = level === "NONE" ? [] : level.endsWith("_TRANSITIVE") ? versions : versions.slice(0, 1);
-  for (const version of compared) {
-    const old = await registry.version(subject, version);
-    const differences =
-      old.type === schema.type
-        ? differencesOf(await parsed(registry, old), schema, level, policy)
-        : [otherType(old.type)];
-    if (differences.length > 0) return { subject, level, refusedBy: version, differences };
+  const taken: CheckedSchema = { subject, level, version: null, refusedBy: null, differences: [], warnings: [] };
+  const known = unregistered === null ? await unless([404, 422], registry.lookUp(subject, file)) : null;
+  const version = (known as SchemaVersion | null)?.version ?? null;
+  const mode = (await unless([403, 404], registry.mode(subject))) ?? "READWRITE";
+  if (mode !== "READWRITE")
+    return {
+      ...taken,
+      version,
+      differences: [refusal("MODE", `The subject has the mode ${mode}.`, "set its mode to READWRITE")],
+    };
+  if (known !== null) return { ...taken, version };
+
+  const reasons = unregistered === null ? await reasonsOf(registry, subject, file) : null;
+  const references = unregistered ?? (await registry.resolve(file.references));
+  const isTaken = reasons?.length === 0;
+  const schema = schemaFormats[file.type].parse(file.text, references, { isNew: !isTaken });
+  // With a compatibility group, the registry compares with another version than the newest.
+  const named = Number(reasons?.join().match(/\{oldSchemaVersion: (\d+)\}/)?.[1] ?? 0);
+  const versions = named > 0 ? [named] : [...(await registry.versions(subject))].sort((a, b) => b - a);
+  const warnings = new Set<string>();
+  for (const number of level.endsWith("_TRANSITIVE") ? versions : versions.slice(0, 1)) {
+    const stored = await registry.version(subject, number);
+    const old = stored.type === schema.type ? await parsed(registry, stored) : null;
+    const isCompared = !isTaken && level !== "NONE";
+    const differences = !isCompared
+      ? []
+      : old === null
+        ? [otherType(stored.type)]
+        : differencesOf(old, schema, level, policy);
+    if (differences.length > 0) return { ...taken, refusedBy: number, differences };
+    for (const warning of (old && schema.warningsAbout?.(old)) ?? []) warnings.add(warning);
   }
-  return { subject, level, refusedBy: null, differences: [] };
+  const differences = (reasons ?? []).slice(0, 1).map((reason) => refusal("REFUSED", reason, "change the schema"));
+  return { ...taken, differences, warnings: [...warnings] };
 }
+
+/** Null: the registry is too old to be asked, or does not know the subject. */
+async function reasonsOf(
+  registry: RegistryClient,
+  subject: string,
+  file: NewSchema,
+): Promise<readonly string[] | null> {
+  try {
+    return await unless([404, 405], registry.incompatibilities(subject, file));
+  } catch (error) {
+    if (error instanceof RegistryCallError && error.status === 422) return [error.message];
+    throw error;
+  }
+}
+
+/** Null if the registry responds with one of these HTTP statuses. */
+async function unless<Result>(statuses: readonly number[], answer: Promise<Result>): Promise<Result | null> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof RegistryCallError && statuses.includes(error.status)) return null;
+    throw error;
+  }
+}
+
+const refusal = (errorType: string, description: string, remedy: string): Incompatibility => ({
+  errorType,
+  path: "",
+  description,
+  remedy,
+});
 
 export function differencesOf(
   old: Schema,

@@ -1,7 +1,8 @@
 // Schemas in files, as `blum schema pull` writes them. A file has the name of its subject, and its extension tells the schema's type. If a schema refers to
 // others in the registry, these references are in a file beside it: `orders-value.references.json`.
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, extname, join } from "node:path";
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, extname, join, relative, sep } from "node:path";
+import { unescape as unescaped } from "node:querystring";
 import { textOf } from "@blumfeld/core/base";
 import type { NewSchema, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaReference, SchemaType } from "@blumfeld/schemas";
@@ -17,18 +18,14 @@ const endingOf: Readonly<Record<SchemaType, string>> = { AVRO: ".avsc", JSON: ".
 const referencesEnding = ".references.json";
 
 /**
- * Reads the given files, and all schema files in the given folders. A file's name is the subject of its schema. If there is only one file, `subject` can name
- * another subject.
+ * Reads the given files, and all schema files in and below the given folders. A file's name is the subject of its schema. If there is only one file, `subject` can name
+ * another subject. Files of the same name in folders below get their path as the subject, such as `v1/types`.
  */
 export function readSchemaFiles(paths: readonly string[], subject?: string): readonly SchemaFile[] {
-  const files = paths.flatMap((path) =>
-    statSync(path).isDirectory()
-      ? readdirSync(path)
-          .filter((name) => extname(name) in endings && !name.endsWith(referencesEnding))
-          .sort()
-          .map((name) => join(path, name))
-      : [path],
+  const found = paths.flatMap((root) =>
+    statSync(root).isDirectory() ? schemaPathsIn(root).map((path) => ({ root, path })) : [{ root, path: root }],
   );
+  const files = found.map(({ path }) => path);
   if (files.length === 0)
     throw new CliFailure(`no schema in ${paths.join(", ")}`, "schemas end with .avsc, .json or .proto");
   if (subject !== undefined && files.length > 1)
@@ -36,18 +33,56 @@ export function readSchemaFiles(paths: readonly string[], subject?: string): rea
       `--subject names one subject, but there are ${files.length} files`,
       "call the command for each",
     );
-  return files.map((path) => readSchemaFile(path, subject));
+  const read = files.map((path) => readSchemaFile(path, subject));
+  return read.map((file, index) => {
+    const below = relative(found[index]!.root, file.path).split(sep);
+    const other = read.find((one) => one.subject === file.subject && one.path !== file.path);
+    if (other === undefined || below.length === 1) return file;
+    if (!/-(key|value)$/.test(file.subject))
+      return { ...file, subject: [...below.slice(0, -1), file.subject].join("/") };
+    throw new CliFailure(`${other.path} and ${file.path} are both for the subject ${file.subject}`, "name only one");
+  });
 }
 
-function readSchemaFile(path: string, subject?: string): SchemaFile {
-  const type = endings[extname(path)];
+/** The schema files in a folder and in the folders below it, except for hidden folders and `node_modules`. */
+export function schemaPathsIn(folder: string, above: readonly string[] = []): readonly string[] {
+  const real = realpathSync(folder);
+  if (above.includes(real)) return [];
+  return readdirSync(folder)
+    .sort()
+    .flatMap((name) => {
+      const path = join(folder, name);
+      if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
+        return name.startsWith(".") || name === "node_modules" ? [] : schemaPathsIn(path, [...above, real]);
+      // macOS leaves a file `._NAME` beside each file that it copies to another kind of disk.
+      return typeOf(name) === undefined || name.endsWith(referencesEnding) || name.startsWith("._") ? [] : [path];
+    });
+}
+
+const typeOf = (path: string): SchemaType | undefined => endings[extname(path).toLowerCase()];
+
+export function readSchemaFile(path: string, subject?: string): SchemaFile {
+  const type = typeOf(path);
   if (type === undefined) throw new CliFailure(`${path} is no schema`, "schemas end with .avsc, .json or .proto");
   const name = basename(path, extname(path));
   const referencesPath = join(dirname(path), `${name}${referencesEnding}`);
-  const references = existsSync(referencesPath)
-    ? (JSON.parse(textOf(readFileSync(referencesPath))) as readonly SchemaReference[])
-    : [];
-  return { path, subject: subject ?? decodeURIComponent(name), type, text: textOf(readFileSync(path)), references };
+  const references = existsSync(referencesPath) ? readReferences(referencesPath) : [];
+  return { path, subject: subject ?? unescaped(name), type, text: textOf(readFileSync(path)), references };
+}
+
+function readReferences(path: string): readonly SchemaReference[] {
+  const wrong = (reason: string) =>
+    new CliFailure(`${path} ${reason}`, 'write [{"name":"money.proto","subject":"money","version":1}]');
+  let list: unknown;
+  try {
+    list = JSON.parse(textOf(readFileSync(path)));
+  } catch (error) {
+    throw error instanceof SyntaxError ? wrong(`is not JSON: ${error.message}`) : error;
+  }
+  const isReference = (one?: Partial<SchemaReference>): boolean =>
+    typeof one?.name === "string" && typeof one.subject === "string" && Number.isInteger(one.version);
+  if (!Array.isArray(list) || !list.every(isReference)) throw wrong("is not a list of references");
+  return list;
 }
 
 /** Writes a schema, and its references if it has any, to files in `folder`. Returns the path of the schema's file. */

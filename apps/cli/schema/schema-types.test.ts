@@ -1,7 +1,7 @@
 // Generates TypeScript for subjects that differ only in characters that names in TypeScript or in file systems cannot contain. Each subject must still get a
 // module and a topic of its own.
 import { readFileSync } from "node:fs";
-import { avroFormat } from "@blumfeld/schemas";
+import { avroFormat, schemaFormats } from "@blumfeld/schemas";
 import ts from "typescript";
 import { expect, test } from "vitest";
 import { typeScriptOf } from "./schema-types.ts";
@@ -20,6 +20,24 @@ test("no two subjects share a module or a topic", () => {
   ]);
   const constants = [...files.at(-1)!.text.matchAll(/export const (\w+)/g)].map(([, name]) => name);
   expect(constants).toEqual(["aBTopic", "aBTopic2", "aBTopic3", "aBTopic4"]);
+});
+
+const placed = '{"type":"record","name":"Placed","fields":[]}';
+
+test.each([
+  ["AVRO", `["null",${placed}]`, "{ Value as Value0 }"],
+  ["AVRO", `{"type":"array","items":${placed}}`, "{ Value as Value0 }"],
+  ["AVRO", `{"type":"map","values":{"type":"enum","name":"E","symbols":["A"]}}`, "{ Value as Value0 }"],
+  ["JSON", '{"type":"array","items":{"$ref":"#/$defs/a"},"$defs":{"a":{"type":"object"}}}', "{ Value as Value0 }"],
+  [
+    "PROTOBUF",
+    'syntax = "proto3"; import "google/protobuf/struct.proto"; message M { google.protobuf.Struct s = 1; }',
+    "{ M as Value0 }",
+  ],
+  ["PROTOBUF", 'syntax = "proto3"; enum E { A = 0; }', "type Value0 = unknown"],
+] as const)("a topic has the type of its whole schema: %s %s", (type, text, expected) => {
+  const files = typeScriptOf([{ subject: "events-value", schema: schemaFormats[type].parse(text, []) }]);
+  expect(files.at(-1)!.text).toContain(expected);
 });
 
 test("the example's types are those of its schema, and the compiler refuses a wrong field", { timeout: 60_000 }, () => {

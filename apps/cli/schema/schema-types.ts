@@ -15,12 +15,20 @@ export function typeScriptOf(
   const taken = new Set(["topics"]);
   const modules = schemas.map(({ schema, subject }) => {
     const types = typesOfAny(schema);
-    const type = /^export (?:interface|type) ([\p{ID_Continue}$]+)/mu.exec(types)?.[1] ?? "unknown";
+    const type = wholeTypeIn(types, schema);
     return { subject, module: uniqueName(subject.replace(/[^\w.-]/g, "_"), taken), types, type };
   });
   const files = modules.map(({ module, types }) => ({ name: `${module}.ts`, text: `${header}\n${types}` }));
   const topics = topicsOf(modules);
   return topics === null ? files : [...files, { name: "topics.ts", text: topics }];
+}
+
+/** The name of the type for the whole schema, in the text of its module. Null if there is none. */
+function wholeTypeIn(types: string, schema: Schema): string | null {
+  if (schema instanceof AvroSchema && schema.root.kind !== "record" && schema.root.kind !== "enum") return "Value";
+  const names = [...types.matchAll(/^export (?:interface|type) ([\p{ID_Continue}$]+)/gmu)].map(([, name]) => name!);
+  if (!(schema instanceof ProtobufSchema)) return names[0] ?? null;
+  return schema.file.messages.length === 0 ? null : names.find((name) => name !== "JsonValue")!;
 }
 
 function typesOfAny(schema: Schema): string {
@@ -33,7 +41,7 @@ function typesOfAny(schema: Schema): string {
 interface Module {
   readonly subject: string;
   readonly module: string;
-  readonly type: string;
+  readonly type: string | null;
 }
 
 /**
@@ -49,7 +57,9 @@ function topicsOf(modules: readonly Module[]): string | null {
     const name = value.subject.slice(0, -"-value".length);
     const key = modules.find(({ subject }) => subject === `${name}-key`);
     const importOf = ({ module, type }: Module, local: string): void =>
-      void imports.push(`import type { ${type} as ${local} } from "./${module}.js";\n`);
+      void imports.push(
+        type === null ? `type ${local} = unknown;\n` : `import type { ${type} as ${local} } from "./${module}.js";\n`,
+      );
     importOf(value, `Value${index}`);
     if (key !== undefined) importOf(key, `Key${index}`);
     const types = `${key === undefined ? "string" : `Key${index}`}, Value${index}`;

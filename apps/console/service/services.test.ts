@@ -70,6 +70,14 @@ test("a form has the schema's fields, and a wrong value is named before it is se
     return page.post("api/plan", { kind: "records.send", topic: "mixed", records });
   };
   expect((await send('{"id":"x"}')).refused[0]!.field).toBe("value.id");
+  expect((await send('{"id":1,"totl":2}')).refused[0]!.field).toBe("value.totl");
+  const ruleSet = { domainRules: [{ name: "hide", type: "ENCRYPT", mode: "WRITEREAD" }] };
+  const body = JSON.stringify({ schema: '"string"', ruleSet });
+  await fetch(`${registry.url}/subjects/ruled/versions`, { method: "POST", body });
+  const records = [{ key: null, value: { text: '"clear"', schema: "ruled" } }];
+  const ruled = await page.post("api/plan", { kind: "records.send", topic: "mixed", records });
+  expect(ruled.refused[0]!.message).toContain("its rule hide (ENCRYPT)");
+  await fetch(`${registry.url}/subjects/ruled`, { method: "DELETE" });
   const good = await send('{"id":9007199254740995,"total":1}');
   await page.lines("api/apply", { plan: good.id! });
   const { rows } = await page.records({ topics: ["mixed"], back: true, limit: 1 });

@@ -32,16 +32,19 @@ export const planSchema: Planner<"schema.register"> = async (asked, { references
   if (!isType(type)) throw badRequest(`${type} is no type of schema`, `use ${Object.keys(extensions).join(", ")}`);
   const registry = registryOf(asked);
   const schema = { type, text, references };
-  const { differences, level, refusedBy } = await checkSchema(registry, subject, schema);
+  const { differences, level, refusedBy, warnings } = await checkSchema(registry, subject, schema);
   const file = `${subject}.${extensions[type]}`;
   return {
     sheet: sheet(`Register a version of ${subject}`, {
       effects: [
         info(
           refusedBy === null
-            ? `It is compatible (${level}).`
+            ? differences.length === 0
+              ? `It is compatible (${level}).`
+              : "The registry would refuse it."
             : `Version ${refusedBy} is not compatible with it (${level}).`,
         ),
+        ...warnings.map((warning) => info(`${warning}.`)),
       ],
       commands: [writeFile(file, text), blum("schema", "register", file, "--subject", subject)],
       refused: differences.map(({ description, errorType, path, remedy }) => ({
