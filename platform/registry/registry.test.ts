@@ -128,6 +128,8 @@ test("a properties file that people have works as it is, with the settings' earl
     "schema.registry.group.id=old",
     "host.name=127.0.0.1",
     "debug=false",
+    "kafkastore.topic.config.segment.bytes=2000000",
+    "kafkastore.connection.url=zookeeper:2181",
     "avro.compatibility.level=full_transitive",
     "resource.extension.class=io.confluent.dekregistry.DekRegistryResourceExtension",
   ];
@@ -136,6 +138,14 @@ test("a properties file that people have works as it is, with the settings' earl
     await using registry = await startRegistry({ propertiesFile });
     expect(await ask(registry, "GET", "/config")).toEqual([200, { compatibilityLevel: "FULL_TRANSITIVE" }]);
     expect(await ask(registry, "POST", "/subjects/a/versions", schema("int"))).toMatchObject([200, { id: 1 }]);
+    await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+    const [topic] = await admin.describeConfigs([{ type: "topic", name: "_schemas_of_old" }], {
+      keys: ["segment.bytes"],
+    });
+    expect(topic!.entries[0]!.value).toBe("2000000");
+    await expect(startRegistry({ propertiesFile, properties: { "metadata.encoder.secret": "x" } })).rejects.toThrow(
+      "metadata.encoder.secret is not supported",
+    );
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -1,8 +1,10 @@
 // Tests that the proxy answers invalid requests quickly and clearly, and that clients with such requests do not disturb others.
-import { connect } from "node:net";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { Admin, Consumer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
 import { answersIn, RestClient } from "../../testing/support/service/rest-client.ts";
 import { restLimits } from "./base/limits.ts";
@@ -72,6 +74,31 @@ test("JSON with more objects than fit into memory is refused before they are mad
   const answer = await rest.ask("POST", "/consumers/g", { body: `[${"{},".repeat(1_000_000)}{}]` });
   expect([answer.status, answer.text]).toEqual([413, expect.stringContaining("more than 1000000 objects")]);
 });
+
+test.each(["schema.registry.", "client.", "client.schema.registry."])(
+  "the registry gets the login from %sbasic.auth.…, and port is the proxy's port",
+  async (prefix) => {
+    const logins: unknown[] = [];
+    const server = createServer(({ headers }, response) => {
+      logins.push(headers.authorization);
+      response.end(JSON.stringify({ id: 1, version: 1, schemaType: "JSON", schema: '{"format":"date"}' }));
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close().closeAllConnections());
+    const properties = {
+      port: "0",
+      "schema.registry.url": `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      [`${prefix}basic.auth.credentials.source`]: "USER_INFO",
+      [`${prefix}basic.auth.user.info`]: "a:b",
+      "blumfeld.json.schema.check.formats": "true",
+    };
+    await using other = await startRestProxy({ bootstrapServers: broker.bootstrap, properties });
+    const { text } = await new RestClient(other.url).ask("POST", records, { body: { value: { data: "soon" } } });
+    expect(text).toContain("have the format date");
+    expect(logins).toEqual([`Basic ${btoa("a:b")}`]);
+    expect(other.url).not.toContain(":8082");
+  },
+);
 
 test("a body that is larger than the limit is refused before it has arrived", async () => {
   const head = `POST /topics/t HTTP/1.1\r\nHost: t\r\nContent-Type: application/vnd.kafka.json.v2+json\r\n`;

@@ -28,6 +28,7 @@ export {
   type ServiceProtocol,
   type StartedService,
 } from "./service.ts";
+export { confluentHttpSettings } from "./settings/confluent-options.ts";
 export {
   defineServiceSettings,
   type ServiceDefinition,

@@ -266,7 +266,9 @@ function olderPlaceOf({ olderListener }: Pick<Service, "olderListener">, given: 
 /** The default port of a service. If the service speaks another protocol than HTTP, the port depends on whether there is a key for TLS. */
 function usualPortOf({ port, protocol }: Pick<Service, "port" | "protocol">, settings: Settings<HttpSettings>): number {
   const hasKey = settings.isGiven("ssl.keystore.location") || settings.isGiven("ssl.keystore.key");
-  return hasKey && protocol !== undefined ? protocol.securePort : port;
+  // Only the services that replace one of Confluent's have the setting `port`.
+  const given = Object.hasOwn(settings.definitions, "port") ? settings.textOf("port" as never) : null;
+  return given !== null ? Number(given) : hasKey && protocol !== undefined ? protocol.securePort : port;
 }
 
 function limitsFrom(settings: Settings<HttpSettings>, protocol: ServiceProtocol | undefined) {

@@ -46,8 +46,8 @@ const weighty = new RegExp(
     "includ\\w*|exclud\\w*|whitelist|blacklist|filter\\w*|skip\\w*|drop)($|[._-])",
   "i",
 );
-/** Options that have such a word, but are about metrics. */
-const aboutMetrics = /jmx|metric/;
+/** Options that have such a word, but are about metrics, rate limits, preflight requests or a topic's settings. */
+const notAboutData = /jmx|metric|^dos\.filter\.|^access\.control\.skip\.options$|^kafkastore\.topic\.skip\.validation$/;
 const withoutEffect = /^Accepted and (without effect|ignored)\b[:.]? ?/;
 
 function listFiles(folder: string): string[] {
@@ -107,7 +107,7 @@ describe.each([...lists].filter(([name]) => tables.has(name)))("%s", (component,
         return rule?.kind === "withoutEffect" ? [{ name, text: rule.text }] : [];
       }),
     ];
-    expect(idle.filter(({ name }) => weighty.test(name) && !aboutMetrics.test(name))).toEqual([]);
+    expect(idle.filter(({ name }) => weighty.test(name) && !notAboutData.test(name))).toEqual([]);
     expect(idle.filter(({ text }) => text.trim() === "")).toEqual([]);
   });
 

@@ -8,13 +8,20 @@ interface GivenSettings {
   readonly unknown: ReadonlyMap<string, string>;
 }
 
-/** Returns the registry's address and the login for it. Throws ServiceRefused if a setting is wrong. */
-export function registryConnectionFrom(settings: GivenSettings): RegistryConnection {
+/**
+ * Returns the registry's address and the login for it. Throws ServiceRefused if a setting is wrong. `declared`: the
+ * values of further settings `schema.registry.…` that are in the service's table.
+ */
+export function registryConnectionFrom(
+  settings: GivenSettings,
+  declared: Readonly<Record<string, string | null>> = {},
+): RegistryConnection {
   const texts = new Map<string, string>();
-  for (const [name, value] of settings.unknown) {
-    if (name.startsWith("schema.registry.")) texts.set(name, value);
-    else if (name.startsWith("client.sasl.")) texts.set(name.slice("client.".length), value);
-  }
+  for (const [name, value] of settings.unknown)
+    if (/^client\.(sasl|schema\.registry|basic\.auth|bearer\.auth)\./.test(name))
+      texts.set(name.slice("client.".length), value);
+  for (const [name, value] of [...settings.unknown, ...Object.entries(declared)])
+    if (name.startsWith("schema.registry.") && value !== null) texts.set(name, value);
   const url = settings.get("schema.registry.url") ?? "";
   try {
     return { ...registryFromProperties(texts), url };

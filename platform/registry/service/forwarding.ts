@@ -20,11 +20,12 @@ export async function forward(
   leaderUrl: string,
   target: string,
   request: HttpRequest,
+  moreHeaders: readonly string[],
 ): Promise<Answer | null> {
   const headers: Record<string, string> = { [forwardHeader]: "true" };
-  for (const name of headersPassedOn) {
+  for (const name of [...headersPassedOn, ...moreHeaders]) {
     const value = request.headers[name];
-    if (value !== undefined) headers[name] = value;
+    if (value !== undefined) headers[name] = String(value);
   }
   const authorization = await request.user.authorization();
   if (authorization !== null) headers.authorization = authorization;

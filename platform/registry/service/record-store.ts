@@ -11,6 +11,8 @@ export interface RecordStoreOptions {
   readonly client: ClientOptions;
   readonly topic: string;
   readonly replicationFactor: number;
+  /** Further settings of the topic, if it has to be created. */
+  readonly configs?: Readonly<Record<string, string>>;
   /** The transactional id with which records are written. Among the writers with this id, only the latest can write. */
   readonly transactionalId: string;
   /** Applies a record to the state. Returns it decoded, or null if it is not a record that a registry writes. */
@@ -43,13 +45,14 @@ export class RecordStore {
 
   /** Resolves when the state contains everything that is in the topic. */
   static async open(options: RecordStoreOptions): Promise<RecordStore> {
-    const { apply, client, onError, replicationFactor, topic, transactionalId } = options;
+    const { apply, client, configs = {}, onError, replicationFactor, topic, transactionalId } = options;
     let skippedCount = 0;
     const otherKeys = new OtherKeys();
     const table = await TopicTable.open({
       client,
       topic,
       replicationFactor,
+      configs,
       replicationFactorMin: 1,
       transactionalId,
       onError,

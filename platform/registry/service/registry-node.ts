@@ -22,6 +22,8 @@ export interface RegistryNodeParts {
   readonly leadership: Leadership;
   readonly access: RegistryAccess;
   readonly peerFetch: ServiceContext["peerFetch"];
+  /** The names of further headers that go to the leader with a request, in lower case. */
+  readonly forwardedHeaders: readonly string[];
   readonly ports: { readonly clock: Clock; readonly timers: Timers };
   readonly writeMsMax: number;
 }
@@ -63,7 +65,7 @@ export class RegistryNode {
       if (request.headers[forwardHeader] !== undefined) break;
       const search = query.toString();
       const target = search === "" ? request.path : `${request.path}?${search}`;
-      const answer = await forward(peerFetch, leader.url, target, request);
+      const answer = await forward(peerFetch, leader.url, target, request, this.#parts.forwardedHeaders);
       if (answer === null) {
         leader = await leadership.current(leader);
         continue;

@@ -56,6 +56,7 @@ async function start(context: Context): Promise<StartedService> {
   const store = await RecordStore.open({
     ...common,
     topic: settings.get("kafkastore.topic") ?? "",
+    configs: topicConfigsOf(context),
     transactionalId: groupId,
     noOp: { type: "no-op" },
     apply: (key, value, timestampMs) => applied(readRecord(key, value, timestampMs), state),
@@ -84,6 +85,9 @@ async function start(context: Context): Promise<StartedService> {
       client: cluster,
       groupId,
       address: addressOf(context),
+      sessionTimeoutMs: settings.get("kafkagroup.session.timeout.ms") ?? undefined,
+      heartbeatIntervalMs: settings.get("kafkagroup.heartbeat.interval.ms") ?? undefined,
+      rebalanceTimeoutMs: settings.get("kafkagroup.rebalance.timeout.ms") ?? undefined,
       isEligible: settings.get("leader.eligibility"),
       onLeader: async (leader) => {
         leadership.change(null);
@@ -106,6 +110,7 @@ async function start(context: Context): Promise<StartedService> {
       service: { clusterId: clusterId ?? "", groupId, version: apiVersion },
       access: new RegistryAccess(state, registry.keys),
       peerFetch,
+      forwardedHeaders: settings.get("inter.instance.headers.whitelist").map((name) => name.toLowerCase()),
       ports: { clock, timers },
       writeMsMax: settings.get("kafkastore.timeout.ms"),
     });
@@ -173,12 +178,20 @@ function openedOnce(open: () => Promise<RecordStore>): { open(): Promise<RecordS
   };
 }
 
+function topicConfigsOf({ settings }: Context): Record<string, string> {
+  const prefix = "kafkastore.topic.config.";
+  const own = [...settings.unknown].filter(([name]) => name.startsWith(prefix));
+  return Object.fromEntries(own.map(([name, value]) => [name.slice(prefix.length), value]));
+}
+
 /** The address at which the other instances reach this one. */
 function addressOf({ remoteUrls, settings }: Context): { scheme: string; host: string; port: number } {
   const scheme = settings.get("inter.instance.protocol") ?? "http";
-  const url = new URL(remoteUrls.find((one) => one.startsWith(`${scheme}:`)) ?? remoteUrls[0]!);
+  const name = (settings.get("inter.instance.listener.name") ?? "").toLowerCase();
+  const named = remoteUrls[settings.get("listeners").findIndex((one) => one.toLowerCase().startsWith(`${name}://`))];
+  const url = new URL(named ?? remoteUrls.find((one) => one.startsWith(`${scheme}:`)) ?? remoteUrls[0]!);
   const host = settings.get("host.name") || url.hostname;
-  return { scheme: url.protocol.slice(0, -1), host, port: Number(url.port) };
+  return { scheme: url.protocol.slice(0, -1), host, port: settings.get("host.port") ?? Number(url.port) };
 }
 
 function declare(http: Context["http"], node: RegistryNode, route: Route, revision: () => number): void {

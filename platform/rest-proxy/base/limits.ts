@@ -35,8 +35,7 @@ export const restLimits = {
    * `streamedBytesAllMax` is used for this.
    */
   streamedBytesAhead: mebibyte,
-  /** How many entries `records:batch` accepts. */
-  batchEntriesMax: 10,
+  /** How long the id of an entry of `records:batch` may be. */
   batchIdLengthMax: 80,
   /** How many consumers the proxy has at the same time: consumer instances, and streams of records together. */
   consumerCountMax: 1_000,

@@ -1,5 +1,6 @@
 // The settings of the REST proxy, with the names and defaults of Confluent's. An existing kafka-rest.properties works unchanged.
 import {
+  adminDefinitions,
   atLeast,
   between,
   bool,
@@ -10,13 +11,31 @@ import {
   long,
   low,
   medium,
+  otherOptions,
   password,
   string,
 } from "@blumfeld/core/model/settings";
-import { defineServiceSettings, setting } from "@blumfeld/service";
+import { confluentHttpSettings, defineServiceSettings, setting } from "@blumfeld/service";
 
 const needless = "Accepted and without effect: this program has no such part.";
 const mebibyte = 1024 * 1024;
+
+const shared = "the proxy's clients are shared by its users";
+const oneCluster = "all clients connect to bootstrap.servers";
+const registryClient = "the client of the Schema Registry";
+
+/** All of the proxy's clients connect and log in by the settings `client.…`, so another value would be ignored. */
+const connectionOptions = Object.entries(adminDefinitions)
+  .filter(([name]) => /^(ssl|sasl|security)\./.test(name))
+  .flatMap(([name, { defaultText }]) =>
+    ["admin", "producer", "consumer"].map((kind) => {
+      const isSame = (value: string, other: (name: string) => string): boolean => {
+        const common = other(`client.${name}`);
+        return common === value || (common === "" && (kind !== "admin" || value === defaultText));
+      };
+      return [`${kind}.${name}`, [`write it as client.${name}, which is for all clients`, isSame]] as const;
+    }),
+  );
 
 export const restSettings = defineServiceSettings({
   id: setting(
@@ -72,6 +91,7 @@ export const restSettings = defineServiceSettings({
     int(10_000_000, low, atLeast(1)),
     "The same. There is one cluster, so the smaller number counts.",
   ),
+  "api.v3.produce.batch.maximum.entries": setting(int(10, low, between(1, 50)), "The most entries of `records:batch`."),
   "streaming.connection.max.duration.ms": setting(
     long(86_400_000, low, atLeast(1)),
     "How long one produce stream may go on. It then ends with an error 408.",
@@ -90,7 +110,59 @@ export const restSettings = defineServiceSettings({
   "producer.threads": setting(int(5, low), needless),
   "streaming.connection.max.duration.grace.period.ms": setting(long(500, low), needless),
   "zookeeper.connect": setting(string("", low), needless),
+  ...confluentHttpSettings,
+  ...otherOptions({
+    readElsewhere: {
+      "client.bootstrap.servers": "the Kafka clients",
+      "client.security.protocol": "the Kafka clients",
+      "client.ssl.*": "the Kafka clients",
+      "client.sasl.*": "the Kafka clients",
+      "producer.*": "the producers",
+      "consumer.*": "the consumers",
+      "schema.registry.*": registryClient,
+      "client.schema.registry.*": registryClient,
+      "client.basic.auth.*": registryClient,
+      "client.bearer.auth.*": registryClient,
+    },
+    refused: {
+      ...Object.fromEntries(connectionOptions),
+      "kafka.rest.resource.extension.class": [
+        "this program runs no Java classes. With authentication.method, each request acts as its own Kafka user",
+      ],
+      "*.interceptor.classes": [
+        "this program runs no Java classes; remove it",
+        (value) => value.split(",").every((name) => /\.Monitoring\w+Interceptor$/.test(name.trim())),
+      ],
+      "*.subject.name.strategy": ["name subject_name_strategy in each record of the v3 API", "TopicNameStrategy"],
+    },
+    withoutEffect: {
+      "admin.*": "the admin client has the settings client.…",
+      "producer.bootstrap.servers": oneCluster,
+      "consumer.bootstrap.servers": oneCluster,
+      "producer.transaction*": shared,
+      "consumer.group.id": "each consumer instance names its group",
+      "consumer.group.instance.id": shared,
+      "producer.*.serializer": "each request names its format",
+      "consumer.*.deserializer": "each consumer instance names its format",
+      "consumer.iterator.*": "consumers do not poll at intervals",
+      "simpleconsumer.pool.*": "there is no v1 API",
+      "zookeeper.set.acl": "ZooKeeper is not used",
+      "client.zk.session.timeout.ms": "ZooKeeper is not used",
+      "client.timeout.ms": "use client.request.timeout.ms",
+      "client.init.timeout.ms": "the proxy has no topic to read at its start",
+      "confluent.resource.name.authority": "the names of resources have no authority",
+      "api.v3.produce.response.thread.pool.size": "there are no threads to configure",
+      "api.v3.produce.request.size.limit.max.bytes": "a record may have 16 MiB, and what its topic takes",
+      "rate.limit.*": "only api.v3.produce.rate.limit.… and the cluster's quotas limit requests",
+    },
+  }),
 });
 
-/** Confluent's proxy calls this setting `bootstrap.servers`, while its other settings for Kafka clients begin with `client.`. Here it can have either name. */
-export const olderNames = { "bootstrap.servers": "client.bootstrap.servers" } as const;
+/** Confluent's proxy takes these settings both with and without the prefix `client.`. */
+export const olderNames = {
+  "bootstrap.servers": "client.bootstrap.servers",
+  "security.protocol": "client.security.protocol",
+  "sasl.mechanism": "client.sasl.mechanism",
+  "sasl.jaas.config": "client.sasl.jaas.config",
+  "client.schema.registry.url": "schema.registry.url",
+} as const;

@@ -37,6 +37,7 @@ export class RestProxy {
   readonly counted: ProducedCounters;
   readonly rates: RequestRates;
   readonly streamMsMax: number;
+  readonly batchEntriesMax: number;
   readonly instanceMsMax: number;
   /** How often a stream of records looks for new partitions of its topic. */
   readonly partitionCheckMs: number;
@@ -56,11 +57,13 @@ export class RestProxy {
     this.consumers = new Consumers(clients.consumer);
     this.instanceMsMax = settings.get("consumer.instance.timeout.ms");
     this.instances = new Instances(timers, this.instanceMsMax);
-    const registry = new RegistryClient(registryConnectionFrom(settings));
+    const login = "schema.registry.basic.auth.user.info";
+    const registry = new RegistryClient(registryConnectionFrom(settings, { [login]: settings.get(login) }));
     const areFormatsChecked = settings.get("blumfeld.json.schema.check.formats");
     this.schemas = new SchemaStore(registry, clock, settings.isGiven("schema.registry.url"), areFormatsChecked);
     this.longAnswers = new LongAnswers(timers);
     this.rateLimit = rateLimitFrom(settings, clock);
+    this.batchEntriesMax = settings.get("api.v3.produce.batch.maximum.entries");
     this.streamMsMax = settings.get("streaming.connection.max.duration.ms");
     this.partitionCheckMs = Math.min(partitionCheckMsMax, clients.consumer.metadataAgeMsMax ?? partitionCheckMsMax);
     this.readMsMax = settings.get("consumer.request.timeout.ms");

@@ -29,7 +29,7 @@ export const recordRoutes: readonly RestRoute[] = [
     method: "POST",
     path: `${records}:batch`,
     name: "api.v3.batch-produce.produce-to-topic",
-    summary: `Produces up to ${restLimits.batchEntriesMax} records, and tells which of them were stored.`,
+    summary: "Produces a few records, up to ten by default, and tells which of them were stored.",
     body: "bytes",
     request: "ProduceBatchRequest",
     response: "ProduceBatchResponse",
@@ -83,7 +83,7 @@ async function batch(call: RestCall): Promise<unknown> {
   const { params, proxy, user } = call;
   const topic = params.topic_name!;
   const reader = new JsonReader(call.body as Buffer);
-  const requests = readEntries(reader);
+  const requests = readEntries(reader, proxy.batchEntriesMax);
   const encoder = proxy.encoderFor(user, topic);
   const entries: Entry[] = [];
   const entryBytes = (call.body as Buffer).length / requests.length;
@@ -116,8 +116,8 @@ async function batch(call: RestCall): Promise<unknown> {
   return answer({ status: 207, headers: { "content-type": "application/json" }, body });
 }
 
-function readEntries(reader: JsonReader): readonly RecordRequest[] {
-  const { batchEntriesMax, batchIdLengthMax } = restLimits;
+function readEntries(reader: JsonReader, batchEntriesMax: number): readonly RecordRequest[] {
+  const { batchIdLengthMax } = restLimits;
   const entries: RecordRequest[] = [];
   let count = 0;
   if (reader.isAtEnd()) throw refusal(restCodes.invalidPayload, "The body is empty: entries are expected");

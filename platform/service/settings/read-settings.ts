@@ -3,6 +3,8 @@ import { adminOptionsFromProperties, type ClientOptions, settingsFor } from "@bl
 import {
   encodingWarnings,
   looksSecret,
+  optionRuleFor,
+  optionRulesOf,
   parseProperties,
   parseSettings,
   problem,
@@ -92,6 +94,11 @@ export function readSettings<D extends ServiceDefinitions>(
   if (!outcome.ok || cluster.options === null || problems.length > 0) throw new SettingsRefused(problems);
   const isOfPart = (name: string): boolean => partPrefixes.some((prefix) => name.startsWith(prefix));
   const warnings = outcome.warnings.filter(({ name }) => !cluster.names.has(name) && !isOfPart(name));
+  const rules = optionRulesOf(definitions);
+  for (const name of outcome.settings.unknown.keys()) {
+    const rule = cluster.names.has(name) ? null : optionRuleFor(rules, name);
+    if (rule?.kind === "withoutEffect") warnings.push(problem(name, null, "has no effect", rule.text));
+  }
   return {
     settings: outcome.settings,
     cluster: cluster.options,
