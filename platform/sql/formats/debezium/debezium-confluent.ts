@@ -10,16 +10,13 @@ import type { Row, Value } from "../../values/value.ts";
 import { changeCounter } from "../base/changed-values.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
 import { debeziumChanges } from "../json/debezium-changes.ts";
-import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
+import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/registry-options.ts";
 import { converterOf, missingAsNull, type OnMisfit, rowConverter } from "./values.ts";
 
 const name = "debezium-confluent";
 
 /** The length of what stands before a payload: a zero byte, and the schema's id. */
 const prefixBytes = 5;
-
-export const schemaIdOf = (bytes: Buffer): number | null =>
-  bytes.length >= prefixBytes && bytes[0] === 0 ? bytes.readInt32BE(1) : null;
 
 /** The schema of the rows in Debezium's messages. Null: this is not the schema of such messages. */
 export function rowSchemaOf({ fields = [] }: Schema): Schema | null {

@@ -9,9 +9,8 @@ import {
 } from "@blumfeld/registry/client";
 import { payloadPrefix, readFrame } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
-import { schemaIdOf } from "../debezium/debezium-confluent.ts";
 import type { Format, FormatTable } from "../format.ts";
-import { registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
+import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/registry-options.ts";
 import { jsonRowReader, rowOptions } from "./json-format.ts";
 import { rowReader } from "./read-values.ts";
 import { jsonSchemaFor } from "./schema-of.ts";

@@ -71,3 +71,7 @@ export const contextOf = ({ isKey, topic }: FormatTable): SerdeContext => ({
   topic: topic ?? "",
   part: isKey ? "key" : "value",
 });
+
+/** The id in the five bytes before a payload. Null if the bytes do not begin with one. */
+export const schemaIdOf = (bytes: Buffer): number | null =>
+  bytes.length >= 5 && bytes[0] === 0 ? bytes.readInt32BE(1) : null;
