@@ -18,8 +18,9 @@ const endingOf: Readonly<Record<SchemaType, string>> = { AVRO: ".avsc", JSON: ".
 const referencesEnding = ".references.json";
 
 /**
- * Reads the given files, and all schema files in and below the given folders. A file's name is the subject of its schema. If there is only one file, `subject` can name
- * another subject. Files of the same name in folders below get their path as the subject, such as `v1/types`.
+ * Reads the given files, and all schema files in and below the given folders. A file's name is the subject of its
+ * schema. If there is only one file, `subject` can name another subject. Files of the same name in folders below get
+ * their path as the subject, such as `v1/types`.
  */
 export function readSchemaFiles(paths: readonly string[], subject?: string): readonly SchemaFile[] {
   const found = paths.flatMap((root) =>

@@ -1,5 +1,6 @@
-// Converts values of a schema to JSON text and back, in the form that REST proxies and command-line tools use. For Avro, this is Avro's own JSON encoding,
-// which names the branch of each union's value; plain JSON is accepted too. For Protobuf, it is Protobuf's JSON mapping. For JSON Schema, the text is the encoded value itself.
+// Converts values of a schema to JSON text and back, in the form that REST proxies and command-line tools use. For
+// Avro, this is Avro's own JSON encoding, which names the branch of each union's value; plain JSON is accepted too. For
+// Protobuf, it is Protobuf's JSON mapping. For JSON Schema, the text is the encoded value itself.
 import { parseJson as parseAvroJson, writeJson as writeAvroJson } from "../avro/json.ts";
 import { valueFromJson } from "../avro/json-input.ts";
 import { valueToJson } from "../avro/json-values.ts";
