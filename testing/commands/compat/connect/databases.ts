@@ -1,5 +1,5 @@
 // Starts PostgreSQL, MariaDB and MySQL with new data in temporary folders, on loopback. A test may kill them and start them again.
-import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -56,17 +56,19 @@ async function asUser(user: string, folder: string): Promise<string[]> {
 }
 
 interface Plan {
+  /** Whether a server that listens also accepts logins. Default: it does. */
+  readonly isReady?: () => boolean;
   readonly folder: string;
   readonly port: number;
   readonly command: readonly string[];
 }
 
-async function startServer({ command, folder, port }: Plan): Promise<DatabaseServer> {
+async function startServer({ command, folder, isReady = () => true, port }: Plan): Promise<DatabaseServer> {
   let service: Service | null = null;
   const logFile = join(folder, "server.log");
   const start = async (): Promise<void> => {
     const deadlineMs = performance.now() + startMsMax;
-    while (!(await isOpen(port))) {
+    while (!((await isOpen(port)) && isReady())) {
       // Starts the database server again if it has ended. After a kill, a new server may refuse to start until all processes of the old one have ended.
       if (service === null || service.exitCode() !== undefined)
         service = startService(command[0]!, command.slice(1), { logFile });
@@ -122,7 +124,10 @@ export async function startPostgresql(settings: readonly string[] = []): Promise
   const port = await freePort();
   const serve = [postgresqlProgram("postgres"), "-D", data, "-p", `${port}`, "-k", folder];
   const options = ["listen_addresses=127.0.0.1", ...settings].flatMap((setting) => ["-c", setting]);
-  return startServer({ folder, port, command: [...user, ...serve, ...options] });
+  // PostgreSQL listens while it is still starting up. The last line of this file has its state.
+  const state = join(data, "postmaster.pid");
+  const isReady = (): boolean => existsSync(state) && /^(ready|standby)/m.test(readFileSync(state, "utf8"));
+  return startServer({ folder, port, isReady, command: [...user, ...serve, ...options] });
 }
 
 /** Starts a MariaDB server with the user `blumfeld` and the database `test`. `options`: further options of the server. */
