@@ -174,6 +174,12 @@ test.each<[string, number, object, () => unknown]>([
   expect((await schema("register", file)).code).toBe(code);
 });
 
+test("an empty file is refused, and a comment ends at a carriage return", async () => {
+  expect((await schema("register", fileOf("empty.proto", "\n"))).error).toContain("empty.proto is empty");
+  await schema("register", fileOf("old-mac.proto", proto("\r// A sale.\rmessage Sale {}\r")));
+  expect((await schema("show", "old-mac")).out).toMatch(/^message Sale/m);
+});
+
 test("check warns of a logical type that changes", async () => {
   const timed = (logicalType: string) => order([{ name: "at", type: { type: "long", logicalType } }]);
   fixture.register("times-value", timed("timestamp-millis"));

@@ -68,7 +68,10 @@ export function readSchemaFile(path: string, subject?: string): SchemaFile {
   const name = basename(path, extname(path));
   const referencesPath = join(dirname(path), `${name}${referencesEnding}`);
   const references = existsSync(referencesPath) ? readReferences(referencesPath) : [];
-  return { path, subject: subject ?? unescaped(name), type, text: textOf(readFileSync(path)), references };
+  // In Protobuf only a line feed ends a comment, so one would hide the rest of a file whose lines end with CR alone.
+  const text = textOf(readFileSync(path)).replace(/\r(?!\n)/g, "\n");
+  if (text.trim() === "") throw new CliFailure(`${path} is empty`, "write the schema into it, or remove it");
+  return { path, subject: subject ?? unescaped(name), type, text, references };
 }
 
 function readReferences(path: string): readonly SchemaReference[] {

@@ -85,7 +85,7 @@ function vocabulariesOf(draft: Draft): Readonly<Record<string, Readonly<Record<s
     validation: [
       ["type", { anyOf: [simpleTypes, { type: "array", items: simpleTypes, minItems: 1, uniqueItems: true }] }],
       ["const", true, 6],
-      ["enum", draft === 4 ? { type: "array", minItems: 1, uniqueItems: true } : { type: "array" }],
+      ["enum", draft <= 7 ? { type: "array", minItems: 1, uniqueItems: true } : { type: "array" }],
       [
         "multipleOf",
         draft === 4 ? { ...number, minimum: 0, exclusiveMinimum: true } : { ...number, exclusiveMinimum: 0 },
