@@ -112,11 +112,14 @@ export class BrokerConnection {
   lastUsedMs: number;
   /** Called when an answer says how long the broker throttles this client. */
   onThrottled: (throttleTimeMs: number) => void = () => {};
+  /** Called for each request that waits for an answer. */
+  onWaiting: () => void = () => {};
   readonly #context: ClientContext;
   readonly #writer = new ByteWriter(512);
   readonly #inFlight: InFlight[] = [];
   readonly #onClosed: (connection: BrokerConnection, reason: string) => void;
   #socket: Connection | null = null;
+  #onAbandoned: (() => void) | null = null;
   #ready = false;
   /**
    * Whether the broker has answered a request other than ApiVersions. If the connection closes before that, the reason may be missing TLS or a missing login,
@@ -152,7 +155,7 @@ export class BrokerConnection {
     const connection = new BrokerConnection(context, address, onClosed);
     onCreated(connection);
     try {
-      const socket = await context.network.connect(
+      const connecting = context.network.connect(
         {
           host: address.host,
           port: address.port,
@@ -165,6 +168,8 @@ export class BrokerConnection {
           return connection.#handler();
         },
       );
+      connection.onWaiting();
+      const socket = await connection.#unlessClosed(connecting);
       connection.#socket = socket;
       if (connection.closedReason !== null) {
         socket.destroy();
@@ -185,12 +190,34 @@ export class BrokerConnection {
     }
   }
 
+  /** Rejects as soon as the connection is closed, because a machine without power does not even refuse to connect. */
+  #unlessClosed(connecting: Promise<Connection>): Promise<Connection> {
+    return new Promise((resolve, reject) => {
+      this.#onAbandoned = () => reject(this.#disconnected());
+      connecting.then((socket) => {
+        this.#onAbandoned = null;
+        if (this.closedReason !== null) socket.destroy();
+        resolve(socket);
+      }, reject);
+    });
+  }
+
   get isReady(): boolean {
     return this.#ready && this.closedReason === null;
   }
 
   get inFlightCount(): number {
     return this.#inFlight.length;
+  }
+
+  /**
+   * Since when an answer is due, in monotonic milliseconds: that to the oldest request, or to the attempt to connect. A
+   * fetch is due after the time for which it lets the broker wait. Null if the connection waits for nothing.
+   */
+  get dueSinceMs(): number | null {
+    const oldest = this.#inFlight[0];
+    if (oldest === undefined) return this.#socket === null ? this.lastUsedMs : null;
+    return oldest.sentMs + ((oldest.body as { readonly maxWaitMs?: number }).maxWaitMs ?? 0);
   }
 
   /** The version for a request of `key`. Throws UNSUPPORTED_VERSION if the broker and this client share none. */
@@ -240,6 +267,7 @@ export class BrokerConnection {
     if (this.closedReason !== null) return;
     this.#onClose(reason);
     this.#socket?.destroy();
+    this.#onAbandoned?.();
   }
 
   #handler(): ConnectionHandler {
@@ -326,6 +354,7 @@ export class BrokerConnection {
         deadline: this.#context.deadlines.after(timeoutMs, () => this.#onTimeout(entry)),
       };
       this.#inFlight.push(entry);
+      this.onWaiting();
       if (signal !== undefined) abandonOnAbort(entry, signal);
       socket.send(chunks);
     });

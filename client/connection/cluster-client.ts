@@ -18,6 +18,7 @@ import { type ClientContext, silentLogger } from "./context.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Metadata, type MetadataOptions, type MetadataQuestion } from "./metadata.ts";
 import { type ClientOptions, resolveClientOptions } from "./options.ts";
+import { SilenceWatch, silenceCheckMs } from "./silence-watch.ts";
 
 export type CoordinatorKind = "group" | "transaction" | "share";
 const coordinatorKeyTypes: Readonly<Record<CoordinatorKind, number>> = { group: 0, transaction: 1, share: 2 };
@@ -70,9 +71,35 @@ export class ClusterClient {
       softwareVersion,
       metrics: options.metricsPush === false ? null : metrics,
     };
-    this.pool = new ConnectionPool(this.context);
+    const watch = this.#silenceWatch();
+    this.pool = new ConnectionPool(this.context, () => watch.arm());
     this.metadata = new Metadata(this.context, metadataOptions, (question) => this.#askMetadata(question));
     this.metadata.onUpdate(() => this.pool.retain(this.#addresses()));
+  }
+
+  #silenceWatch(): SilenceWatch {
+    return new SilenceWatch({
+      deadlines: this.context.deadlines,
+      overdueMs: () => this.pool.overdueMs(),
+      nodes: () => {
+        const nodes = this.context.options.endpointType === "controller" ? [] : [...this.#addresses().keys()];
+        const rank = (node: string): number =>
+          this.pool.ready(node, "main") === null ? 1 + this.pool.backoffLeftMs(node, "main") : 0;
+        return nodes.sort((one, other) => rank(one) - rank(other));
+      },
+      askBrokers: async (node) => {
+        const connection = await this.pool.connect(node, this.#addresses().get(node)!, "main");
+        const { body } = await connection.request(ApiKey.Metadata, { topics: [], allowAutoTopicCreation: false });
+        if (body.brokers.length === 0) throw clientError("BROKER_NOT_AVAILABLE", "the answer names no broker");
+        // A bootstrap address has no id. It is given up only while it connects, because another one has answered.
+        const connected = this.#bootstrap().filter((each) => this.pool.ready(each.node, "main") !== null);
+        return new Set([...body.brokers.map(({ nodeId }) => String(nodeId)), ...connected.map((each) => each.node)]);
+      },
+      giveUp: (node) => {
+        this.pool.closeNode(node, "the broker does not answer, and the cluster goes on without it");
+        this.metadata.requestRefresh();
+      },
+    });
   }
 
   get isClosed(): boolean {
@@ -276,15 +303,17 @@ export class ClusterClient {
 
   /**
    * The brokers to try, one after another: those with a ready connection, the least busy first; then those whose back-off is over, in random order; then the
-   * rest.
+   * rest. Brokers whose answers are overdue come last.
    */
   *#candidates(): Iterable<Candidate> {
     const { random } = this.context;
+    const overdue = this.pool.overdueMs();
     const all = [...this.#addresses()].map(([node, address]) => {
       const ready = this.pool.ready(node, "main");
       const backoffLeftMs = this.pool.backoffLeftMs(node, "main");
       const rank = ready === null ? 1000 + backoffLeftMs : Math.min(ready.inFlightCount, 999);
-      return { node, address, rank, tie: random.uint32() };
+      const isSilent = (overdue.get(node) ?? 0) >= silenceCheckMs;
+      return { node, address, rank: isSilent ? rank + 1e9 : rank, tie: random.uint32() };
     });
     all.sort((a, b) => a.rank - b.rank || a.tie - b.tie);
     yield* all;

@@ -29,12 +29,15 @@ export class ConnectionPool {
   readonly #context: ClientContext;
   readonly #slots = new Map<string, Slot>();
   /** All connections, also those that are still being opened, and those to an address that the broker no longer has. */
-  readonly #connections = new Set<BrokerConnection>();
+  readonly #connections = new Map<BrokerConnection, Slot>();
+  readonly #onWaiting: () => void;
   /** For each broker that throttles this client, by its address: the time when it reads requests again. */
   readonly #throttledUntilMs = new Map<string, number>();
   #closed = false;
 
-  constructor(context: ClientContext) {
+  /** `onWaiting` is called whenever a connection begins to wait for its broker. */
+  constructor(context: ClientContext, onWaiting: () => void = () => {}) {
+    this.#onWaiting = onWaiting;
     this.#context = context;
   }
 
@@ -121,6 +124,23 @@ export class ConnectionPool {
     this.#context.logger.debug({ broker: key, throttleTimeMs }, "throttled by the broker");
   }
 
+  /** For each node that the client waits for: for how long an answer is overdue. Not for nodes that throttle the client. */
+  overdueMs(): Map<string, number> {
+    const nowMs = this.#context.clock.monotonicMs();
+    const overdue = new Map<string, number>();
+    for (const [{ dueSinceMs }, slot] of this.#connections) {
+      if (dueSinceMs === null) continue;
+      const ms = this.throttleLeftMs(slot.address, laneOf(slot)) > 0 ? 0 : nowMs - dueSinceMs;
+      overdue.set(nodeOf(slot), Math.max(ms, overdue.get(nodeOf(slot)) ?? 0));
+    }
+    return overdue;
+  }
+
+  /** Closes the node's connections on all lanes. Their requests fail with an error that allows a retry. */
+  closeNode(node: string, reason: string): void {
+    for (const [connection, slot] of [...this.#connections]) if (nodeOf(slot) === node) connection.close(reason);
+  }
+
   /** Closes connections to nodes that have left the cluster or changed their address. */
   retain(nodes: ReadonlyMap<string, BrokerAddress>): void {
     for (const [key, slot] of this.#slots) {
@@ -134,7 +154,7 @@ export class ConnectionPool {
 
   close(): void {
     this.#closed = true;
-    for (const connection of [...this.#connections]) connection.close("the client was closed");
+    for (const connection of [...this.#connections.keys()]) connection.close("the client was closed");
     this.#slots.clear();
   }
 
@@ -165,7 +185,8 @@ export class ConnectionPool {
         this.#failed(slot);
       };
       const onCreated = (created: BrokerConnection): void => {
-        this.#connections.add(created);
+        this.#connections.set(created, slot);
+        created.onWaiting = this.#onWaiting;
         created.onThrottled = (throttleTimeMs) => this.#throttle(slot.address, laneOf(slot), throttleTimeMs);
       };
       const open = (): Promise<BrokerConnection> =>
@@ -207,6 +228,10 @@ export class ConnectionPool {
       connection.close(`idle for ${options.connectionIdleMsMax} ms`);
     });
   }
+}
+
+function nodeOf({ key }: Slot): string {
+  return key.slice(0, key.lastIndexOf("/"));
 }
 
 function laneOf({ key }: Slot): Lane {

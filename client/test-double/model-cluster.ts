@@ -68,6 +68,8 @@ export class ModelCluster {
    * metrics receiver.
    */
   telemetry: ((request: ScriptedRequest) => object) | null = null;
+  /** The brokers that the metadata no longer lists. */
+  readonly fenced = new Set<number>();
   fault: Fault = () => undefined;
   /** How long the broker reads nothing more from the connection after this request (KIP-219). A test returns more than 0 for a request above a quota. */
   throttleTimeMs: (request: ScriptedRequest) => number = () => 0;
@@ -215,7 +217,9 @@ export class ModelCluster {
     return {
       clusterId: "model",
       controllerId: this.nodeIds[0],
-      brokers: this.nodeIds.map((nodeId) => ({ nodeId, host: `node${nodeId}`, port: 9092 })),
+      brokers: this.nodeIds
+        .filter((nodeId) => !this.fenced.has(nodeId))
+        .map((nodeId) => ({ nodeId, host: `node${nodeId}`, port: 9092 })),
       topics: names.map((name) => {
         const topic = this.topics.get(name);
         if (topic === undefined) return { name, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, partitions: [] };
