@@ -19,7 +19,12 @@ const testMsMax = 90_000;
 
 beforeAll(async () => {
   broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, "auto.create.topics.enable": "false" });
-  const properties = { "blumfeld.topic.rules": "anew=anew,jobs=jobs", "blumfeld.topic.partitions": "1" };
+  const properties = {
+    "blumfeld.topic.rules": "anew=anew,jobs=jobs,sites/{site}/{device}=sites:{site}-{device}",
+    "blumfeld.topic.partitions": "1",
+    "metadata.max.age.ms": "200",
+    "producer.compression.type": "gzip",
+  };
   gateway = await startMqtt({ bootstrapServers: broker.bootstrap, port: 0, properties });
 }, 2 * startMsMax);
 afterAll(async () => {
@@ -54,6 +59,51 @@ test("a client may publish and close its connection without waiting for anything
     if (type === packetType.publish) got.add(payload);
   }
   expect([...got].sort()).toEqual(["1", "2"]);
+});
+
+test(
+  "a name that its key does not tell arrives as it was published, also from a new partition",
+  async () => {
+    const readers = [await subscribed("sites/north/+", 1), await subscribed("$share/some/sites/north/+", 1)];
+    const [writer] = await SocketClient.connect(gateway.url, 4, {});
+    writer.send(publish(4, { topic: "sites/north/pump-7", payload: "1", qos: 1, packetId: 1 }));
+    for (const reader of readers) expect(await reader.next()).toMatchObject({ topic: "sites/north/pump-7" });
+    await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+    await admin.createPartitions([{ name: "sites", count: 2 }]);
+    await expect.poll(async () => (await admin.describeTopics(["sites"]))[0]!.partitions).toHaveLength(2);
+    await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+    await producer.send({
+      topic: "sites",
+      partition: 1,
+      key: "north-a",
+      value: "2",
+      headers: { "mqtt.topic": "jobs" },
+    });
+    expect(await readers[0]!.next()).toMatchObject({ topic: "sites/north/a", payload: "2" });
+  },
+  testMsMax,
+);
+
+test("a bridge gets the retain flag of others' messages, and not its own messages", async () => {
+  const bridge = await SocketClient.open(gateway.url, 4);
+  const hello = connect(4, { clientId: "bridge" });
+  hello[hello.indexOf("MQTT") + 4] = 0x84;
+  bridge.send(Buffer.concat([hello, subscribe(4, 1, { "bridged/a": 0 })]));
+  expect(await bridge.next()).toMatchObject({ type: packetType.connack, code: 0 });
+  expect(await bridge.next()).toMatchObject({ type: packetType.suback });
+  bridge.send(publish(4, { topic: "bridged/a", payload: "own", qos: 1, packetId: 2 }));
+  expect(await bridge.next()).toMatchObject({ type: packetType.puback });
+  const [other] = await SocketClient.connect(gateway.url, 4, {});
+  other.send(publish(4, { topic: "bridged/a", payload: "other", retain: true }));
+  expect(await bridge.next()).toMatchObject({ payload: "other", retain: true });
+});
+
+test.each([
+  [{ "listeners.security.protocol": "SSL" }, "for TLS write listeners=mqtts://"],
+  [{ "listeners.security.protocol": "SASL_PLAINTEXT" }, "authentication.method=BASIC"],
+  [{ "producer.compression.type": "rar" }, "compression.type"],
+])("an option of Confluent's proxy that would not be honored is refused: %o", async (properties, message) => {
+  await expect(startMqtt({ bootstrapServers: broker.bootstrap, port: 0, properties })).rejects.toThrow(message);
 });
 
 test("over a WebSocket, a packet may be divided among frames, and a text frame ends the connection", async () => {

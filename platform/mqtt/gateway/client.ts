@@ -43,6 +43,8 @@ export class Client {
   session: Session | null = null;
   user: ClientUser | null = null;
   version: Version = 4;
+  /** Whether the client is a bridge that speaks MQTT 3.1.1, and so cannot ask for the options that a bridge needs. */
+  isBridge = false;
   /** The topic names that the client has given an alias, by the alias. */
   readonly aliases = new Map<number, string>();
   /**
@@ -182,6 +184,7 @@ export class Client {
   private onConnect(packet: ConnectPacket): void {
     this.stage = "connecting";
     this.version = packet.version;
+    this.isBridge = packet.isBridge === true && packet.version === 4;
     this.stream.version = packet.version;
     const { clientId, isClean, properties, version } = packet;
     if (clientId === "" && version === 4 && !isClean)

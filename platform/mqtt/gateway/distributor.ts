@@ -144,8 +144,9 @@ export class Distributor {
   nameOf(place: number, cursor: RecordCursor): string | null {
     const { topic } = this.parts.places.all[place]!;
     const { buffer, keyLength, keyPosition } = cursor;
-    if (keyLength < 0 || keyLength > nameBytesMax)
-      return this.parts.rules.nameOf(topic, cursor.key?.toString("utf8") ?? null);
+    const stated = this.parts.rules.ambiguousTopics.has(topic) ? this.attributes.read(cursor).statedName : undefined;
+    if (keyLength < 0 || keyLength > nameBytesMax || stated !== undefined)
+      return this.parts.rules.nameOf(topic, cursor.key?.toString("utf8") ?? null, stated);
     let names = this.names.get(topic);
     if (names === undefined) {
       names = new Map();

@@ -2,6 +2,7 @@
 // headers; they are delivered with the QoS of the subscription.
 //
 //   mqtt.qos  mqtt.retain  mqtt.client  mqtt.payload-format  mqtt.content-type  mqtt.response-topic  mqtt.correlation-data  mqtt.expires-at  mqtt.user.NAME
+//   mqtt.topic, only if the key does not tell the topic name
 import { isUtf8 } from "node:buffer";
 import { cursorHeaders, type RecordCursor, type RecordHeader } from "@blumfeld/core/model";
 import type { Qos } from "../packets/packet.ts";
@@ -13,6 +14,8 @@ export interface Attributes {
   readonly retain: boolean;
   /** The id of the client that published the message; null for records of Kafka producers. */
   readonly publisher: string | null;
+  /** The topic name, if the record has it in a header. */
+  readonly statedName?: string;
   /** The time at which the message expires, in ms since 1970. Infinity: it never expires. */
   readonly expiresAtMs: number;
   /** The MQTT properties that subscribers get with the message. */
@@ -33,6 +36,7 @@ export interface Message {
 type Header = readonly [string, string | Buffer];
 
 const userPrefix = "mqtt.user.";
+export const nameHeader = "mqtt.topic";
 
 export interface PublishedMessage {
   readonly qos: Qos;
@@ -100,15 +104,18 @@ export function attributesOf(headers: readonly RecordHeader[]): Attributes {
   let { expiresAtMs, publisher, qos, retain } = foreign;
   const properties: Properties = {};
   let isPlain = true;
+  let statedName: string | null = null;
   for (const { key, value } of headers) {
     if (value === null || !key.startsWith("mqtt.") || value.length > 65_535) continue;
     if (key === "mqtt.qos") qos = qosOf(value);
     else if (key === "mqtt.client") publisher = textOf(value);
+    else if (key === nameHeader) statedName = textOf(value);
     else if (key === "mqtt.retain") retain = value.toString() === "1";
     else if (key === "mqtt.expires-at") expiresAtMs = Number(value.toString()) || expiresAtMs;
     else if (addProperty(properties, key, value)) isPlain = false;
   }
-  return { qos, retain, publisher, expiresAtMs, properties: isPlain ? noProperties : properties };
+  const attributes = { qos, retain, publisher, expiresAtMs, properties: isPlain ? noProperties : properties };
+  return statedName === null ? attributes : { ...attributes, statedName };
 }
 
 function qosOf(value: Buffer): Qos {

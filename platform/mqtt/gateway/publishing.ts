@@ -17,7 +17,7 @@ import { receiptKey } from "../session/session-row.ts";
 import type { KafkaPlace } from "../topics/topic-rules.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
-import { headersOf, type PublishedMessage } from "./message.ts";
+import { headersOf, nameHeader, type PublishedMessage } from "./message.ts";
 import type { WriteFailure } from "./ports.ts";
 
 const rememberedMax = 10_000;
@@ -25,7 +25,7 @@ const rememberedMax = 10_000;
 const rememberedCharsMax = 512;
 /** The time between two warnings about refused messages whose clients cannot be told. */
 const warningMs = 10_000;
-type Headers = ProducerRecord["headers"];
+type Headers = readonly { readonly key: string; readonly value: Buffer }[] | ReturnType<typeof headersOf>;
 
 /**
  * The record of a message. This is a class because of V8's garbage collector. After a burst, in which many objects of one literal were alive at once, V8 puts
@@ -117,7 +117,8 @@ export class Publishing {
 
   /** The records that are written for a message: the message itself and, if it is to be retained, a second record in the topic of retained messages. */
   recordsOf(topic: string, place: KafkaPlace, payload: Buffer, headers: Headers, retain: boolean): ProducerRecord[] {
-    const records: ProducerRecord[] = [new MessageRecord(place, payload, headers)];
+    const all = place.name === undefined ? headers : withName(headers, place.name);
+    const records: ProducerRecord[] = [new MessageRecord(place, payload, all)];
     if (!retain) return records;
     const value = payload.length === 0 ? null : payload;
     records.push({
@@ -261,6 +262,13 @@ export class Publishing {
     known[qos] ??= headersOf(message, clientId, 0).map(([key, value]) => ({ key, value: Buffer.from(value) }));
     return known[qos];
   }
+}
+
+function withName(headers: Headers, name: string): Headers {
+  return [
+    ...headers.map((header) => ("key" in header ? ([header.key, header.value] as const) : header)),
+    [nameHeader, name],
+  ];
 }
 
 function withoutAlias(properties: Properties): Properties {

@@ -120,10 +120,11 @@ class Group {
   }
 
   private onRecord({ headers, key, offset, partition, topic, value }: SharedRecord, settle: () => void): void {
-    const name = this.parts.rules.nameOf(topic, key);
+    const attributes = attributesOf(headers);
+    const name = this.parts.rules.nameOf(topic, key, attributes.statedName);
     if (name === null || !matches(this.filter, name)) return settle();
     const place = this.parts.places.numberOf(topic, partition);
-    const message = { topic: name, payload: value ?? noBytes, attributes: attributesOf(headers), place, offset };
+    const message = { topic: name, payload: value ?? noBytes, attributes, place, offset };
     this.give({ message, settle });
   }
 

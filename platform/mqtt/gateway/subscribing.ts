@@ -156,7 +156,7 @@ export class Subscribing {
       );
       return reason.notAuthorized;
     }
-    const { filter: text, noLocal, qos, retainAsPublished, retainHandling } = asked;
+    const { filter: text, qos, retainHandling } = asked;
     const earlier = session.subscriptions.get(text);
     const { filter, share } = parseFilter(text)!;
     const problem = earlier === undefined ? this.limitProblem(session, text, share !== null) : null;
@@ -171,8 +171,9 @@ export class Subscribing {
       share,
       id,
       qos,
-      noLocal,
-      retainAsPublished,
+      // A bridge must not get its own messages back, or they would go round for ever.
+      noLocal: asked.noLocal || (client.isBridge && share === null),
+      retainAsPublished: asked.retainAsPublished || client.isBridge,
       retainHandling,
       hiddenTopics: hiddenTopics.length === 0 ? null : new Set(hiddenTopics),
       // A shared subscription has no start of its own: it begins at the positions that its group has in Kafka.

@@ -16,8 +16,9 @@ export interface MessageFeedOptions {
   readonly fail: (error: unknown) => void;
 }
 
-/** How often to look for new partitions. */
-const partitionCheckMs = 30_000;
+/** How often the metadata is renewed, and how often it is searched for new partitions. So they are found within 30 s. */
+export const partitionCheckMsOf = ({ metadataAgeMsMax = 15_000 }: ClientOptions): number =>
+  Math.min(15_000, metadataAgeMsMax);
 const fetchBytesMax = 8 * 1024 * 1024;
 
 export class MessageFeed {
@@ -31,6 +32,7 @@ export class MessageFeed {
     this.options = options;
     this.consumer = new Consumer({
       ...options.client,
+      metadataAgeMsMax: partitionCheckMsOf(options.client),
       autoOffsetReset: "earliest",
       isolationLevel: "read_committed",
       fetchBytesMax,
@@ -83,7 +85,7 @@ export class MessageFeed {
   }
 
   private watchPartitions(): void {
-    this.timer = this.options.timers.after(partitionCheckMs, () => {
+    this.timer = this.options.timers.after(partitionCheckMsOf(this.options.client), () => {
       this.addPartitions()
         .catch((error: unknown) => this.options.logger.warn({ err: error }, "could not look for new partitions"))
         .finally(() => {

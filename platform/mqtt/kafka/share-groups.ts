@@ -2,6 +2,7 @@
 import { type Admin, type ClientOptions, Consumer } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import type { Groups, SharedRecord } from "../gateway/ports.ts";
+import { partitionCheckMsOf } from "./message-feed.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
 export interface ShareGroupsOptions {
@@ -53,6 +54,7 @@ export class ShareGroups implements Groups {
     const consumer = new Consumer({
       ...this.options.client,
       groupId: group,
+      metadataAgeMsMax: partitionCheckMsOf(this.options.client),
       autoOffsetReset: "earliest",
       isolationLevel: "read_committed",
       autoCommitIntervalMs: 1_000,

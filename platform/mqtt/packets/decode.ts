@@ -78,9 +78,12 @@ function readOther(reader: ByteReader, type: number, version: Version): ClientPa
   throw protocolError(`clients send no packets of type ${type}`);
 }
 
+const bridgeBit = 0x80;
+
 function readConnect(reader: ByteReader): ConnectPacket {
   const protocol = reader.string();
-  const level = reader.uint8();
+  const levelByte = reader.uint8();
+  const level = levelByte & ~bridgeBit;
   // Clients of MQTT 3.1 send this protocol name. The server does not support that version, and these clients understand the response that says so.
   if (protocol === "MQIsdp") throw new UnsupportedVersion(level);
   if (protocol !== "MQTT") throw malformed("the protocol name is not MQTT");
@@ -102,6 +105,7 @@ function readConnect(reader: ByteReader): ConnectPacket {
   const packet: ConnectPacket = {
     type: packetType.connect,
     version: level,
+    ...(levelByte === level ? {} : { isBridge: true }),
     isClean: (flags & 0x02) !== 0,
     keepAliveSeconds,
     properties,

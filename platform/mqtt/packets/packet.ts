@@ -34,6 +34,8 @@ export interface Will {
 export interface ConnectPacket {
   readonly type: typeof packetType.connect;
   readonly version: Version;
+  /** Set if the client is another MQTT server, which says so with the highest bit of the protocol level. */
+  readonly isBridge?: true;
   readonly clientId: string;
   /** Whether the client asks for a new session: clean session in MQTT 3.1.1, clean start in MQTT 5. */
   readonly isClean: boolean;

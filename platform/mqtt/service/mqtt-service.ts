@@ -16,7 +16,8 @@ import { packetType } from "../packets/packet.ts";
 import { TopicRules } from "../topics/topic-rules.ts";
 import { createMessageTopics } from "./message-topics.ts";
 import { measureGateway } from "./metrics.ts";
-import { mqttSettings, olderNames } from "./settings.ts";
+import { olderNames, writerOptions } from "./other-options.ts";
+import { mqttSettings } from "./settings.ts";
 
 type Context = ServiceContext<typeof mqttSettings>;
 
@@ -39,6 +40,7 @@ export const mqttService = defineService({
 async function start(context: Context): Promise<StartedService> {
   const { clock, cluster, fail, logger, random, settings, timers } = context;
   const rules = rulesFrom(context);
+  const writer = { ...cluster, ...writerFrom(context) };
   const closers: (() => Promise<unknown> | unknown)[] = [];
   const close = async (): Promise<void> => {
     for (const closer of closers.splice(0).reverse()) await closer();
@@ -48,10 +50,10 @@ async function start(context: Context): Promise<StartedService> {
     const own = settingsFrom(context);
     await createMessageTopics(context, rules.topics);
     const places = new Places();
-    const log = new MessageWriter(cluster, { timers, logger });
+    const log = new MessageWriter(writer, { timers, logger });
     closers.push(() => log.close());
     const { name, retainedTopic, sessionsTopic, transactionalId } = own;
-    const ledger = new TransactionWriter({ client: cluster, transactionalId, timers, logger, fail });
+    const ledger = new TransactionWriter({ client: writer, transactionalId, timers, logger, fail });
     closers.push(() => ledger.close());
     await ledger.open();
     const feed = new MessageFeed({ client: cluster, topics: rules.topics, places, clock, timers, logger, fail });
@@ -148,6 +150,14 @@ async function start(context: Context): Promise<StartedService> {
   } catch (error) {
     await close();
     throw error;
+  }
+}
+
+function writerFrom({ settings }: Context): ReturnType<typeof writerOptions> {
+  try {
+    return writerOptions(settings.unknown);
+  } catch (error) {
+    throw new ServiceRefused(`a setting that begins with producer. is wrong: ${(error as Error).message}`, "");
   }
 }
 

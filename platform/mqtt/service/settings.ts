@@ -1,6 +1,7 @@
 // The settings of the MQTT gateway. If Confluent's MQTT Proxy has the same setting, it has the same name here.
 import { atLeast, between, distinct, high, int, list, long, low, medium, string } from "@blumfeld/core/model/settings";
 import { defineServiceSettings, setting } from "@blumfeld/service";
+import { otherMqttOptions } from "./other-options.ts";
 
 export const mqttSettings = defineServiceSettings({
   "blumfeld.topic.default": setting(
@@ -58,19 +59,5 @@ export const mqttSettings = defineServiceSettings({
     "The gateway's name, different for each. It must stay the same when the gateway starts again. Default: this machine's name and the port.",
   ),
   "network.threads.num": setting(int(1, low), "Accepted and without effect: start several gateways instead."),
+  ...otherMqttOptions,
 });
-
-/** Confluent's MQTT Proxy only writes to Kafka. So the names of these settings of its Kafka client begin with `producer.`. */
-const clientNames = [
-  "bootstrap.servers",
-  "security.protocol",
-  "sasl.mechanism",
-  "sasl.jaas.config",
-  "ssl.truststore.location",
-  "ssl.truststore.password",
-  "ssl.keystore.location",
-  "ssl.keystore.password",
-  "ssl.key.password",
-  "ssl.endpoint.identification.algorithm",
-] as const;
-export const olderNames = Object.fromEntries(clientNames.map((name) => [`producer.${name}`, name]));

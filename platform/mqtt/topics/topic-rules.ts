@@ -12,6 +12,8 @@ import { parseFilter } from "./topic-name.ts";
 export interface KafkaPlace {
   readonly topic: string;
   readonly key: string;
+  /** Set if the key could be read as another topic name. The record then has the name in a header. */
+  readonly name?: string;
 }
 
 interface Rule {
@@ -20,6 +22,8 @@ interface Rule {
   readonly name: RegExp;
   /** An MQTT filter that matches at least the topic names to which the rule applies. */
   readonly filter: string;
+  /** `name`: the key is the topic name. `levels`: different names have different keys. `other`: they may have the same. */
+  readonly keyKind: "name" | "levels" | "other";
   keyOf(name: string): string;
   /** The MQTT topic name that this rule maps to the record key `key`. Null if there is none. */
   nameOf(key: string | null): string | null;
@@ -40,8 +44,15 @@ const variable = /\{([A-Za-z_]\w*)(\.\.\.)?\}/g;
 export class TopicRules {
   private readonly rules: readonly Rule[];
 
+  /** The Kafka topics in which a key may stand for several topic names. */
+  readonly ambiguousTopics: ReadonlySet<string>;
+
   private constructor(rules: readonly Rule[]) {
     this.rules = rules;
+    const isAmbiguous = (rule: Rule): boolean =>
+      rule.keyKind === "other" ||
+      (rule.keyKind === "levels" && rules.some((one) => one !== rule && one.topic === rule.topic));
+    this.ambiguousTopics = new Set(rules.filter(isAmbiguous).map(({ topic }) => topic));
   }
 
   /** Returns the rules, or what is wrong with the settings. */
@@ -81,11 +92,19 @@ export class TopicRules {
   /** The Kafka topic and the record key for messages with this topic name. Null if no rule matches it. */
   placeOf(name: string): KafkaPlace | null {
     const rule = this.rules.find((one) => one.name.test(name));
-    return rule === undefined ? null : { topic: rule.topic, key: rule.keyOf(name) };
+    if (rule === undefined) return null;
+    const { topic } = rule;
+    const key = rule.keyOf(name);
+    return this.ambiguousTopics.has(topic) && this.nameOf(topic, key) !== name ? { topic, key, name } : { topic, key };
   }
 
-  /** The MQTT topic name of a record. Null if none of the rules can have made its key. */
-  nameOf(topic: string, key: string | null): string | null {
+  /**
+   * The MQTT topic name of a record. Null if none of the rules can have made its key. `stated`: the name in the record's
+   * header. It counts only if it leads to this topic and key, because any producer may write the header.
+   */
+  nameOf(topic: string, key: string | null, stated: string | null = null): string | null {
+    const place = stated !== null && isName(stated) ? this.placeOf(stated) : null;
+    if (place?.topic === topic && place.key === key) return stated;
     for (const rule of this.rules) {
       if (rule.topic !== topic) continue;
       const name = rule.nameOf(key);
@@ -161,7 +180,7 @@ function parseRule(text: string): Rule | string {
   if (new Set(name.names).size < name.names.length) return "has a variable twice";
   if (rest.length === 0 && name.names.length === 0) {
     // The rule has no variables, so all records of the Kafka topic have the same MQTT topic name, whatever their keys are.
-    return { topic, name: name.expression, filter, keyOf: (own) => own, nameOf: () => pattern };
+    return { topic, name: name.expression, filter, keyKind: "levels", keyOf: (own) => own, nameOf: () => pattern };
   }
   if (rest.length === 0) return namedByKey(topic, name.expression, filter);
   const keyPattern = rest.join(":");
@@ -175,6 +194,7 @@ function parseRule(text: string): Rule | string {
     topic,
     name: name.expression,
     filter,
+    keyKind: /\}[^/]*\{/.test(keyPattern) ? "other" : "levels",
     keyOf: (own) => fill(keyPattern, name.names, name.expression.exec(own)!),
     nameOf(own) {
       const values = own === null ? null : key.expression.exec(own);
@@ -200,6 +220,7 @@ function namedByKey(topic: string, name: RegExp, filter: string): Rule {
     topic,
     name,
     filter,
+    keyKind: "name",
     keyOf: (own) => own,
     nameOf: (key) => (key !== null && name.test(key) ? key : null),
   };

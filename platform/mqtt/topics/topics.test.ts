@@ -139,3 +139,24 @@ test("rules that are not valid are refused with the reason", () => {
   expect(from([], ["topic:("])).toMatchObject([{ name: "topic.regex.list" }]);
   expect(from([], [], "a/b")).toMatchObject([{ name: "blumfeld.topic.default" }]);
 });
+
+test.each([
+  [["s/{a}/{b}=t:{a}-{b}"], ["s/x/y", "s/x/y-z", "s/x-y/z", "s/-/-"]],
+  [["s/{a}/{rest...}=t:{rest}.{a}"], ["s/x.y/z", "s/y/z.x"]],
+  [
+    ["a/{x}=t:{x}", "b/{x}=t:{x}"],
+    ["a/1", "b/1"],
+  ],
+  [
+    ["one=t", "two=t"],
+    ["one", "two", "three"],
+  ],
+  [["a/{x}=t:{x}"], ["a/1", "1"]],
+])("with the rules %j, each name is found again from its record", (texts, names) => {
+  const rules = TopicRules.from({ rules: texts, expressions: [], defaultTopic: "t" }) as TopicRules;
+  expect(rules.ambiguousTopics).toContain("t");
+  for (const name of names) {
+    const place = rules.placeOf(name)!;
+    expect(rules.nameOf(place.topic, place.key, place.name)).toBe(name);
+  }
+});

@@ -21,7 +21,8 @@ import { RequestRates } from "./request-rates.ts";
 
 export type RestContext = ServiceContext<typeof restSettings>;
 
-const partitionCheckMsMax = 30_000;
+/** A stream renews its metadata this often, and searches it as often. So it finds new partitions within 30 s. */
+const partitionCheckMsMax = 15_000;
 
 export class RestProxy {
   readonly clusterId: string;

@@ -53,7 +53,10 @@ export class TopicStream {
     if (format !== "auto" && format !== "binary")
       throw new HttpError(400, `format is ${format.slice(0, 40)}; it may be auto or binary`);
     const assignments = assignmentsFor(topic, await readablePartitionCount(call, topic), query, lastPlace);
-    const { close, consumer } = await proxy.consumers.open(user, { autoOffsetReset: "earliest" });
+    const { close, consumer } = await proxy.consumers.open(user, {
+      autoOffsetReset: "earliest",
+      metadataAgeMsMax: proxy.partitionCheckMs,
+    });
     try {
       // Only the offset in `from` is limited. If a place is beyond the end, the topic was created anew, and all its records are new to the client.
       consumer.assign(lastPlace === null || lastPlace === "" ? await withinEnds(consumer, assignments) : assignments);
