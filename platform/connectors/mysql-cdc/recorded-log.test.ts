@@ -118,6 +118,7 @@ function startReader(
     skipped: new Set(),
     heldEventsMax,
     searchPrepared: () => expect.unreachable("the recordings have no XA transaction from before their beginning"),
+    findValues: () => expect.unreachable("the recordings have whole rows"),
     programs: { forget() {}, tablesBehind: async () => [] },
     notify: (notice) => expect.unreachable(notice),
     signals,

@@ -13,6 +13,8 @@ export interface RowChange {
   readonly after: Row | null;
   /** Set for an update whose record shows no old row, because `before` has little more than the key. */
   readonly isBeforeUnknown?: boolean;
+  /** Values that both rows leave out and that were found elsewhere, by their columns, as `RowFormat.fromLog` gives them. */
+  readonly found?: ReadonlyMap<number, unknown>;
 }
 
 export interface RowsEvent {

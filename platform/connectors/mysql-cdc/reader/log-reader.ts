@@ -16,6 +16,7 @@ import type { Transaction } from "../transactions/transaction.ts";
 import { textDecoding } from "../values/character-sets.ts";
 import type { RowFormats } from "../values/table-format.ts";
 import { type FailureMode, failed } from "./failure.ts";
+import type { FoundValues, ValueSearch } from "./missing-values.ts";
 import type { PreparedSearch } from "./prepared-search.ts";
 import { RowRecords } from "./row-records.ts";
 import { idOf, type SchemaStore } from "./schema-store.ts";
@@ -51,6 +52,7 @@ export interface LogReaderOptions {
   /** `binlog.buffer.size`. */
   readonly heldEventsMax: number;
   readonly searchPrepared: (search: PreparedSearch) => Promise<ReadonlyMap<string, Transaction>>;
+  readonly findValues: (search: ValueSearch) => Promise<FoundValues>;
   readonly programs: Pick<StoredPrograms, "forget" | "tablesBehind">;
   /** Tells the user, in the task's status, of something that the topics lack. */
   readonly notify: (notice: string) => void;

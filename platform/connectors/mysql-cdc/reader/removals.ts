@@ -38,6 +38,9 @@ export async function sendRemovals(sessions: Sessions, options: LogReaderOptions
       choice: { has: (id) => names.has(tableText(id)) },
       skipped: new Set([...options.skipped, "c"]),
       schemaRecords: null,
+      // Only keys are needed, so values that a minimal row image lacks may stay empty.
+      findValues: async ({ wanted }) =>
+        new Map([...wanted].map(([change, columns]) => [change, new Map(columns.map((column) => [column, null]))])),
       // A new snapshot is the way out of these failures, so they must not stop it.
       onFailure: "warn",
       onUnknownTable: "warn",

@@ -4,7 +4,7 @@ import type { Row, Table } from "../../cdc/index.ts";
 import type { EventHeader } from "../binlog/events.ts";
 import type { RowChange, RowsEvent } from "../binlog/rows.ts";
 import type { TableMap } from "../binlog/table-map.ts";
-import type { LogPosition } from "../position/log-position.ts";
+import { type LogPosition, readOffset } from "../position/log-position.ts";
 import type { TableDefinition } from "../tables/definitions.ts";
 import { typeMismatch } from "../tables/logged-types.ts";
 import { failed } from "./failure.ts";
@@ -28,6 +28,10 @@ export interface RowsPlace {
   readonly start: number;
   /** How many of the event's rows an earlier run has already turned into records. */
   readonly firstRow: number;
+}
+
+function withFound(row: Row, { found }: RowChange): Row {
+  return found === undefined ? row : row.map((value, index) => (found.has(index) ? found.get(index) : value));
 }
 
 export class RowRecords {
@@ -69,9 +73,22 @@ export class RowRecords {
       const place = `rows of ${map.database}.${map.table} at ${this.#log.position.file}:${start}`;
       return failed(onFailure, `${place} cannot be read: ${(error as Error).message}`, logger, error);
     }
-    if (event.isIncomplete === true && isCaptured)
-      rows = completeChanges(rows, definition, `${this.#log.position.file}:${start}`, this.#options);
+    if (event.isIncomplete === true && isCaptured) return this.#addIncomplete(rows, definition, at, isSignal);
     return isSignal ? this.#addSignalRows(rows, definition, at, isCaptured) : this.#addRows(rows, definition, at);
+  }
+
+  async #addIncomplete(
+    changes: readonly (RowChange | null)[],
+    definition: TableDefinition,
+    at: RowsPlace,
+    isSignal: boolean,
+  ): Promise<void> {
+    const { position } = this.#log;
+    const transaction = { ...readOffset(position.offset(0)), gtids: null };
+    const place = { text: `${position.file}:${at.start}`, transaction, header: at.header };
+    const unsent = changes.map((change, index) => (index < at.firstRow ? null : change));
+    const rows = await completeChanges(unsent, definition, place, this.#options);
+    await (isSignal ? this.#addSignalRows(rows, definition, at, true) : this.#addRows(rows, definition, at));
   }
 
   /**
@@ -133,8 +150,8 @@ export class RowRecords {
     for (let index = at.firstRow; index < end; index++) {
       const change = rows[index]!;
       if (change === null) continue;
-      const before = change.before === null ? null : format.fromLog(change.before);
-      const after = change.after === null ? null : format.fromLog(change.after);
+      const before = change.before === null ? null : withFound(format.fromLog(change.before), change);
+      const after = change.after === null ? null : withFound(format.fromLog(change.after), change);
       if (before !== null) signals?.onChange(format.table, before);
       if (after !== null) signals?.onChange(format.table, after);
       const op = before === null ? "c" : after === null ? "d" : "u";

@@ -29,6 +29,7 @@ import { chunkSource } from "./chunk-source.ts";
 import type { FailureMode } from "./failure.ts";
 import { cascadeProblem, cascadeStep } from "./foreign-keys.ts";
 import { LogReader, type LogReaderOptions } from "./log-reader.ts";
+import { findValues } from "./missing-values.ts";
 import { searchPrepared } from "./prepared-search.ts";
 import { explained, LogRemoved } from "./problems.ts";
 import { sendRemovals } from "./removals.ts";
@@ -287,6 +288,7 @@ export class Run {
       ),
       heldEventsMax: settings.get("binlog.buffer.size"),
       searchPrepared: (search) => searchPrepared(this.#sessions, facts, search),
+      findValues: (search) => findValues(this.#sessions, facts, search),
       programs: new StoredPrograms((sql) => this.#sessions.query(sql), store.catalog, dialectOf(facts, 0n)),
     };
   }

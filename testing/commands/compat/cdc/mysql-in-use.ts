@@ -233,19 +233,42 @@ function testRowImages({ capture }: Lab): void {
     expect(c.rebuilt("t")).toEqual(await c.sql("SELECT id, a FROM t"));
   });
 
+  const withNote = [table("t"), rows, "ALTER TABLE t ADD note text, ALTER b SET DEFAULT 5", "UPDATE t SET note = 'n'"];
+
+  test("get the missing values of their time from the table or from later changes", async () => {
+    await using c = await capture(withNote);
+    await c.stop();
+    await c.sql(minimal, "UPDATE t SET a = 11", "INSERT INTO t (id, a) VALUES (4, 4)");
+    await c.sql("SET binlog_row_image=NOBLOB", "UPDATE t SET b = 21 WHERE id = 1");
+    await c.sql("UPDATE t SET b = 22, note = 'later' WHERE id = 2", "DELETE FROM t WHERE id = 3");
+    await c.expectEqual("t");
+    expect(
+      c
+        .of("t")
+        .slice(3, 8)
+        .map(({ value }) => (value as Change).after),
+    ).toEqual([
+      ...[1, 2, 3].map((id) => ({ id, a: 11, b: 20, note: "n" })),
+      { id: 4, a: 4, b: 5, note: null },
+      { id: 1, a: 11, b: 21, note: "n" },
+    ]);
+    expect(c.notice).toContain("set binlog_row_image=FULL");
+  });
+
   test.each([
-    [minimal, "UPDATE t SET a = 11", "b, note"],
-    [minimal, "INSERT INTO t (id, a, note) VALUES (9, 9, '')", "b"],
-    ["SET binlog_row_image=NOBLOB", "UPDATE t SET a = 11", "note"],
-  ])("stop the task if values are missing: %s, %s", async (setting, statement, columns) => {
-    await using c = await capture([table("t"), rows, "ALTER TABLE t ADD note text, ALTER b SET DEFAULT 5"]);
-    await c.sql(setting, statement);
+    ["UPDATE t SET b = 21", "b"],
+    ["DELETE FROM t", "b, note"],
+    ["ALTER TABLE t MODIFY b bigint", "b, note"],
+  ])("stop the task if %s has made missing values unknown", async (later, columns) => {
+    await using c = await capture(withNote);
+    await c.stop();
+    await c.sql(minimal, "UPDATE t SET a = 11", later);
     await expect(c.catchUp()).rejects.toThrow(
       new RegExp(`lacks the columns ${columns}, because .* binlog_row_image=FULL`),
     );
     await c.restart({ "event.processing.failure.handling.mode": "warn" });
     await c.catchUp();
-    expect(c.shown("t")).toEqual(["r 1", "r 2", "r 3"]);
+    expect(c.of("t").filter(({ value }) => (value as Change | null)?.after?.b === 20)).toHaveLength(3);
   });
 }
 
