@@ -41,7 +41,7 @@ function stepsOf(block: string): Step[] {
 
 function runShell(
   command: string,
-  options: { readonly cwd: string; readonly env?: Record<string, string> },
+  options: { readonly cwd: string; readonly env?: Record<string, string>; readonly stopAt?: string },
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, ...options.env, NO_COLOR: "1", PATH: `${join(root, "bin")}:${process.env.PATH}` };
@@ -49,6 +49,7 @@ function runShell(
     let output = "";
     child.stdout.on("data", (bytes) => {
       output += bytes;
+      if (options.stopAt !== undefined && !child.killed && output.includes(options.stopAt)) child.kill("SIGTERM");
     });
     child.on("error", reject);
     child.on("close", () => resolve(output));
@@ -75,9 +76,9 @@ describe.skipIf(!existsSync(join(root, "dist", "blum.mjs")))("commands", () => {
     const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
       scripts: Record<string, string>;
     };
-    // Runs the README's start command on a free port and stops it after two seconds.
+    // Runs the README's start command on a free port and stops it when it has printed its last line.
     const command = scripts.start!.replace("node bin/blum", `node ${join(root, "bin", "blum")}`);
-    const said = await runShell(`${command} --listen 0 & sleep 2; kill -TERM $!; wait $!`, { cwd: folder });
+    const said = await runShell(`exec ${command} --listen 0`, { cwd: folder, stopAt: "in a browser" });
     // The output has two addresses: that of the broker and that of the web console. The README shows them with these ports.
     const ports = ["9092", "8080"];
     expect(plain(said).replace(/127\.0\.0\.1:\d+/g, () => `127.0.0.1:${ports.shift()}`)).toBe(plain(ready));

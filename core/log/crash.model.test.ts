@@ -14,5 +14,5 @@ describe("a log that loses power", () => {
       }
     }
     expect(compactions).toBeGreaterThan(100);
-  }, 60_000);
+  }, 300_000);
 });

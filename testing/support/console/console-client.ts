@@ -7,8 +7,16 @@ import type {
   Plan,
   PostRoutes,
   RecordRow,
+  RecordsLine,
   RecordsRequest,
 } from "../../../apps/console/contract/index.ts";
+import { recordsDefault } from "../../../apps/console/service/records/records-answer.ts";
+
+interface Records {
+  readonly lines: RecordsLine[];
+  readonly end: Extract<RecordsLine, { kind: "end" }>;
+  readonly rows: RecordRow[];
+}
 
 export class ConsoleClient {
   readonly url: string;
@@ -53,11 +61,17 @@ export class ConsoleClient {
   }
 
   /** Requests records. Returns those of one answer, and the answer's last line, which says whether there are more. */
-  async records(request: RecordsRequest) {
+  async records(request: RecordsRequest): Promise<Records> {
     const lines = await this.lines("api/records", request);
     const end = lines.at(-1)!;
     if (end.kind !== "end") throw new Error(`the answer has no end: ${JSON.stringify(end)}`);
-    return { lines, end, rows: lines.flatMap((line): RecordRow[] => (line.kind === "record" ? [line.record] : [])) };
+    const rows = lines.flatMap((line): RecordRow[] => (line.kind === "record" ? [line.record] : []));
+    if (end.reason !== "time") return { lines, end, rows };
+    // On a slow machine a response ends early. The page then asks for the rest.
+    const limit = (request.limit ?? recordsDefault) - rows.length;
+    const rest = await this.records({ ...request, position: end.position, limit });
+    const later = rest.lines.filter(({ kind }) => kind !== "plan");
+    return { lines: [...lines.slice(0, -1), ...later], end: rest.end, rows: [...rows, ...rest.rows] };
   }
 
   /** Requests records until there are no more, which may take several answers. */

@@ -13,7 +13,7 @@ const answerMsMax = 1_000;
 const answerCharsMax = 1_048_576;
 const progressEveryMs = 200;
 const recordsMax = 500;
-const recordsDefault = 100;
+export const recordsDefault = 100;
 const waitMsMax = 1_000;
 
 export interface Reading {
