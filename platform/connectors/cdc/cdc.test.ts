@@ -19,7 +19,7 @@ import { Notices } from "./task/notices.ts";
 import { RecordQueue } from "./task/record-queue.ts";
 import { plainType, withScale } from "./types/plain-types.ts";
 import { dateText, daysOf, isoTimestamp } from "./types/time-text.ts";
-import { durationType, timeOfDayType } from "./types/time-types.ts";
+import { durationType, timeOfDayType, timestampType } from "./types/time-types.ts";
 
 const settingsFile = "connect/plugin-settings.tsv";
 
@@ -192,4 +192,13 @@ test("the older names of the lists keep tables and columns out, also beside a li
   const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
   expect(["a", "ab", "b"].filter((name) => choice.has({ namespace: "zh", name }))).toEqual(["a"]);
   expect(new TableFormats(config, struct({})).of(tableOf("a", "id", "secret")).row(["1", "x"])).toEqual({ id: "1" });
+});
+
+test("a time that does not fit into 64 bits is refused, and does not wrap around", () => {
+  const micros = (text: string): bigint => BigInt(Date.parse(text)) * 1000n;
+  const { convert } = timestampType("nanoseconds", 6);
+  expect(convert(micros("2262-01-01T00:00Z"))).toBe(micros("2262-01-01T00:00Z") * 1000n);
+  expect(() => convert(micros("9999-12-31T00:00Z"))).toThrow(/9999-12-31.* set time.precision.mode=microseconds/);
+  const long = { months: 12_000_000, days: 0, micros: 0n };
+  expect(() => durationType("numeric").convert(long)).toThrow(/P1000000Y.* set interval.handling.mode=string/);
 });

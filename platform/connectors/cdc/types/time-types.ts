@@ -1,5 +1,5 @@
 // Dates, times and durations in the form that `time.precision.mode` asks for.
-import { date, schemaOf, time, timestamp } from "@blumfeld/connect";
+import { DataError, date, schemaOf, time, timestamp } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
 import type { ValueType } from "../table.ts";
 import { namedType } from "./plain-types.ts";
@@ -20,7 +20,13 @@ const dateMsMax = 8_640_000_000_000_000;
 const dayMicros = dayMs * 1000;
 
 const dateOf = (ms: number): Date => new Date(Math.max(-dateMsMax, Math.min(dateMsMax, ms)));
-const int64Of = (value: bigint): bigint => BigInt.asIntN(64, value);
+
+function nanosOf(micros: bigint): bigint {
+  if (BigInt.asIntN(64, micros * 1000n) === micros * 1000n) return micros * 1000n;
+  throw new DataError(
+    `${isoTimestamp(micros, null)} is outside the years 1677 to 2262, which nanoseconds can count; set time.precision.mode=microseconds`,
+  );
+}
 
 /** The type of DATE columns. The value counts days since 1970. */
 export function dateType(mode: TimePrecisionMode): ValueType<number> {
@@ -57,8 +63,7 @@ export function timestampType(mode: TimePrecisionMode, digits: number): ValueTyp
   if (mode === "connect") return { schema: timestamp(), convert: (micros) => dateOf(Number(millisOf(micros))) };
   if (mode === "isostring")
     return { schema: namedType("string", "time.IsoTimestamp").schema, convert: (micros) => isoTimestamp(micros, null) };
-  if (mode === "nanoseconds")
-    return { schema: namedType("int64", "time.NanoTimestamp").schema, convert: (micros) => int64Of(micros * 1000n) };
+  if (mode === "nanoseconds") return { schema: namedType("int64", "time.NanoTimestamp").schema, convert: nanosOf };
   if (mode !== "microseconds" && digits <= 3)
     return { schema: namedType("int64", "time.Timestamp").schema, convert: millisOf };
   return { schema: namedType("int64", "time.MicroTimestamp").schema, convert: (micros) => micros };
@@ -92,8 +97,14 @@ export function durationType(mode: "numeric" | "string"): ValueType<Duration> {
   return {
     schema: namedType("int64", "time.MicroDuration").schema,
     // A month counts as 30.4375 days, which are 487/16 days.
-    convert: ({ days, micros, months }) =>
-      int64Of((BigInt(months) * dayInMicros * 487n) / 16n + BigInt(days) * dayInMicros + micros),
+    convert(duration) {
+      const { days, micros, months } = duration;
+      const total = (BigInt(months) * dayInMicros * 487n) / 16n + BigInt(days) * dayInMicros + micros;
+      if (BigInt.asIntN(64, total) === total) return total;
+      throw new DataError(
+        `${durationText(duration)} has too many microseconds for 64 bits; set interval.handling.mode=string`,
+      );
+    },
   };
 }
 
