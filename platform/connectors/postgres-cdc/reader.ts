@@ -4,7 +4,16 @@ import { type Config, type Position, RetriableError, type TaskReport } from "@bl
 import type { Logger } from "@blumfeld/core/base";
 import type { Client } from "pg";
 import { pause } from "../base/pause.ts";
-import { type ChangeReader, ChangeRecords, checkTableCount, type ReaderRun, TableChoice } from "../cdc/index.ts";
+import {
+  type ChangeReader,
+  ChangeRecords,
+  ColumnRules,
+  checkTableCount,
+  type ReaderRun,
+  TableChoice,
+  type TableId,
+  tableText,
+} from "../cdc/index.ts";
 import { Database, endClient, type Session } from "./base/database.ts";
 import { readPosition, type StoredPosition, snapshotOffset } from "./base/position.ts";
 import { isFiltered, isOn, publicationOf, valueModes } from "./base/settings.ts";
@@ -143,6 +152,13 @@ export class PostgresReader implements ChangeReader {
     const source = new PostgresSource(config);
     const keys = new KnownKeys(run.from);
     const modes = valueModes(config, session.moneyDigits);
+    const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
+    const rules = new ColumnRules(config);
+    const onLoss = (table: TableId, column: string, text: string): void => {
+      const name = `${tableText(table)}.${column}`;
+      if (choice.has(table) && rules.includes(table, column))
+        run.notices.set(`values of ${name}`, `The column ${name} ${text}`);
+    };
     const running: Running = {
       ...run,
       config,
@@ -150,8 +166,8 @@ export class PostgresReader implements ChangeReader {
       database: this.#database,
       session,
       source,
-      catalog: new TableCatalog({ session, types: new TypeCatalog(session), modes, keys }),
-      choice: new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false }),
+      catalog: new TableCatalog({ session, types: new TypeCatalog(session), modes, keys, onLoss }),
+      choice,
       records: new ChangeRecords({
         config,
         notices: run.notices,

@@ -42,6 +42,8 @@ export interface ValueModes {
    * and the record has the bytes of this text.
    */
   readonly hasUnknown: boolean;
+  /** Called with the rest of a sentence about a column whose records cannot hold its values. */
+  readonly onLoss?: (text: string) => void;
 }
 
 const connection = (name: string) => display("Connection", name);

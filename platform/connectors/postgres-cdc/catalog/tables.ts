@@ -84,6 +84,8 @@ export interface TableCatalogOptions {
   readonly types: TypeCatalog;
   readonly modes: ValueModes;
   readonly keys?: KnownKeys;
+  /** Called with the rest of a sentence about a column whose records cannot hold its values. */
+  readonly onLoss?: (table: TableId, column: string, text: string) => void;
 }
 
 export class TableCatalog {
@@ -196,7 +198,12 @@ export class TableCatalog {
       keyColumns,
       columns: columns.map(({ column, facts }): Column => {
         const type = types.get(column.type);
-        const form = type === undefined ? null : formOf(type, column.modifier, modes, lookup);
+        const onLoss = (text: string): void => this.#options.onLoss?.(id, column.name, text);
+        const form = type === undefined ? null : formOf(type, column.modifier, { ...modes, onLoss }, lookup);
+        if (type !== undefined && form === null)
+          onLoss(
+            `is left out, because records have no type for ${type.name}. Set include.unknown.datatypes=true to get its text as bytes, or name it in column.exclude.list.`,
+          );
         if (type === undefined || form === null) return hiddenColumn(column.name, type?.name ?? "unknown");
         const known = facts === null ? before?.columns.find(({ name }) => name === column.name) : undefined;
         const isRequired = facts === null ? known?.isOptional === false : facts.isRequired || type.isRequired;

@@ -95,7 +95,14 @@ function arrayForm(type: PgType, modifier: number, modes: ValueModes, lookup: Lo
     schema: arrayOf({ ...form.type.schema, isOptional }),
     // The record's schema allows only arrays of one dimension. If the array has more, each inner array becomes a null, as in Debezium.
     convert: (text) =>
-      arrayFrom(text, type.delimiter).map((each) => (typeof each === "string" ? form.type.convert(each) : nothing)),
+      arrayFrom(text, type.delimiter).map((each) => {
+        if (typeof each === "string") return form.type.convert(each);
+        if (each !== null)
+          modes.onLoss?.("has arrays of several dimensions, which arrive as arrays of nulls. Store them as jsonb.");
+        else if (!isOptional)
+          modes.onLoss?.("has NULL in an array of an enumeration, which arrives as an empty string.");
+        return nothing;
+      }),
   });
 }
 

@@ -69,6 +69,17 @@ test("session defaults and the encoding change no value, and timeouts end no sna
   expect(odd.notice).toBeNull();
 });
 
+test("the status names the columns whose values the records cannot hold", async () => {
+  await sql(`CREATE TABLE lossy (id int PRIMARY KEY, area box, hidden box, grid int[]); CREATE TABLE unread (area box);
+    INSERT INTO lossy VALUES (1, '(1,1),(0,0)', NULL, '{{1,2},{3,4}}')`);
+  await using lossy = capture("lossy", "lossy", { "column.exclude.list": "public.lossy.hidden" });
+  await lossy.catchUp();
+  expect(lossy.notice?.split("\n")).toEqual([
+    expect.stringMatching(/public\.lossy\.area is left out.* box\. Set include\.unknown\.datatypes/),
+    expect.stringContaining("public.lossy.grid has arrays of several dimensions"),
+  ]);
+});
+
 describe("a migration during the snapshot", () => {
   /** Starts a snapshot that stays in its first table until `proceed` is called. */
   async function held(name: string, more: Config = {}) {
