@@ -112,7 +112,13 @@ function structForm({ fields = [] }: Schema, outer: Target): ProtobufForm {
   });
   return (value) => {
     const target: Fields = {};
-    for (const write of written) write(value as Fields, target);
+    let at = 0;
+    try {
+      for (; at < written.length; at++) written[at]!(value as Fields, target);
+    } catch (error) {
+      if (!(error instanceof DataError) || error.message.startsWith("the field ")) throw error;
+      throw new DataError(`the field ${fields[at]!.name}: ${error.message}`, { cause: error });
+    }
     return target;
   };
 }
