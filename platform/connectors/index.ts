@@ -5,7 +5,7 @@ import { elasticsearchSink, openSearchSink } from "./elasticsearch/index.ts";
 import { fileStreamSink } from "./file/file-sink.ts";
 import { fileStreamSource } from "./file/file-source.ts";
 import { httpSink } from "./http/index.ts";
-import { jdbcSink, jdbcSource } from "./jdbc/index.ts";
+import { debeziumJdbcSink, jdbcSink, jdbcSource } from "./jdbc/index.ts";
 import { mirrorCheckpoint, mirrorHeartbeat, mirrorSource } from "./mirror/index.ts";
 import { mariadbCdc, mysqlCdc } from "./mysql-cdc/connectors.ts";
 import { postgresCdc } from "./postgres-cdc/connector.ts";
@@ -16,6 +16,7 @@ export const connectors: readonly (SourceConnector | SinkConnector)[] = [
   fileStreamSink,
   jdbcSource,
   jdbcSink,
+  debeziumJdbcSink,
   postgresCdc,
   httpSink,
   elasticsearchSink,
@@ -29,6 +30,7 @@ export const connectors: readonly (SourceConnector | SinkConnector)[] = [
   mariadbCdc,
 ];
 export {
+  debeziumJdbcSink,
   elasticsearchSink,
   httpSink,
   jdbcSink,

@@ -38,6 +38,10 @@ test.each([
   expect(sqlite).toHaveLength(expected.length);
   const encoded = url.replaceAll(".", "%2e");
   expect(await refused(worker, { "connector.class": "JdbcSink", "connection.url": encoded })).toEqual(sqlite);
+  const postgres = { "connector.class": "JdbcSink", "connection.url": "jdbc:postgresql://127.0.0.1/shop" };
+  const inUrl = { "connection.url": `${postgres["connection.url"]}?ssl&sslKey=${join(folder, path)}` };
+  for (const key of [inUrl, { "connection.sslkey": join(folder, path) }])
+    expect(await refused(worker, { ...postgres, ...key })).toHaveLength(expected.length);
   expect(await refused({}, { "connector.class": "FileStreamSource", file: join(folder, path) })).toEqual([]);
 });
 

@@ -50,6 +50,10 @@ export class AllowedPlaces {
         if (complaint !== null) problems.push({ name, message: `${name} ${complaint}` });
       }
     }
+    for (const [name, path] of clientKeysIn(config)) {
+      const complaint = !check.asksNames && /\$\{[^}]*:/.test(path) ? null : await this.#fileComplaint(path);
+      if (complaint !== null) problems.push({ name, message: `${name} ${complaint}` });
+    }
     return problems;
   }
 
@@ -110,6 +114,16 @@ function decoded(text: string): string {
   } catch {
     return text;
   }
+}
+
+/** Finds the files with a client's key and certificate among the parameters of a JDBC driver, with their settings. */
+function clientKeysIn(config: Config): [name: string, path: string][] {
+  const [, query = ""] = /^\s*jdbc:[^?]*\?(.*?)\s*$/s.exec(config["connection.url"] ?? "") ?? [];
+  const inUrl = query.split("&").flatMap((pair): [string, string][] => {
+    const [name = "", path = ""] = pair.split(/=(.*)/s).map(decoded);
+    return /^ssl(key|cert)$/i.test(name) ? [["connection.url", path]] : [];
+  });
+  return [...inUrl, ...Object.entries(config).filter(([name]) => /^connection\.ssl(key|cert)$/i.test(name))];
 }
 
 /** Returns the hosts of a URL. A URL for JDBC may have several. An address without a protocol counts as an http URL. */

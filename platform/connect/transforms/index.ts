@@ -3,6 +3,7 @@ import type { Transform } from "../api/conversion.ts";
 import { transform } from "./base.ts";
 import { cast } from "./cast.ts";
 import { debeziumTransforms } from "./debezium/index.ts";
+import { namingTransforms } from "./debezium/naming.ts";
 import { extractField } from "./extract-field.ts";
 import { flatten } from "./flatten.ts";
 import { dropHeaders, headerFrom, insertHeader } from "./headers.ts";
@@ -30,6 +31,7 @@ export const transforms: readonly Transform[] = [
   ...insertField,
   insertHeader,
   ...maskField,
+  ...namingTransforms,
   regexRouter,
   ...replaceField,
   ...setSchemaMetadata,

@@ -1,6 +1,6 @@
 // Options that the original Java connectors have and this project's connectors do not have. An option that changes nothing here is accepted. One that would
 // change what happens to the records is refused, because the connector would otherwise do something else than the configuration says.
-import { type Config, type ConfigProblem, type PluginSetting, pluginSetting } from "@blumfeld/connect";
+import { type PluginSetting, pluginSetting } from "@blumfeld/connect";
 import { low, otherOptions, string } from "@blumfeld/core/settings";
 
 /** Makes settings that are accepted and without effect. `reasons` says for each why it has none. */
@@ -19,15 +19,6 @@ export function needlessSettings<const Name extends string>(
  * the original connector either.
  */
 export type RefusedOptions = Readonly<Record<string, readonly [instead: string, ...harmless: string[]]>>;
-
-/** Finds the refused options in a configuration. The messages do not contain the values, because some of them are secrets. */
-export function refusedOptionProblems(config: Config, options: RefusedOptions): ConfigProblem[] {
-  return Object.entries(options).flatMap(([name, [instead, ...harmless]]) => {
-    const value = (config[name] ?? "").trim().toLowerCase();
-    const isHarmless = value === "" || harmless.some((each) => value === each || value.endsWith(`.${each}`));
-    return isHarmless ? [] : [{ name, message: `${name} is not supported; ${instead}` }];
-  });
-}
 
 const encryption = "decrypt the fields before they get here, or remove it";
 /** Options that all of Confluent's connectors have. */

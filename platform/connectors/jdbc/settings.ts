@@ -14,16 +14,12 @@ import {
   low,
   medium,
   oneOfAnyCase,
+  otherOptions,
   password,
   required,
   string,
 } from "@blumfeld/core/settings";
-import {
-  confluentOptions,
-  needlessSettings,
-  type RefusedOptions,
-  refusedOptionProblems,
-} from "../base/other-options.ts";
+import { confluentOptions, needlessSettings } from "../base/other-options.ts";
 import { zoneOf } from "./base/instant.ts";
 import type { QuoteNames } from "./base/table-name.ts";
 import { dialectFor } from "./dialect/dialects.ts";
@@ -75,40 +71,46 @@ export const connectionSettings = definePluginSettings({
   ...needlessSettings({
     "date.calendar.system": "days before 1582 are those of the Gregorian calendar, as in the databases",
   }),
+  ...otherOptions({
+    refused: {
+      ...confluentOptions,
+      "jdbc.credentials.provider.class": [
+        "write connection.user and connection.password, with a config provider if they must not stand in the configuration",
+        "DefaultJdbcCredentialsProvider",
+      ],
+    },
+    withoutEffect: { "jdbc.credentials.provider.*": "the default provider of credentials has no options" },
+    readElsewhere: { "connection.*": "parameters of the driver, in base/url-parameters.ts" },
+  }),
 });
-
-const refused: RefusedOptions = {
-  ...confluentOptions,
-  "jdbc.credentials.provider.class": [
-    "write connection.user and connection.password, with a config provider if they must not stand in the configuration",
-    "defaultjdbccredentialsprovider",
-  ],
-};
 
 export function quoteNamesOf(setting: string): QuoteNames {
   return setting.toLowerCase() === "never" ? "never" : "always";
 }
 
 /** Returns what is wrong with the URL and the time zone in the settings. Makes no connection. */
-export function connectionProblems(config: Readonly<Record<string, string>>): ConfigProblem[] {
-  const problems = refusedOptionProblems(config, refused);
+export function connectionProblems(
+  config: Readonly<Record<string, string>>,
+  zoneSetting = "db.timezone",
+): ConfigProblem[] {
+  const problems: ConfigProblem[] = [];
   let isSqlite = false;
   try {
     isSqlite = dialectFor(config).name === "SQLite";
   } catch (error) {
     problems.push({ name: "connection.url", message: (error as Error).message });
   }
-  const name = config["db.timezone"] ?? "UTC";
+  const name = config[zoneSetting] ?? "UTC";
   const zone = zoneOf(name);
   if (zone === null)
     problems.push({
-      name: "db.timezone",
-      message: `db.timezone=${name} is no time zone; write a name such as Europe/Berlin, or an offset such as +02:00`,
+      name: zoneSetting,
+      message: `${zoneSetting}=${name} is no time zone; write a name such as Europe/Berlin, or an offset such as +02:00`,
     });
   else if (isSqlite && zone.name !== "UTC")
     problems.push({
-      name: "db.timezone",
-      message: `db.timezone=${name} does not work with SQLite, which calculates in UTC; remove the setting`,
+      name: zoneSetting,
+      message: `${zoneSetting}=${name} does not work with SQLite, which calculates in UTC; remove the setting`,
     });
   return problems;
 }

@@ -17,6 +17,7 @@ import {
 import { jdbcSink, jdbcSource } from "@blumfeld/connectors";
 import { describe, expect, test } from "vitest";
 import { recordMaker, startSink, startSource } from "../../support/connect/connector-lab.ts";
+import { checkChanges } from "./jdbc-change-checks.ts";
 
 export interface TestDatabase {
   readonly name: string;
@@ -99,6 +100,8 @@ export function checkDatabase(database: TestDatabase): void {
     "poll.interval.ms": "1",
     ...more,
   });
+
+  checkChanges(database);
 
   describe(`JDBC sink and source with ${database.name}`, () => {
     test("each type arrives, and comes back", async () => {

@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
+import { silentLogger } from "../../../../testing/support/connect/connector-lab.ts";
+import { dialectFor } from "../dialect/dialects.ts";
+import { refused, tlsModeOf } from "../dialect/mysql-client.ts";
 import { tlsChoices } from "../dialect/shared.ts";
 import { compareInstants, cutInstant, dateText, instantOf, instantText, parseInstant, utc, zoneOf } from "./instant.ts";
 import { parseTable, parseTables, quoteName, quoteTable } from "./table-name.ts";
-import { parseDatabaseUrl } from "./url.ts";
+import { type DatabaseUrl, parseDatabaseUrl } from "./url.ts";
+import { checkParameters } from "./url-parameters.ts";
 
 test("URLs as people have them", () => {
   expect(
@@ -87,4 +91,48 @@ test("without a TLS mode, a server with TLS is reached with it, and one without 
   expect(tlsChoices("prefer", undefined)).toHaveLength(2);
   expect(tlsChoices("require", undefined)).toEqual([{ rejectUnauthorized: false }]);
   expect(tlsChoices("disable", undefined)).toEqual([false]);
+});
+
+test.each([
+  "postgresql://db/x?sslmode=verifyfull",
+  "postgresql://db/x?ssl=on",
+  "postgresql://db/x?useSSL=true",
+  "postgresql://db/x?tls=true",
+  "postgresql://db/x?sslfactory=org.example.Own",
+  "postgresql://db/x?channelBinding=require",
+  "postgresql://db/x?gssEncMode=require",
+  "mysql://db/x?sslMode=REQUIRE_SSL",
+  "mysql://db/x?ssl-mode=REQUIRED",
+  "mysql://db/x?ssl=true",
+  "mysql://db/x?trustCertificateKeyStoreUrl=file:ca.jks",
+  "mariadb://db/x?keyStore=own.p12",
+  "sqlite:x.db?cipher=aes256",
+])("a parameter about encryption that cannot work is refused by its name: %s", (url) => {
+  expect(() => dialectFor({ "connection.url": `jdbc:${url}` })).toThrow(/\?([\w-]+)/.exec(url)![1]);
+});
+
+test.each([
+  ["mariadb://db/x", "disabled"],
+  ["mariadb://db/x?useSsl=true", "verify-full"],
+  ["mariadb://db/x?useSsl&trustServerCertificate=true", "required"],
+  ["mariadb://db/x?SSLMODE=verify-full&disableSslHostnameVerification=true", "verify-ca"],
+  ["mysql://db/x?useSSL=TRUE", "required"],
+  ["mysql://db/x?useSSL=false&trustCertificateKeyStoreUrl=file:ca.jks", "disabled"],
+])("%s has the TLS mode %s", (url, mode) => {
+  expect(tlsModeOf(checkParameters(parseDatabaseUrl(`jdbc:${url}`) as DatabaseUrl).url)).toBe(mode);
+});
+
+test("parameters without effect are named in the log, without their values", () => {
+  const warnings: unknown[] = [];
+  const logger = { ...silentLogger, warn: (facts: unknown) => void warnings.push(facts) };
+  dialectFor(
+    { "connection.url": "jdbc:mysql://db/x?useSSL=true&useLosslessFloats=true", "connection.tinyInt1isBit": "true" },
+    logger,
+  );
+  expect(warnings).toEqual([{ parameters: "useLosslessFloats, tinyInt1isBit" }]);
+});
+
+test("an error that does not come from MySQL keeps its message", () => {
+  const error = refused(new Error("no memory"), parseDatabaseUrl("jdbc:mysql://db/x") as DatabaseUrl);
+  expect(error).toMatchObject({ message: "mysql://db:3306/x: no memory", refusal: "statement" });
 });

@@ -14,13 +14,24 @@ const tlsModes = [
 ];
 
 const postgresql: Known = {
-  ...{ user: any, password: any, ApplicationName: any, options: any, currentSchema: any },
-  ...{ connectTimeout: any, loginTimeout: any, socketTimeout: any },
+  user: any,
+  password: any,
+  ApplicationName: any,
+  options: any,
+  currentSchema: any,
+  connectTimeout: any,
+  loginTimeout: any,
+  socketTimeout: any,
   targetServerType: [
     ...["any", "primary", "master", "secondary", "slave"],
     ...["preferprimary", "prefersecondary", "preferslave"],
   ],
-  ...{ ssl: flag, sslmode: tlsModes, sslrootcert: any, sslcert: any, sslkey: any, sslpassword: any },
+  ssl: flag,
+  sslmode: tlsModes,
+  sslrootcert: any,
+  sslcert: any,
+  sslkey: any,
+  sslpassword: any,
   sslfactory: ["nonvalidatingfactory", "libpqfactory", "defaultjavasslfactory"].map(
     (name) => `org.postgresql.ssl.${name}`,
   ),
@@ -31,11 +42,21 @@ const postgresql: Known = {
 };
 
 const mysql: Known = {
-  ...{ user: any, password: any, connectTimeout: any, sessionVariables: any },
-  ...{ allowPublicKeyRetrieval: flag, jdbcCompliantTruncation: flag },
+  user: any,
+  password: any,
+  connectTimeout: any,
+  sessionVariables: any,
+  allowPublicKeyRetrieval: flag,
+  jdbcCompliantTruncation: flag,
   zeroDateTimeBehavior: ["convert_to_null", "converttonull", "exception", "round"],
-  ...{ sslMode: tlsModes, useSSL: flag, requireSSL: flag, serverSslCert: any, tlsVersions: any },
-  ...{ verifyServerCertificate: flag, trustServerCertificate: flag, disableSslHostnameVerification: flag },
+  sslMode: tlsModes,
+  useSSL: flag,
+  requireSSL: flag,
+  serverSslCert: any,
+  tlsVersions: any,
+  verifyServerCertificate: flag,
+  trustServerCertificate: flag,
+  disableSslHostnameVerification: flag,
 };
 
 const sqlite: Known = {

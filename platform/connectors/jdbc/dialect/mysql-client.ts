@@ -47,11 +47,10 @@ export function query<Result>(connection: Connection, sql: string, url: Database
   });
 }
 
-/** The variables that a server may have set so that rows are not committed or not read, with the values needed here. */
+/** The variables that a server may have set so that rows are not committed, with the values needed here. */
 const neededVariables = new Map([
   ["autocommit", "ON"],
   ["completion_type", "NO_CHAIN"],
-  ["sql_select_limit", "18446744073709551615"],
 ]);
 /** The SQL modes that change values on their way in or out. */
 const harmfulModes = new Set(["", "EMPTY_STRING_IS_NULL", "PAD_CHAR_TO_FULL_LENGTH"]);
@@ -62,7 +61,8 @@ async function prepareSession(connection: Connection, url: DatabaseUrl): Promise
   if (own !== "") await query(connection, `SET ${own.replace(/('[^']*'|"[^"]*")|;/g, (_, text) => text ?? ",")}`, url);
   const names = [...neededVariables.keys(), "sql_mode", "time_zone"].map((name) => `'${name}'`).join(", ");
   const show = `SHOW SESSION VARIABLES WHERE Variable_name IN (${names})`;
-  await query(connection, "SET NAMES utf8mb4", url);
+  // A limit on results would also cut off the answer to SHOW.
+  await query(connection, "SET NAMES utf8mb4, sql_select_limit = 18446744073709551615", url);
   const found = new Map(await query<[string, string][]>(connection, show, url));
   const modes = new Set((found.get("sql_mode") ?? "").split(",").filter((mode) => !harmfulModes.has(mode)));
   // Without these modes, the server cuts off what does not fit, and replaces the key 0 with the next free number.

@@ -69,7 +69,7 @@ const severalRows = 1242;
 
 /** Without these casts, MySQL would compare large numbers as floats and lose their last digits, and bits as digits. */
 function comparedParameter({ kind, scale, typeName = "" }: Partial<Column>): string {
-  if (kind === "int64") return typeName.includes("unsigned") ? "CAST(? AS UNSIGNED)" : "CAST(? AS SIGNED)";
+  if (kind === "int64") return typeName.includes("unsigned") ? "CAST(? AS DECIMAL(20,0))" : "CAST(? AS SIGNED)";
   if (kind === "decimal") return `CAST(? AS DECIMAL(65,${scale ?? 0}))`;
   return typeName.startsWith("bit") ? "CAST(CONV(HEX(?), 16, 10) AS UNSIGNED)" : "?";
 }
@@ -323,14 +323,21 @@ class MysqlSession implements Session {
 
   async open(sql: string, given: readonly SqlParameter[]): Promise<Cursor> {
     const values = await this.#inZone(given);
-    return new Promise((resolve, reject) => {
-      const command = this.#connection.execute(sql, values);
+    const connection = this.#connection;
+    // On a connection that is lost already, the driver throws at once.
+    const opened = new Promise<Cursor>((resolve, reject) => {
+      const command = connection.execute(sql, values);
       const stream = command.stream({ highWaterMark: 1000 });
+      // The driver reports a lost connection only to the connection, and the result would wait for its rows for ever.
+      const fail = (error: Error): void => void stream.destroy(error);
+      connection.on("error", fail);
+      command.once("end", () => connection.off("error", fail));
       command.once("fields", (fields: FieldPacket[]) =>
-        resolve(new MysqlCursor(fields.map(columnOf), stream, this.#connection, this.#url, this.#zone)),
+        resolve(new MysqlCursor(fields.map(columnOf), stream, connection, this.#url, this.#zone)),
       );
-      stream.once("error", (error) => reject(refused(error, this.#url)));
+      stream.on("error", reject);
     });
+    return opened.catch((error: unknown) => Promise.reject(refused(error, this.#url)));
   }
 
   async close(): Promise<void> {

@@ -35,6 +35,7 @@ export function startSinkTask(context: SinkTaskContext<typeof sinkSettings>): Si
     rowOf: (record) => rowOf(record, rules),
     isPlaceholder: placeholderTest(settings.get("unavailable.value.placeholder")),
     batchSize: settings.get("batch.size") || Number.POSITIVE_INFINITY,
+    hidesReasons: /^true$/i.test(settings.get("trim.sensitive.log") ?? ""),
     retriesMax: settings.get("max.retries"),
     retryWaitMs: settings.get("retry.backoff.ms"),
   });

@@ -49,7 +49,9 @@ export function rowOf(record: SinkRecord, rules: RowRules): Row {
       throw new RecordRefused(
         "the record has no value; set delete.enabled=true with pk.mode=record_key to delete its row",
       );
-    return { record, table, keys: keyCells(record, [], rules), others: [], isDelete: true };
+    const keys = keyCells(record, [], rules);
+    if (keys.length === 0) throw new RecordRefused("the record's key has no fields, so it names no row to delete");
+    return { record, table, keys, others: [], isDelete: true };
   }
   const cells = cellsOf(record.value, record.valueSchema);
   if (cells === null)

@@ -1,7 +1,18 @@
 // The settings of the JDBC sink. Names, types and defaults are those of Confluent's connector.
 import { type ConfigProblem, definePluginSettings, pluginSetting, type SettingsOf } from "@blumfeld/connect";
-import { atLeast, bool, high, int, list, low, medium, oneOfAnyCase, string } from "@blumfeld/core/settings";
-import { needlessSettings, type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
+import {
+  atLeast,
+  bool,
+  high,
+  int,
+  list,
+  low,
+  medium,
+  oneOfAnyCase,
+  otherOptions,
+  string,
+} from "@blumfeld/core/settings";
+import { needlessSettings } from "../../base/other-options.ts";
 import { connectionProblems, connectionSettings, display } from "../settings.ts";
 
 export type InsertMode = "insert" | "upsert" | "update";
@@ -16,6 +27,7 @@ export const settingNames = {
   create: "auto.create=true",
   evolve: "auto.evolve=true",
   retries: "max.retries",
+  zone: "db.timezone",
 };
 export type SettingNames = Readonly<typeof settingNames>;
 
@@ -27,8 +39,13 @@ export const placeholderSetting = {
   ),
 };
 
+const asTimestamp = "convert the fields with the transform TimestampConverter";
+const byRetries = "Accepted and without effect: the sink connects again as max.retries and retry.backoff.ms say.";
+
 export const sinkSettings = definePluginSettings({
   ...connectionSettings,
+  "connection.attempts": { ...connectionSettings["connection.attempts"], text: byRetries },
+  "connection.backoff.ms": { ...connectionSettings["connection.backoff.ms"], text: byRetries },
   "insert.mode": pluginSetting(
     string("insert", high, oneOfAnyCase("insert", "upsert", "update")),
     "insert adds rows; upsert also overwrites the row with the same key, so that a repeated record changes nothing; update only changes rows.",
@@ -97,42 +114,57 @@ export const sinkSettings = definePluginSettings({
     "The wait before they are tried again.",
     display("Retries", "Retry Backoff (millis)", "SHORT"),
   ),
+  "trim.sensitive.log": pluginSetting(
+    string(null, low),
+    "true: errors do not say why a record was refused, because the reason may quote its values.",
+  ),
   ...needlessSettings({
     "date.timezone": "a day has no time zone, and is written as it is",
-    "trim.sensitive.log": "the values of rows are never logged",
     "mssql.use.merge.holdlock": "SQL Server is not supported",
+  }),
+  ...otherOptions({
+    refused: {
+      "timestamp.fields.list": [asTimestamp],
+      "timestamp.precision.mode": [asTimestamp, "microseconds"],
+      "string.output.value.column.name": ["put the text into a field with the transform HoistField"],
+      "sql.complex.types.enable": ["arrays and maps are written without it; remove it", "false"],
+    },
   }),
 });
 export type SinkSettings = SettingsOf<typeof sinkSettings>;
 
-const asTimestamp = "convert the fields with the transform TimestampConverter";
-const refused: RefusedOptions = {
-  "timestamp.fields.list": [asTimestamp],
-  "timestamp.precision.mode": [asTimestamp, "microseconds"],
-  "string.output.value.column.name": ["put the text into a field with the transform HoistField"],
-  "sql.complex.types.enable": ["arrays and maps are written without it; remove it", "false"],
-};
-
 /** Checks the sink's settings against each other. The definition of a single setting cannot do that. */
 export function sinkProblems(settings: SinkSettings, config: Readonly<Record<string, string>>): ConfigProblem[] {
-  const problems = [...connectionProblems(config), ...refusedOptionProblems(config, refused)];
-  const keyMode = settings.get("pk.mode").toLowerCase();
-  const insertMode = settings.get("insert.mode").toLowerCase();
-  const count = settings.get("pk.fields").length;
+  return [
+    ...connectionProblems(config),
+    ...keyProblems(settings.get("pk.mode"), settings.get("pk.fields"), settings, settingNames),
+  ];
+}
+
+export function keyProblems(
+  mode: string,
+  keyFields: readonly string[],
+  settings: { get(name: "insert.mode" | "delete.enabled"): unknown },
+  words: SettingNames,
+): ConfigProblem[] {
+  const problems: ConfigProblem[] = [];
+  const keyMode = mode.toLowerCase();
+  const insertMode = String(settings.get("insert.mode")).toLowerCase();
+  const count = keyFields.length;
   if (settings.get("delete.enabled") && keyMode !== "record_key")
     problems.push({
       name: "delete.enabled",
-      message: `delete.enabled=true needs pk.mode=record_key, and pk.mode is ${keyMode}`,
+      message: `delete.enabled=true needs ${words.keyMode}=record_key, and ${words.keyMode} is ${keyMode}`,
     });
   if (insertMode !== "insert" && keyMode === "none")
     problems.push({
-      name: "pk.mode",
-      message: `insert.mode=${insertMode} needs a key; set pk.mode to record_key, record_value or kafka`,
+      name: words.keyMode,
+      message: `insert.mode=${insertMode} needs a key; set ${words.keyMode} to record_key, record_value or kafka`,
     });
   if (keyMode === "kafka" && count !== 0 && count !== 3)
     problems.push({
-      name: "pk.fields",
-      message: `pk.fields has ${count} names; pk.mode=kafka needs 3, for topic, partition and offset, or none`,
+      name: words.keyFields,
+      message: `${words.keyFields} has ${count} names; ${words.keyMode}=kafka needs 3, for topic, partition and offset, or none`,
     });
   return problems;
 }

@@ -1,8 +1,10 @@
 // What the sink knows about the database's tables. Creates tables and adds columns where the user allows it.
 import type { Logger } from "@blumfeld/core/base";
+import type { Zone } from "../base/instant.ts";
 import { plainTable, type QuoteNames, quoteName, quoteTable, type TableName } from "../base/table-name.ts";
 import type { Column, Dialect, Session, TableFacts } from "../dialect/dialect.ts";
 import { DatabaseError } from "../dialect/dialect.ts";
+import { defaultClause } from "./column-default.ts";
 import { type Cell, RecordRefused, type Row } from "./row.ts";
 import type { SettingNames } from "./settings.ts";
 import { createTable } from "./statements.ts";
@@ -12,6 +14,7 @@ export interface TableOptions {
   readonly quoteNames: QuoteNames;
   readonly canCreate: boolean;
   readonly canEvolve: boolean;
+  readonly zone: Zone;
   readonly words: SettingNames;
   readonly logger: Logger;
 }
@@ -130,14 +133,15 @@ export class KnownTables {
     rows: readonly Row[],
     missing: readonly Cell[],
   ): Promise<KnownTable> {
-    const { dialect, quoteNames } = this.#options;
+    const { dialect, quoteNames, zone } = this.#options;
     const typed = missing.filter(({ schema }) => schema !== null);
     if (typed.length === 0) return known;
-    // The rows that are already in the table have no value for the new column. It must therefore allow null, whatever the schema says.
-    const definitions = typed.map(
-      ({ name, schema }) =>
-        `${quoteName(dialect.shortName(name), dialect, quoteNames)} ${dialect.columnType(schema!, false) ?? "TEXT"} NULL`,
-    );
+    // The rows that are already in the table may have no value for the new column, so it always allows null.
+    const definitions = typed.map(({ name, schema }) => {
+      const type = dialect.columnType(schema!, false) ?? "TEXT";
+      const quoted = quoteName(dialect.shortName(name), dialect, quoteNames);
+      return `${quoted} ${type} NULL${defaultClause(name, schema!, type, dialect, zone)}`;
+    });
     for (const sql of dialect.addColumns(known.quoted, definitions)) await this.#change(session, sql);
     return this.#load(session, table, rows);
   }

@@ -11,6 +11,8 @@ type Context = Pick<SinkTaskContext, "logger" | "report" | "signal">;
 export interface SinkPlan extends Omit<TableOptions, "logger">, Omit<WriterOptions, "tables" | "report"> {
   readonly retriesMax: number;
   readonly retryWaitMs: number;
+  /** `trim.sensitive.log`: whether the reason for a refusal is left out, because it may quote values. */
+  readonly hidesReasons: boolean;
 }
 
 export class JdbcSinkTask implements SinkTask {
@@ -61,7 +63,10 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async #report(refused: readonly Refused[]): Promise<void> {
-    for (const { error, record } of refused) {
+    for (const { error: reason, record } of refused) {
+      const error = this.#plan.hidesReasons
+        ? new Error("the record is refused; trim.sensitive.log hides the reason")
+        : reason;
       const { offset, partition, topic } = record.original;
       const message = `${topic}-${partition}@${offset}: ${(error as Error).message}`;
       if (this.#context.report === null) throw new RecordFailure(message, { cause: error });

@@ -11,10 +11,11 @@ import {
   medium,
   oneOf,
   oneOfAnyCase,
+  otherOptions,
   password,
   string,
 } from "@blumfeld/core/settings";
-import { needlessSettings, type RefusedOptions, refusedOptionProblems } from "../../base/other-options.ts";
+import { needlessSettings } from "../../base/other-options.ts";
 import { connectionProblems, connectionSettings, display } from "../settings.ts";
 import { patternProblems, patternSettings } from "./table-patterns.ts";
 
@@ -143,12 +144,17 @@ export const sourceSettings = definePluginSettings({
     "poll.linger.ms": "rows are sent as soon as they are read",
     "max.buffer.size": "rows are read as fast as they are sent",
   }),
+  ...otherOptions({
+    refused: {
+      "incrementing.relaxed.monotonic": ["use mode=timestamp+incrementing with timestamp.delay.interval.ms", "false"],
+      "sql.complex.types.enable": [
+        "arrays and JSON are sent as strings; remove it, or use the connector PostgresCdc",
+        "false",
+      ],
+    },
+  }),
 });
 export type SourceSettings = SettingsOf<typeof sourceSettings>;
-
-const refused: RefusedOptions = {
-  "incrementing.relaxed.monotonic": ["use mode=timestamp+incrementing with timestamp.delay.interval.ms", "false"],
-};
 
 /** The query that is read instead of tables. Empty if tables are read. */
 export function queryOf(settings: SourceSettings): string {
@@ -159,11 +165,7 @@ export function queryOf(settings: SourceSettings): string {
 
 /** Checks the source's settings against each other. The definition of a single setting cannot do that. */
 export function sourceProblems(settings: SourceSettings, config: Readonly<Record<string, string>>): ConfigProblem[] {
-  const problems = [
-    ...connectionProblems(config),
-    ...refusedOptionProblems(config, refused),
-    ...patternProblems(settings),
-  ];
+  const problems = [...connectionProblems(config), ...patternProblems(settings)];
   const mode = settings.get("mode");
   const needsTime = mode.startsWith("timestamp");
   const add = (name: string, message: string): void => void problems.push({ name, message });

@@ -8,8 +8,13 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkDatabase, type TestDatabase } from "../../../suites/connect/jdbc-checks.ts";
 import { recordMaker, startSink, startSource } from "../../../support/connect/connector-lab.ts";
 import { type DatabaseServer, databasePassword, startMariadb, startMysql, startPostgresql } from "./databases.ts";
+import { checkMysql } from "./jdbc-mysql.ts";
+import { checkPostgresql } from "./jdbc-postgresql.ts";
+import { certificateFiles } from "./jdbc-servers.ts";
 
 const startMsMax = 120_000;
+const file = await certificateFiles();
+const withTls = [`--ssl-cert=${file("server.crt")}`, `--ssl-key=${file("server.key")}`];
 
 /** Executes SQL for the test through a database driver, not through the connectors. Connects for each call, because the server may have been restarted. */
 type Execute = TestDatabase["execute"];
@@ -32,7 +37,8 @@ function executeInPostgresql(server: () => DatabaseServer): Execute {
 function executeInMysql(server: () => DatabaseServer): Execute {
   return async (sql) => {
     const login = { user: "blumfeld", password: databasePassword, database: "test", charset: "utf8mb4" };
-    const connection = await mysql.createConnection({ host: "127.0.0.1", port: server().port, ...login });
+    const place = { host: "127.0.0.1", port: server().port, allowPublicKeyRetrieval: true };
+    const connection = await mysql.createConnection({ ...place, ...login });
     try {
       await connection.query("SET time_zone = '+00:00'");
       const typeCast = (field: { string(encoding: string): string | null }) => field.string("utf8");
@@ -90,7 +96,7 @@ const mysqlLike: Omit<Kind, "name" | "start" | "url"> = {
 const kinds: readonly Kind[] = [
   {
     name: "PostgreSQL",
-    start: startPostgresql,
+    start: () => startPostgresql(["wal_level=logical"]),
     url: (port) => `jdbc:postgresql://127.0.0.1:${port}/postgres`,
     user: "postgres",
     execute: executeInPostgresql,
@@ -123,11 +129,16 @@ const kinds: readonly Kind[] = [
   },
   {
     name: "MariaDB",
-    start: startMariadb,
+    start: () => startMariadb([...withTls, "--log-bin=bin", "--binlog-format=ROW", "--server-id=1"]),
     url: (port) => `jdbc:mariadb://127.0.0.1:${port}/test`,
     ...mysqlLike,
   },
-  { name: "MySQL", start: startMysql, url: (port) => `jdbc:mysql://127.0.0.1:${port}/test`, ...mysqlLike },
+  {
+    name: "MySQL",
+    start: () => startMysql(withTls),
+    url: (port) => `jdbc:mysql://127.0.0.1:${port}/test`,
+    ...mysqlLike,
+  },
 ];
 
 describe.each(kinds)("$name", (kind) => {
@@ -142,6 +153,8 @@ describe.each(kinds)("$name", (kind) => {
   const upsert = { "insert.mode": "upsert", "pk.mode": "record_key", "pk.fields": "id", "auto.create": "true" };
 
   checkDatabase({ name: kind.name, config, execute, ...kind.details });
+  if (kind.name === "PostgreSQL") checkPostgresql({ config, execute }, file);
+  else checkMysql({ config, execute }, file, kind.name === "MariaDB");
 
   test("the database's own types, with a time zone", async () => {
     const columns = kind.types.map(([type], index) => `c${index} ${type} NULL`);

@@ -1,5 +1,6 @@
 // The runs of `npm run compat -- connect`: this project's Connect worker and its connectors, with Java's worker and with
 // real databases, search engines and S3 servers. Each run is a file of tests.
+import { fetchDebezium } from "../cdc/debezium.ts";
 import { judge } from "../runner/checks.ts";
 import { fetchKafkaJars } from "../runner/kafka.ts";
 import type { ClientReport } from "../runner/report.ts";
@@ -21,6 +22,11 @@ interface ConnectRun {
 const runs: readonly ConnectRun[] = [
   { name: "connect-worker", file: "worker.long", needs: [fetchJavaWorker, fetchKafkaJars] },
   { name: "connect-jdbc", file: "jdbc.system", needs: [requirePostgresql, requireMariadb, fetchMysql] },
+  {
+    name: "connect-debezium-sink",
+    file: "debezium-sink.long",
+    needs: [requirePostgresql, requireMariadb, fetchJavaWorker, () => fetchDebezium("jdbc")],
+  },
   { name: "connect-search", file: "search.long", needs: [fetchElasticsearch, fetchOpenSearch] },
   { name: "connect-lake", file: "lake.system", needs: [fetchSeaweed, fetchLakeReaders] },
   { name: "connect-mirror", file: "mirror.long", needs: [fetchMirrorMaker, fetchKafkaJars] },

@@ -1,0 +1,16 @@
+// Debezium's JDBC sink: the JDBC sink with Debezium's settings, which also takes change events as they are. Its tasks
+// start in plan.ts, which is loaded only then.
+import { defineSink } from "@blumfeld/connect";
+import { sameTasks } from "../../base/same-tasks.ts";
+import { debeziumProblems, debeziumSettings } from "./settings.ts";
+
+export const debeziumJdbcSink = defineSink({
+  kind: "sink",
+  name: "DebeziumJdbcSink",
+  otherNames: ["io.debezium.connector.jdbc.JdbcSinkConnector"],
+  version: "1.0.0",
+  settings: debeziumSettings,
+  validate: debeziumProblems,
+  start: () => sameTasks,
+  startTask: async (context) => (await import("./plan.ts")).startDebeziumTask(context),
+});
