@@ -18,13 +18,13 @@ import {
   windowMarks,
 } from "../../cdc/index.ts";
 import { type LogPlace, logOffset, type StoredPosition } from "../base/position.ts";
-import { tableSql } from "../base/sql.ts";
 import { isBefore, type VisibleTransactions } from "../base/visible-transactions.ts";
 import type { TableCatalog } from "../catalog/tables.ts";
 import { decodeMessage, type Message, type TextRow } from "../replication/pgoutput.ts";
 import { markPrefix } from "./chunks.ts";
 import { LogicalMessages } from "./logical-messages.ts";
-import { allowNulls, fillFrom, lacksAny, neverNullOf, placesOf, type Relation } from "./relation.ts";
+import { allowNulls, fillFrom, lacksAny, missingOf, type Relation, relationOf } from "./relation.ts";
+import { noticeDeferredKey, noticeRelation, noticeUnloggedKey } from "./relation-notices.ts";
 import type { PostgresSource } from "./source.ts";
 import type { WantedValues } from "./unchanged-values.ts";
 import type { UnseenCommits } from "./unseen-commits.ts";
@@ -196,28 +196,10 @@ export class ChangeStream {
     if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);
     const name = tableText(table.id);
     const isChosen = choice.has(table.id);
-    const format = isChosen ? this.#formatOf(table) : null;
-    const identity = message.columns.flatMap(({ isIdentity }, place) => (isIdentity ? [place] : []));
-    const key = placesOf(table, format?.keyColumns ?? []);
-    const unloggedKey = key.filter((place) => !identity.includes(place));
-    this.#relations.set(message.oid, {
-      message,
-      table,
-      isChosen,
-      isSignal: name === this.#signalTable,
-      isOutbox: name === this.#outboxTable,
-      identity,
-      key,
-      unloggedKey,
-      unmarkable: [...new Set([...key, ...(format?.unmarkable ?? [])])],
-      neverNull: neverNullOf(table),
-    });
-    if (unloggedKey.length === 0) this.#notices.set(`key ${name}`, null);
-    if (isChosen && table.staleness)
-      this.#notices.set(
-        `stale ${name}`,
-        `${table.staleness}. The log does not have what that did to existing rows, so their records are outdated or missing: read the rows by a signal.`,
-      );
+    const roles = { isChosen, isSignal: name === this.#signalTable, isOutbox: name === this.#outboxTable };
+    const relation = relationOf(message, table, isChosen ? this.#formatOf(table) : null, roles);
+    this.#relations.set(message.oid, relation);
+    noticeRelation(this.#notices, relation);
   }
 
   /** Null if the table can have no records. Each of its changes then fails, or is left out as the settings say. */
@@ -268,7 +250,8 @@ export class ChangeStream {
     const { old } = message;
     if (old?.isWhole === true) allowNulls(relation, old.row);
     const isKeyUnlogged = relation.unloggedKey.length > 0 && old?.isWhole !== true;
-    if (isKeyUnlogged) this.#noticeUnloggedKey(relation);
+    if (isKeyUnlogged && !relation.isOutbox && !this.#options.records.skips("d"))
+      noticeUnloggedKey(this.#notices, relation);
     if (message.kind === "delete") return this.#emit(relation, "d", message.old.row, null, lsn, isKeyUnlogged);
     const { row } = message;
     if (old !== null) fillFrom(row, old.row);
@@ -285,22 +268,10 @@ export class ChangeStream {
     // instead, the key would seem to have changed, and the connector would send a delete for a key that this row never had.
     if (old?.isWhole === false) for (const place of relation.unloggedKey) old.row[place] = row[place] as string | null;
     if (relation.table.isKeyDeferrable === true && old !== null && relation.key.some((at) => old.row[at] !== row[at]))
-      this.#notices.set(
-        `stale ${tableText(relation.table.id)}`,
-        `A row of ${tableText(relation.table.id)} has changed its deferrable key. If two rows had the same key for a moment, the topic has lost one of them: read the table's rows by a signal.`,
-      );
+      noticeDeferredKey(this.#notices, relation);
     // The log also has the old key if it is only large. That tells nothing about the old row.
     const isOnlyLarge = old?.isWhole === false && relation.identity.every((at) => old.row[at] === row[at]);
     return this.#emit(relation, "u", isOnlyLarge ? null : (old?.row ?? null), row, lsn, lacksAny(row, relation.key));
-  }
-
-  #noticeUnloggedKey({ isOutbox, table, unloggedKey }: Relation): void {
-    if (isOutbox || this.#options.records.skips("d")) return;
-    const names = unloggedKey.map((place) => table.columns[place]!.name).join(", ");
-    this.#notices.set(
-      `key ${tableText(table.id)}`,
-      `The database does not log the old values of ${names}, which belong to the key of ${tableText(table.id)}. So its deletes are sent without a key, and a change of the key leaves the old one in the topic. Run ALTER TABLE ${tableSql(table.id)} REPLICA IDENTITY FULL;`,
-    );
   }
 
   /** One TRUNCATE may empty several tables. Each counts as a change of its own, so that a restart between two of them sends only the second again. */
@@ -342,7 +313,7 @@ export class ChangeStream {
         source: this.#sourceAt(table, lsn),
         offset: this.#offset(lsn, messageTypes[op]),
         isKeyUnknown,
-        missing: op === "u" && lacksAny(after!, relation.unmarkable) ? missingOf(relation, after!) : undefined,
+        missing: op === "u" ? missingOf(relation, after!) : undefined,
       });
       room = queue.add(made, this.#bytes * 2 + recordBytes * made.length);
     }
@@ -462,7 +433,3 @@ export class ChangeStream {
 }
 
 const messageTypes = { r: "READ", c: "INSERT", u: "UPDATE", d: "DELETE", t: "TRUNCATE" } as const;
-
-function missingOf({ table, unmarkable }: Relation, row: TextRow): string[] {
-  return unmarkable.filter((place) => row[place] === unavailable).map((place) => table.columns[place]!.name);
-}

@@ -1,5 +1,5 @@
 // What the connector remembers of a table whose columns the write-ahead log has announced.
-import { type Table, unavailable } from "../../cdc/index.ts";
+import { type TableFormat, unavailable } from "../../cdc/index.ts";
 import type { LoggedTable } from "../catalog/tables.ts";
 import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
 
@@ -22,12 +22,31 @@ export interface Relation {
   neverNull: readonly number[];
 }
 
-export function placesOf({ columns }: Table, names: readonly string[]): number[] {
-  return columns.flatMap(({ name }, place) => (names.includes(name) ? [place] : []));
-}
-
-export function neverNullOf({ columns, laterDefaults = [] }: LoggedTable): number[] {
-  return columns.flatMap(({ isOptional, name }, place) => (!isOptional || laterDefaults.includes(name) ? [place] : []));
+/** `format`: null if the table has no records. */
+export function relationOf(
+  message: RelationMessage,
+  table: LoggedTable,
+  format: TableFormat | null,
+  { isChosen, isOutbox, isSignal }: Pick<Relation, "isChosen" | "isSignal" | "isOutbox">,
+): Relation {
+  const places = [...table.columns.keys()];
+  const nameOf = (place: number): string => table.columns[place]!.name;
+  const identity = places.filter((place) => message.columns[place]!.isIdentity);
+  const key = places.filter((place) => format?.keyColumns.includes(nameOf(place)));
+  return {
+    message,
+    table,
+    isChosen,
+    isSignal,
+    isOutbox,
+    identity,
+    key,
+    unloggedKey: key.filter((place) => !identity.includes(place)),
+    unmarkable: [...new Set([...key, ...(format?.unmarkable ?? [])])],
+    neverNull: places.filter(
+      (place) => !table.columns[place]!.isOptional || table.laterDefaults?.includes(nameOf(place)),
+    ),
+  };
 }
 
 /**
@@ -53,4 +72,10 @@ export function fillFrom(row: TextRow, old: TextRow): void {
 export function lacksAny(row: TextRow, places: readonly number[]): boolean {
   for (const place of places) if (row[place] === unavailable) return true;
   return false;
+}
+
+/** The columns whose values the row lacks although their fields cannot say so. Undefined if there are none. */
+export function missingOf({ table, unmarkable }: Relation, row: TextRow): string[] | undefined {
+  if (!lacksAny(row, unmarkable)) return undefined;
+  return unmarkable.filter((place) => row[place] === unavailable).map((place) => table.columns[place]!.name);
 }

@@ -35,6 +35,8 @@ export interface SnapshotReading {
   readonly signal: AbortSignal;
   /** Called before a table is read. */
   readonly onTable: (table: TableFacts, place: string) => Promise<void>;
+  /** Called if a query of the user's own lacks columns that the records have. */
+  readonly onMissing: (table: string, columns: readonly string[]) => void;
   /** Called for each row. If it returns a promise, the next row waits for that. */
   readonly onRow: (row: SnapshotRow) => Promise<void> | null;
 }
@@ -70,6 +72,8 @@ export async function readTables(reading: SnapshotReading): Promise<number> {
       signal,
       onColumns(names) {
         places = columnsOf?.(names) ?? null;
+        const missing = [...formats.of(table).usedColumns].filter((column) => !names.includes(column));
+        if (places !== null && missing.length > 0) reading.onMissing(name, missing);
       },
       onRow(values, bytes) {
         const room = handOver(isNewTable, false);

@@ -149,11 +149,27 @@ async function readAll(
     logger.info({ table, number }, "the snapshot reads a table");
     if (!conditions.has(table)) notices.set(`stale ${table}`, null);
   };
+  const onMissing = (table: string, columns: readonly string[]): void =>
+    notices.set(
+      `stale ${table}`,
+      `The query in snapshot.select.statement.overrides.${table} lacks ${columns.join(", ")}, so the snapshot's records have null or zero there. Add them to the query, or to column.exclude.list.`,
+    );
   try {
     await checkRowSecurity(running, outside, tables);
     if (locksAtOnce(running)) await holdTables(running, outside, tables);
     const { formats } = records;
-    const rows = await readTables({ session, catalog, formats, tables, config, conditions, signal, onTable, onRow });
+    const rows = await readTables({
+      session,
+      catalog,
+      formats,
+      tables,
+      config,
+      conditions,
+      signal,
+      onTable,
+      onMissing,
+      onRow,
+    });
     logger.info({ tables: tables.length, rows }, "the snapshot has ended");
   } finally {
     await outside.close();

@@ -137,6 +137,18 @@ describe("a migration during the snapshot", () => {
   });
 });
 
+test("a snapshot query that lacks a column is reported, and refused if that belongs to the key", async () => {
+  await sql("CREATE TABLE queried (id int PRIMARY KEY, n int NOT NULL); INSERT INTO queried VALUES (1, 2)");
+  const by = (column: string) =>
+    capture(`by_${column}`, "queried", {
+      "snapshot.select.statement.overrides.public.queried": `SELECT ${column} FROM queried`,
+    });
+  await using byId = by("id");
+  expect((await byId.catchUp()).notice).toContain("public.queried lacks n,");
+  await using byN = by("n");
+  await expect(byN.catchUp()).rejects.toThrow("lacks the column id, which belongs to the records' key");
+});
+
 test("row-level security is refused unless it hides nothing, and the check prints the remedy", async () => {
   for (const table of ["guarded", "open"])
     await sql(`CREATE TABLE ${table} (id int PRIMARY KEY); INSERT INTO ${table} VALUES (1), (2); GRANT SELECT ON ${table} TO reader;
