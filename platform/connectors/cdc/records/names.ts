@@ -1,5 +1,6 @@
 // The names of topics and schemas, from the names of tables.
 import type { Config } from "@blumfeld/connect";
+import { namingStrategies } from "../settings/rules.ts";
 import type { TableId } from "../table.ts";
 
 export { adjustedName, type NameAdjustment } from "@blumfeld/connect";
@@ -8,11 +9,6 @@ export { adjustedName, type NameAdjustment } from "@blumfeld/connect";
 const strangeInTopics = /[^a-zA-Z0-9._-]/g;
 
 const topicLengthMax = 249;
-
-/** The values of `topic.naming.strategy`. The first is the default. */
-export const namingStrategies = ["Schema", "Default", "SchemaUnicode", "DefaultUnicode"].map(
-  (name) => `io.debezium.schema.${name}TopicNamingStrategy`,
-);
 
 /** Debezium's escape for one UTF-16 code unit. It pads only codes below 0x100, so `з` is `_u437`. */
 function escaped(character: string): string {

@@ -3,7 +3,6 @@ import type { Config, ConfigProblem } from "@blumfeld/connect";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { textRuleOf } from "../choice/masks.ts";
 import { NamePatterns } from "../choice/patterns.ts";
-import { namingStrategies } from "../records/names.ts";
 
 const patternLists = [
   "table.include.list",
@@ -16,6 +15,11 @@ const patternLists = [
 ];
 
 const operations = ["c", "u", "d", "t", "none"];
+
+/** The values of `topic.naming.strategy`. The first is the default. */
+export const namingStrategies = ["Schema", "Default", "SchemaUnicode", "DefaultUnicode"].map(
+  (name) => `io.debezium.schema.${name}TopicNamingStrategy`,
+);
 
 /** Whether the connector has a transform of this class. `name`: the class without its package. */
 export function usesTransform(config: Config, name: string): boolean {
