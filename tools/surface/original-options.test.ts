@@ -82,6 +82,10 @@ test("each list belongs to a component", () => {
   expect([...lists.keys()].filter((name) => !tables.has(name))).toEqual([]);
 });
 
+test("each plug-in has a list", () => {
+  expect([...tables.keys()].filter((name) => !lists.has(name))).toEqual([]);
+});
+
 describe.each([...lists].filter(([name]) => tables.has(name)))("%s", (component, options) => {
   const table = tables.get(component)!;
   const rules = optionRulesOf(table);
