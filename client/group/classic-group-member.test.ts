@@ -1,5 +1,6 @@
 // Tests groups that share work of any kind among their members, in simulated time. No part of the work may ever have two owners, even while members join, leave
 // or cannot reach the coordinator.
+import { ApiKey } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ModelCluster } from "../test-double/model-cluster.ts";
 import { ModelGroup } from "../test-double/model-group.ts";
@@ -102,6 +103,20 @@ test("a member that no longer reaches its coordinator stops before another one b
   expect(reported).toContain("a lost");
   cut.clear();
   await time.advance(120_000);
+  expect([...owners]).toEqual([["all", "a"]]);
+});
+
+test("a member whose coordinator was silent joins with its old id, so that nobody waits for that to expire", async () => {
+  const { time } = cluster;
+  await time.until(member("a").start(listener("a")));
+  const joinIds = () => cluster.requestsOf(ApiKey.JoinGroup).map(({ body }) => (body as { memberId: string }).memberId);
+  const before = joinIds();
+  cut.add("a");
+  await time.advance(sessionTimeoutMs + 1000);
+  expect(reported).toEqual(["a lost"]);
+  cut.clear();
+  await time.advance(120_000);
+  expect(joinIds()[before.length]).toBe(before.at(-1));
   expect([...owners]).toEqual([["all", "a"]]);
 });
 

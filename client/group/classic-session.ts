@@ -96,6 +96,11 @@ export class ClassicSession {
    * extend the session.
    */
   #isHeard = true;
+  /**
+   * The id that this member had when its coordinator fell silent. It joins with this id first: a new coordinator still
+   * knows it, and would otherwise wait a whole session timeout for it.
+   */
+  #formerId = "";
   #reason = "joined the group";
   #isClosed = false;
   #fatal: KafkaError | null = null;
@@ -236,7 +241,7 @@ export class ClassicSession {
       groupId,
       sessionTimeoutMs,
       rebalanceTimeoutMs,
-      memberId: this.memberId,
+      memberId: this.memberId || this.#formerId,
       groupInstanceId,
       protocolType,
       protocols: protocols.map(({ metadata, name }) => ({ name, metadata: asBuffer(metadata) })),
@@ -244,6 +249,7 @@ export class ClassicSession {
     const answer = await this.#heldBack("join", (timeoutMs) =>
       this.#cluster.requestCoordinator("group", groupId, ApiKey.JoinGroup, body, { timeoutMs }),
     );
+    if (answer.errorCode === ErrorCode.NONE || answer.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.#formerId = "";
     if (answer.errorCode === ErrorCode.MEMBER_ID_REQUIRED) this.memberId = answer.memberId;
     if (answer.errorCode !== ErrorCode.NONE) throw errorFromCode(answer.errorCode, `join of group ${groupId}`);
     return answer;
@@ -313,7 +319,9 @@ export class ClassicSession {
     this.#sessionTimer?.cancel();
     if (this.#isClosed) return;
     this.#sessionTimer = this.#cluster.context.deadlines.after(leftMs, () => {
-      if (this.generation >= 0) this.#lose(silentReason);
+      if (this.generation < 0) return;
+      if (this.#options.groupInstanceId === null) this.#formerId = this.memberId;
+      this.#lose(silentReason);
     });
   }
 
