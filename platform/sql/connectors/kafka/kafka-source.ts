@@ -161,7 +161,9 @@ export class KafkaSource implements Source {
 
   #consumerOptions(): ConsumerOptions {
     const { options } = consumerOptionsFromProperties(settingsFor("consumer", this.#options.properties).settings);
-    return { ...options, autoCommit: false };
+    // The search for new partitions sees only what the consumer's metadata has.
+    const metadataAgeMsMax = Math.min(options.metadataAgeMsMax ?? 300_000, this.#options.discoveryMs || 300_000);
+    return { ...options, metadataAgeMsMax, autoCommit: false };
   }
 
   async #deliver(batch: MessageBatch, output: SourceOutput): Promise<void> {

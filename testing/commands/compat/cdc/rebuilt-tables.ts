@@ -25,14 +25,16 @@ interface RebuiltTable {
  * Rebuilds the tables from the records of their changes. Returns the rows by `table/id`. Throws if a change is missing or repeated: then the old row in a
  * record is not the row that the previous change has left.
  *
- * If a snapshot was interrupted, it begins again at a later position. The rows of the second attempt then replace all rows of the first one. Otherwise, a row
- * that was deleted between the two attempts would stay, because no record tells of its deletion.
+ * If a snapshot was interrupted, it begins again at a later position, and its rows replace those of the first attempt.
+ * Before them come the deletes between the two positions, without the updates, so their old rows are not compared.
  */
 export function rebuilt(records: readonly Pick<WrittenRecord, "topic" | "value">[]): ReadonlyMap<string, CountedRow> {
   const tables = new Map<string, RebuiltTable>();
-  for (const { topic, value } of records) {
-    if (value === null) continue;
-    const { after, before, op, source } = JSON.parse(value) as Change;
+  const changes = records.flatMap(({ topic, value }) =>
+    value === null ? [] : [{ topic, ...(JSON.parse(value) as Change) }],
+  );
+  const lastRead = changes.findLastIndex(({ op }) => op === "r");
+  for (const [index, { after, before, op, source, topic }] of changes.entries()) {
     const name = topic.split(".").at(-1)!;
     const table = tables.get(name) ?? { rows: new Map<number, CountedRow>(), snapshot: "" };
     tables.set(name, table);
@@ -43,7 +45,7 @@ export function rebuilt(records: readonly Pick<WrittenRecord, "topic" | "value">
       const snapshot = `${source.file}:${source.pos}`;
       if (snapshot !== table.snapshot) rows.clear();
       table.snapshot = snapshot;
-    } else if (before?.version !== row?.version || before?.text !== row?.text)
+    } else if (!(op === "d" && index < lastRead) && (before?.version !== row?.version || before?.text !== row?.text))
       throw new Error(
         `${name}/${id}: ${op} begins with ${JSON.stringify(before)}, and the row was ${JSON.stringify(row)}`,
       );
