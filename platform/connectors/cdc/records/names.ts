@@ -32,9 +32,10 @@ export class TopicNames {
     this.#config = config;
     const strategy = config["topic.naming.strategy"]?.trim() || namingStrategies[0]!;
     // The strategies named Schema… put the table's schema into the name, and those named Default… its database.
-    // Debezium knows only the one or the other for a table.
+    // Debezium knows only the one or the other for a table. The two plain strategies always have it here, because the
+    // topics of running connectors must keep their names.
     const withNamespace = `io.debezium.schema.${connector === "postgresql" ? "Schema" : "Default"}`;
-    this.#hasNamespace = strategy === namingStrategies[0] || strategy.startsWith(withNamespace);
+    this.#hasNamespace = !strategy.includes("Unicode") || strategy.startsWith(withNamespace);
     this.#isUnicode = strategy.includes("Unicode");
     this.unicodeStrategy = `${withNamespace}UnicodeTopicNamingStrategy`;
   }
