@@ -25,6 +25,13 @@ const apart = [
   "platform/connectors/jdbc/sink/connector.test.ts",
   "platform/connectors/mirror/maker/failed-start.test.ts",
 ];
+/** The same for the system tests. The hostile suite measures the CPU time and the memory of its process. */
+const systemApart = [
+  "apps/server/delayed-delivery.system.test.ts",
+  "host/security/identity-provider.system.test.ts",
+  `testing/suites/{data-dirs,hostile}/${suffixes}`,
+  "tools/package/command.system.test.ts",
+];
 
 /** Many tests wait for timers and sockets, so there are more workers than cores. */
 const workers = (more: number): number => Math.min(availableParallelism() + more, 12);
@@ -45,7 +52,14 @@ const projects = [
     exclude: notQuick,
     maxWorkers: workers(1),
   },
-  { name: "system", include: system, exclude: excluded, maxWorkers: workers(2) },
+  {
+    name: "system-together",
+    include: system,
+    exclude: [...excluded, ...systemApart],
+    isolate: false,
+    maxWorkers: workers(2),
+  },
+  { name: "system-apart", include: systemApart, exclude: excluded, maxWorkers: workers(2) },
   ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [{ name: "long", include: long, exclude: excluded }] : []),
 ];
 

@@ -29,5 +29,5 @@ async function provideAll(): Promise<boolean> {
 
 const args = process.argv.slice(2);
 if (args.length === 0 && !(await provideAll())) process.exit(1);
-const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--project", "system", ...args];
+const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--project", "system-*", ...args];
 process.exit(spawnSync(process.execPath, vitest, { cwd: projectDir, stdio: "inherit" }).status ?? 1);

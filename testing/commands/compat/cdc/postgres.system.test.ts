@@ -81,7 +81,6 @@ describe("change data capture from PostgreSQL", () => {
             "database.password": databasePassword,
             "database.dbname": "postgres",
           },
-          say: (line) => void process.stderr.write(`${line}\n`),
         });
         const golden = goldenRecords(
           goldenLines(`connect/${name}.records.jsonl`),
