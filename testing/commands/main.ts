@@ -15,6 +15,7 @@ const commands: Readonly<Record<string, string>> = {
   sim: "simulated quorums, clusters and Connect workers",
   soak: "the client's heap stays flat under a steady load",
   "streams-kills": "a Streams application counts exactly once while it is killed",
+  types: "every column type through every source, converter and sink",
 };
 
 const [name = "--help"] = process.argv.splice(2, 1);

@@ -163,6 +163,13 @@ export const longRuns: readonly LongRun[] = [
     slice: compat("connect-worker"),
     seconds: 120,
   },
+  {
+    name: "types",
+    folders: ["platform/connect/registry", ...connectors("cdc", "jdbc", "s3", "elasticsearch")],
+    full: check("types"),
+    slice: check("types --seed 1 --share 0.02"),
+    seconds: 180,
+  },
   { name: "connect-search", folders: connectors("elasticsearch"), full: compat("connect-search"), seconds: 120 },
   { name: "connect-mirror", folders: connectors("mirror"), full: compat("connect-mirror"), seconds: 120 },
   {
