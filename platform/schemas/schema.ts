@@ -107,6 +107,8 @@ export interface JsonForm {
   encode(text: string): Uint8Array;
   /** Decodes a value, and returns it as JSON text. */
   decode(bytes: Uint8Array): string;
+  /** Only for Avro: like `decode`, but returns plain JSON instead of Avro's JSON encoding. */
+  decodePlain?(bytes: Uint8Array): string;
 }
 
 /** Thrown if a text is not a valid schema of its format, or exceeds a limit. */

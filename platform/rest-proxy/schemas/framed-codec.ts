@@ -40,7 +40,7 @@ function checkWeight(text: string): void {
 }
 
 /** Returns the function that reads values which were written with this schema. `payload`: what follows the schema's id. */
-export function framedReader(schema: Schema, part: "key" | "value"): (payload: Buffer) => string {
+export function framedReader(schema: Schema, part: "key" | "value"): (payload: Buffer, isPlain?: boolean) => string {
   if (schema instanceof ProtobufSchema) {
     const forms = new Map<string, JsonForm>();
     return (payload) => {
@@ -61,10 +61,10 @@ export function framedReader(schema: Schema, part: "key" | "value"): (payload: B
     };
   if (isBytes(schema)) return (payload) => JSON.stringify(payload.toString("latin1"));
   const codec = part === "key" && schema instanceof AvroSchema ? schema.codec({ logicalTypes: false }) : null;
-  return (payload) => {
+  return (payload, isPlain) => {
     // Avro ignores bytes after a value. But a key of eight bytes that has some is a number, and has no schema.
     if (payload.length === 3) codec?.check(payload);
-    return form.decode(payload);
+    return isPlain === true ? form.decodePlain!(payload) : form.decode(payload);
   };
 }
 

@@ -29,7 +29,8 @@ export interface SchemaWriter {
 
 export interface SchemaReader {
   readonly type: SchemaType;
-  readonly decode: (payload: Buffer) => string;
+  /** `isPlain`: whether Avro is written as plain JSON. */
+  readonly decode: (payload: Buffer, isPlain?: boolean) => string;
 }
 
 /** How long the proxy remembers which version of a subject is the newest. */

@@ -9,9 +9,9 @@ import { v3NameOf } from "../schemas/wanted-schema.ts";
 
 /**
  * `auto`: a key or value that begins with the id of a schema is decoded. Any other is written as it is if it is valid JSON, as text if it is text, and
- * otherwise in base64. `binary`: always base64.
+ * otherwise in base64. `plain`: the same, with Avro as plain JSON. `binary`: always base64.
  */
-export type StreamFormat = "auto" | "binary";
+export type StreamFormat = "auto" | "plain" | "binary";
 
 const frameBytes = 5;
 type Part = "key" | "value";
@@ -57,7 +57,7 @@ export class RecordJson {
   #part(writer: ChunkWriter, buffer: Buffer, start: number, length: number, decoded: string | null): void {
     if (length < 0) return writer.ascii("null");
     const end = start + length;
-    if (this.#format === "auto") {
+    if (this.#format !== "binary") {
       if (decoded !== null) return writer.text(decoded);
       const bytes = buffer.subarray(start, end);
       const json = jsonIn(bytes);
@@ -75,22 +75,22 @@ export class RecordJson {
 
   /** The JSON for a key or value that has a schema. Null if it names none, or if the schema is not found. */
   #decoded(cursor: RecordCursor, part: Part): string | null | Promise<string | null> {
-    const own = this.#format === "auto" && this.#schemas.isNamed ? cursor[part] : null;
+    const own = this.#format !== "binary" && this.#schemas.isNamed ? cursor[part] : null;
     if (own === null) return null;
     const decode = (bytes: Buffer): string | null | Promise<string | null> => {
       if (bytes.length < frameBytes || bytes[0] !== 0) return null;
       const reader = this.#schemas.guessedReader(bytes.readInt32BE(1), this.#topic, part);
-      if (reader instanceof Promise) return reader.then((found) => found && decodedBy(found, bytes));
-      return reader && decodedBy(reader, bytes);
+      if (reader instanceof Promise) return reader.then((found) => found && decodedBy(found, bytes, this.#format));
+      return reader && decodedBy(reader, bytes, this.#format);
     };
     const framed = cursor.headerCount > 0 ? this.#schemas.framed(own, cursor, this.#topic, part) : own;
     return framed instanceof Promise ? framed.then(decode, () => null) : decode(framed);
   }
 }
 
-function decodedBy({ decode, type }: SchemaReader, bytes: Buffer): string | null {
+function decodedBy({ decode, type }: SchemaReader, bytes: Buffer, format: StreamFormat): string | null {
   try {
-    return `{"type":"${v3NameOf[type]}","schema_id":${bytes.readInt32BE(1)},"data":${decode(bytes.subarray(frameBytes))}}`;
+    return `{"type":"${v3NameOf[type]}","schema_id":${bytes.readInt32BE(1)},"data":${decode(bytes.subarray(frameBytes), format === "plain")}}`;
   } catch {
     // The bytes only look like data with a schema. They are written as JSON, as text or in base64 instead.
     return null;

@@ -23,8 +23,8 @@ export const streamRoutes: readonly RestRoute[] = [
       {
         name: "format",
         type: "string",
-        text: "`binary`: keys and values are always base64.",
-        values: ["auto", "binary"],
+        text: "`plain`: Avro is plain JSON. `binary`: keys and values are always base64.",
+        values: ["auto", "plain", "binary"],
       },
       {
         name: "credit",

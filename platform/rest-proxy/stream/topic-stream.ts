@@ -50,8 +50,8 @@ export class TopicStream {
     const { params, proxy, query, signal, user } = call;
     const topic = params.topic_name!;
     const format = query.get("format") ?? "auto";
-    if (format !== "auto" && format !== "binary")
-      throw new HttpError(400, `format is ${format.slice(0, 40)}; it may be auto or binary`);
+    if (format !== "auto" && format !== "plain" && format !== "binary")
+      throw new HttpError(400, `format is ${format.slice(0, 40)}; it may be auto, plain or binary`);
     const assignments = assignmentsFor(topic, await readablePartitionCount(call, topic), query, lastPlace);
     const { close, consumer } = await proxy.consumers.open(user, {
       autoOffsetReset: "earliest",

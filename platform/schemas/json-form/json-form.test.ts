@@ -59,3 +59,19 @@ test("nested unions of similar records are not tried in every combination", () =
   const json = `${'{"next":'.repeat(200)}null${"}".repeat(200)}`;
   expect(stored(type, json)).toBe(`${'{"next":{"A":'.repeat(199)}{"next":null}${"}}".repeat(199)}`);
 });
+
+test("Avro's plain JSON is read back as it was written", () => {
+  const named = (name: string) => ({ type: "record", name, fields: [{ name: "id", type: "long" }] });
+  const types = {
+    note: ["null", "string"],
+    either: { type: "array", items: ["string", "long"] },
+    event: [named("Placed"), named("Paid")],
+    total: ["null", { type: "bytes", logicalType: "decimal", precision: 30, scale: 2 }],
+    days: { type: "map", values: { type: "int", logicalType: "date" } },
+    at: { type: "long", logicalType: "timestamp-millis" },
+  };
+  const fields = Object.entries(types).map(([name, type]) => ({ name, type }));
+  const form = jsonFormOf(parseAvro(JSON.stringify({ type: "record", name: "Order", fields })));
+  const text = `{"note":"x","either":["a",9007199254740993],"event":{"Paid":{"id":1}},"total":-12345678901234567890.12,"days":{"due":"2025-01-13"},"at":"2025-01-13T10:00:00.123Z"}`;
+  expect(form.decodePlain!(form.encode(text))).toBe(text);
+});

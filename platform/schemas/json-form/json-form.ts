@@ -3,6 +3,7 @@
 // Protobuf, it is Protobuf's JSON mapping. For JSON Schema, the text is the encoded value itself.
 import { parseJson as parseAvroJson, writeJson as writeAvroJson } from "../avro/json.ts";
 import { valueFromJson } from "../avro/json-input.ts";
+import { plainJson } from "../avro/json-plain.ts";
 import { valueToJson } from "../avro/json-values.ts";
 import { AvroSchema } from "../avro/schema.ts";
 import { parseValue } from "../json-schema/values.ts";
@@ -31,5 +32,6 @@ function avroForm(schema: AvroSchema): JsonForm {
       }
     },
     decode: (bytes) => writeAvroJson(valueToJson(schema.root, codec.decode(bytes))),
+    decodePlain: (bytes) => plainJson(schema.root, codec.decode(bytes)),
   };
 }
