@@ -34,8 +34,9 @@ beforeAll(async () => {
     }
     const found = objects.get(path);
     if (request.method === "PUT") {
+      if (path.endsWith("proxied.log")) return void response.end("<html>Please log in</html>");
       objects.set(path, body);
-      response.end();
+      response.writeHead(200, { etag: '"stored"' }).end();
     } else if (request.method === "DELETE") {
       objects.delete(path);
       response.writeHead(204).end();
@@ -114,6 +115,12 @@ test("an upload that the server refuses for a moment is sent again, whatever its
   storage.close();
 });
 
+test("a proxy's page with status 200 does not count as a stored object", async () => {
+  const storage = storageAt((server.address() as AddressInfo).port);
+  await expect(storage.put("proxied.log", source)).rejects.toThrow("proxied.log");
+  storage.close();
+});
+
 test("bytes that cannot be read fail the upload, once, and nothing else", async () => {
   const storage = storageAt((server.address() as AddressInfo).port);
   requests.length = 0;
@@ -135,7 +142,7 @@ test("a server that ignores Expect: 100-continue gets the bytes at once", async 
       received += chunk.toString("latin1");
       const head = received.indexOf("\r\n\r\n");
       if (head >= 0 && received.length >= head + 4 + bytes.length)
-        socket.end("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n");
+        socket.end("HTTP/1.1 200 OK\r\netag: 1\r\ncontent-length: 0\r\n\r\n");
     });
   });
   await new Promise<void>((done) => plain.listen(0, "127.0.0.1", done));

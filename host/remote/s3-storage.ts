@@ -59,7 +59,14 @@ export class S3Storage implements RemoteStorage {
         Body,
         ContentLength: source.sizeBytes,
       });
-      await client.send(command, { abortSignal: request.signal });
+      const { ETag } = await client.send(command, { abortSignal: request.signal });
+      // The broker deletes its own copy later, so a proxy's response with status 200 must not count as the bucket's.
+      if (ETag === undefined) {
+        const head = new library.HeadObjectCommand(this.connection.named(key));
+        const { ContentLength } = await client.send(head, { abortSignal: request.signal });
+        if (ContentLength !== source.sizeBytes)
+          throw new Error("the bucket does not have the uploaded object; a proxy may have sent the response");
+      }
     } catch (error) {
       throw sourceFailure ?? error;
     } finally {
