@@ -1,4 +1,4 @@
-import { Decimal, decimal, schemaOf, struct } from "@blumfeld/connect";
+import { Decimal, decimal, schemaOf, struct, time } from "@blumfeld/connect";
 import { parquetMetadata, parquetReadObjects } from "hyparquet";
 import { expect, test } from "vitest";
 import { avroFormat } from "./avro.ts";
@@ -40,4 +40,10 @@ test("a value that its column cannot hold is refused", async () => {
   for (const format of [parquet, avroFormat("null")])
     await expect(fileOf(format, 3, Decimal.parse("12.34"))).rejects.toThrow(UnfitValue);
   await expect(fileOf(parquet, 0, new Decimal(1n, 127))).rejects.toThrow("more than 18 digits after the point");
+});
+
+test("the time 24:00 is refused, because readers fail at it or show 00:00", async () => {
+  const schema = struct({ closes: time() });
+  for (const format of [await parquetFormat("none"), avroFormat("null")])
+    expect(() => format.encoder(schema, "seed").add({ closes: new Date(86_400_000) }, schema)).toThrow("24:00");
 });

@@ -1,7 +1,7 @@
 // Converts Connect's schemas to Parquet's, and the values to those that the Parquet library takes. Lists and maps have the three levels that Parquet's
 // specification asks for.
 import { logicalNames, type Schema } from "@blumfeld/connect";
-import { isLogical } from "@blumfeld/connect/data";
+import { dayMs, isLogical } from "@blumfeld/connect/data";
 import type { SchemaElement } from "hyparquet";
 import { storedDecimal } from "./decimals.ts";
 import { UnfitValue } from "./format.ts";
@@ -104,7 +104,13 @@ function converterOf(schema: Schema): Convert {
     case logicalNames.decimal:
       return storedDecimal(schema, decimalDigitsMax, decimalDigitsMax).unscaled;
     case logicalNames.time:
-      return (value) => (value instanceof Date ? value.getTime() : value);
+      return (value) => {
+        const ms = Number(value);
+        if (ms >= 0 && ms < dayMs) return ms;
+        throw new UnfitValue(
+          "has a Time of 24:00 or outside the day, which Parquet cannot hold; cast the field to int32",
+        );
+      };
     case logicalNames.date:
     case logicalNames.timestamp:
       return (value) => value;
