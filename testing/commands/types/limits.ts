@@ -140,6 +140,7 @@ export const limits: readonly Limit[] = [
     sink(/^MariaDB/),
     column(/not finite|outside 1 to|many digits|million years/),
   ),
+  refused("Elasticsearch: `NaN` and `Infinity`", sink(/Elasticsearch/), column(/^(real|double|numeric).*not finite/)),
   refused("Parquet: more than 38 digits; Avro files: more than 64", sink(/Parquet|Avro/), manyDigits),
   refused("Parquet and Avro files: the time 24:00", sink(/Parquet|Avro/), column(/end of day/)),
   changed("JSON files: a decimal", sink(/S3 Json/), jdbc, column(/^numeric(, many digits)?$/)),

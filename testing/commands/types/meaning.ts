@@ -187,6 +187,8 @@ function countedNs(found: Found, { schemaName = "" }: Convention): bigint | unde
   const units = { Nano: 1n, Micro: 1000n, Date: dayNs, Time: 1_000_000n };
   const named = Object.entries(units).find(([word]) => schemaName.includes(`.${word}`))?.[1];
   const unit = (found instanceof Numeral ? found.unitNs : undefined) ?? named;
+  // A count of days has 32 bits. Elasticsearch gets a day outside the years 0 to 9999 in milliseconds.
+  if (unit === dayNs && Math.abs(Number(digits)) > 2 ** 31) return BigInt(digits) * 1_000_000n;
   return unit === undefined ? undefined : BigInt(digits) * unit;
 }
 
