@@ -115,6 +115,9 @@ function columnType(schema: Schema, isKey: boolean): string | null {
   const meant = kind === undefined ? undefined : meantTypes[kind];
   if (meant !== undefined) return meant;
   const logical = logicalName(schema);
+  // The JDBC source gives the precision 0 to a column whose values each have their own scale.
+  if (logical === "decimal" && schema.parameters?.["connect.decimal.precision"] === "0")
+    return meantTypes.variableDecimal!;
   if (logical === "decimal")
     return `DECIMAL(65,${Math.max(0, Math.min(Number(schema.parameters?.scale ?? 0), decimalScaleMax))})`;
   if (logical !== null) return { date: "DATE", time: "TIME(3)", timestamp: "DATETIME(3)" }[logical];

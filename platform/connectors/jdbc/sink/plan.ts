@@ -1,5 +1,6 @@
 // Starts a task of the JDBC sink as its settings, which are Confluent's, ask for.
 import type { SinkTask, SinkTaskContext } from "@blumfeld/connect";
+import { isCaptured } from "@blumfeld/connect/data";
 import { utc, zoneOf } from "../base/instant.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { quoteNamesOf } from "../settings.ts";
@@ -29,8 +30,7 @@ export function startSinkTask(context: SinkTaskContext<typeof sinkSettings>): Si
     canCreate: settings.get("auto.create"),
     canEvolve: settings.get("auto.evolve"),
     zone: zoneOf(settings.get("db.timezone")) ?? utc,
-    // Change data capture calls a row's schema TOPIC.Value. Its defaults are the columns', and its nulls are the rows'.
-    hasDefaults: ({ valueSchema }) => hasDefaults && (isChosen || valueSchema?.name?.endsWith(".Value") !== true),
+    hasDefaults: ({ valueSchema }) => hasDefaults && (isChosen || valueSchema === null || !isCaptured(valueSchema)),
     mode: settings.get("insert.mode").toLowerCase() as InsertMode,
     rowOf: (record) => rowOf(record, rules),
     isPlaceholder: placeholderTest(settings.get("unavailable.value.placeholder")),

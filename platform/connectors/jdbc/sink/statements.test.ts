@@ -1,5 +1,5 @@
 // Tests the SQL statements that the sink makes for rows. No database is needed.
-import { schemaOf } from "@blumfeld/connect";
+import { Decimal, schemaOf } from "@blumfeld/connect";
 import { expect, test } from "vitest";
 import { utc } from "../base/instant.ts";
 import type { Column, ColumnKind } from "../dialect/dialect.ts";
@@ -83,4 +83,13 @@ test("statements stay within the database's bounds", () => {
   expect(
     statementsFor("t", large, { mode: "insert", dialect: postgresql!, batchSize: Number.POSITIVE_INFINITY }),
   ).toHaveLength(5);
+});
+
+test("a sink that creates tables refuses a decimal that MySQL would round", () => {
+  const column = { name: "price", kind: "decimal", typeName: "decimal(65,2)", precision: 65, scale: 2 } as Column;
+  const write = (text: string, canCreate: boolean) =>
+    sqlValue(Decimal.parse(text), null, column, { dialect: mysql!, zone: utc, hasDefaults: false, canCreate });
+  expect(write("1.2300", true)).toBe("1.2300");
+  expect(write("1.234", false)).toBe("1.234");
+  expect(() => write("1.234", true)).toThrow("would round it to 2 places; give the column more places");
 });

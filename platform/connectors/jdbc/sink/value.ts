@@ -24,6 +24,8 @@ export interface ValueRules {
   readonly zone: Zone;
   /** Whether null is replaced by the default value from the field's schema. */
   readonly hasDefaults: boolean;
+  /** Whether the sink may have chosen the column's type. Then nobody has asked for a decimal to be rounded. */
+  readonly canCreate?: boolean;
 }
 
 const numbers: ReadonlySet<ColumnKind> = new Set<ColumnKind>([
@@ -49,7 +51,7 @@ export function sqlValue(given: unknown, schema: Schema | null, column: Column, 
       return textValue(value, schema, column, rules);
   }
   if (value instanceof Date) return dateValue(value, schema, column, rules);
-  if (value instanceof Decimal) return decimalValue(value, column, rules.dialect);
+  if (value instanceof Decimal) return decimalValue(value, column, rules);
   if (value instanceof Uint8Array) return kind === "bytes" ? Buffer.from(value) : Buffer.from(value).toString("base64");
   if (kind === "array" && Array.isArray(value)) return arrayText(value, schema?.valueSchema ?? null, column, rules);
   if (isHstore(column)) return hstoreText(value, column);
@@ -81,7 +83,7 @@ function meantValue(value: unknown, meaning: Meaning, schema: Schema, column: Co
       return `${String(value).padStart(4, "0")}-01-01`;
     case "variableDecimal": {
       const { scale, value: bytes } = value as { readonly scale: number; readonly value: Uint8Array };
-      return decimalValue(Decimal.fromBytes(bytes, Number(scale)), column, rules.dialect);
+      return decimalValue(Decimal.fromBytes(bytes, Number(scale)), column, rules);
     }
     case "bits":
       return bitsValue(value as Uint8Array, schema, column);
@@ -139,13 +141,14 @@ function unitlessValue(value: number | bigint, schema: Schema | null, column: Co
   );
 }
 
-function textValue(value: string, schema: Schema | null, column: Column, { dialect, zone }: ValueRules): SqlParameter {
+function textValue(value: string, schema: Schema | null, column: Column, rules: ValueRules): SqlParameter {
+  const { dialect, zone } = rules;
   if (column.kind === "timestamp") {
     const instant = parseInstant(value, zone);
     return instant === null ? value : dialect.instantValue(instant, zone, column);
   }
   // `decimal.handling.mode=string` sends decimals as strings.
-  if (isExact(column) && /^-?\d{1,400}(\.\d{1,400})?$/.test(value)) checkDigits(Decimal.parse(value), column, dialect);
+  if (isExact(column) && /^-?\d{1,400}(\.\d{1,400})?$/.test(value)) checkDigits(Decimal.parse(value), column, rules);
   if (column.kind !== "bytes") return value;
   if (schema !== null) return Buffer.from(value);
   // Without a schema, the value comes from JSON, which has no bytes: Connect writes them there as base64.
@@ -175,17 +178,26 @@ function dateValue(value: Date, schema: Schema | null, column: Column, rules: Va
 
 const isExact = ({ kind }: Column): boolean => kind === "numeric" || kind === "decimal";
 
-function decimalValue(value: Decimal, column: Column, dialect: Dialect): string {
-  if (numbers.has(column.kind)) checkDigits(value, column, dialect);
+function decimalValue(value: Decimal, column: Column, rules: ValueRules): string {
+  if (numbers.has(column.kind)) checkDigits(value, column, rules);
   return value.toString();
 }
 
-/** Refuses a decimal with more digits than the database can keep in any column for numbers. */
-function checkDigits(value: Decimal, column: Column, { decimalDigitsMax, decimalScaleMax, name }: Dialect): void {
-  const isAtScaleMax =
-    decimalScaleMax !== null && (column.scale ?? 0) >= decimalScaleMax && value.scale > column.scale!;
-  if (isAtScaleMax && value.unscaled % 10n ** BigInt(Math.min(value.scale - column.scale!, 20_000)) !== 0n)
-    throw misfit(value.toString(), column, `${name} would round it to ${column.scale} places; make the column TEXT`);
+/** Refuses a decimal with more digits than the database can keep, or than a column that the sink has created. */
+function checkDigits(value: Decimal, column: Column, { canCreate, dialect }: ValueRules): void {
+  const { decimalDigitsMax, decimalScaleMax, name } = dialect;
+  const scale = column.scale ?? 0;
+  const isAtMax = decimalScaleMax !== null && scale >= decimalScaleMax;
+  // Only a database with such a limit gets columns with a fixed scale from the sink.
+  const isOwn = canCreate === true && decimalScaleMax !== null && isExact(column);
+  if (
+    (isAtMax || isOwn) &&
+    value.scale > scale &&
+    value.unscaled % 10n ** BigInt(Math.min(value.scale - scale, 20_000)) !== 0n
+  ) {
+    const next = isAtMax ? "make the column TEXT" : "give the column more places";
+    throw misfit(value.toString(), column, `${name} would round it to ${scale} places; ${next}`);
+  }
   if (decimalDigitsMax === null) return;
   const digits = String(value.unscaled).replace(/^-?0*/, "").replace(/0+$/, "").length;
   if (digits > decimalDigitsMax)

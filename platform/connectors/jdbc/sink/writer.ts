@@ -25,6 +25,8 @@ export interface WriterOptions {
   readonly zone: Zone;
   /** `replace.null.with.default`: whether a null is written as the default in the field's schema. */
   readonly hasDefaults: (record: SinkRecord) => boolean;
+  /** Whether the sink creates tables. */
+  readonly canCreate: boolean;
   readonly tables: KnownTables;
   /** `batch.size`: the most records that one statement writes. */
   readonly batchSize: number;
@@ -95,9 +97,9 @@ export class Writer {
   }
 
   #ready(row: Row, table: KnownTable): Prepared {
-    const { dialect, isPlaceholder, mode, tables, zone } = this.#options;
+    const { canCreate, dialect, isPlaceholder, mode, tables, zone } = this.#options;
     const { isDelete, record } = row;
-    const rules = { dialect, zone, hasDefaults: this.#options.hasDefaults(record) };
+    const rules = { canCreate, dialect, zone, hasDefaults: this.#options.hasDefaults(record) };
     const columns = tables.columnsFor(row, table);
     let at = 0;
     let isPartial = false;
