@@ -5,4 +5,3 @@
 export * from "./plug-in.ts";
 export { connectServiceOf } from "./service/index.ts";
 export { sourceConnectorSettings } from "./settings/connector-settings.ts";
-export { adjustedName, type NameAdjustment } from "./transforms/debezium/adjusted-name.ts";

@@ -1,4 +1,5 @@
 // For connectors that convert data themselves: functions and types for Connect's data. Those for schemas are in the package's main entry.
+export { adjustedName, type NameAdjustment } from "./adjusted-name.ts";
 export { changedSchema, isCaptured, keepingNulls } from "./changed-schema.ts";
 export { isLogical } from "./check-value.ts";
 export { DataError } from "./data-error.ts";

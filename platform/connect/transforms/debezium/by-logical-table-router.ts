@@ -2,13 +2,13 @@
 // same key.
 import { bool, int, low, oneOfAnyCase, string } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
+import { adjustedName, type NameAdjustment } from "../../data/adjusted-name.ts";
 import { type Fields, setField } from "../../data/fields.ts";
 import type { Schema } from "../../data/schema.ts";
 import { schemaOf } from "../../data/schema.ts";
 import { regularExpression } from "../../java/regex-validator.ts";
 import { javaRegExp } from "../../java/regular-expression.ts";
 import { javaReplacement } from "../../java/replacement.ts";
-import { adjustedName, type NameAdjustment } from "./adjusted-name.ts";
 import { debeziumTransform } from "./envelope.ts";
 
 const optionalExpression = {

@@ -3,6 +3,7 @@
 import { bool, high, list, low, medium, oneOfAnyCase, otherOptions, string } from "@blumfeld/core/model/settings";
 import type { Header } from "../../api/record.ts";
 import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
+import { adjustedName, type NameAdjustment } from "../../data/adjusted-name.ts";
 import { DataError } from "../../data/data-error.ts";
 import { type Fields, fieldOf } from "../../data/fields.ts";
 import type { Field, Schema } from "../../data/schema.ts";
@@ -10,7 +11,6 @@ import { parseInstant } from "../../java/parse-instant.ts";
 import { regularExpression } from "../../java/regex-validator.ts";
 import { javaRegExp } from "../../java/regular-expression.ts";
 import { javaReplacement } from "../../java/replacement.ts";
-import { adjustedName, type NameAdjustment } from "./adjusted-name.ts";
 import { debeziumTransform, envelopeOf, rowSchemaOf } from "./envelope.ts";
 import { structFromJson } from "./struct-from-json.ts";
 

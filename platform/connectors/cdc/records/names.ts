@@ -3,7 +3,7 @@ import type { Config } from "@blumfeld/connect";
 import { namingStrategies } from "../settings/rules.ts";
 import type { TableId } from "../table.ts";
 
-export { adjustedName, type NameAdjustment } from "@blumfeld/connect";
+export { adjustedName, type NameAdjustment } from "@blumfeld/connect/data";
 
 /** The characters that a topic's name may not have. Each becomes `_`. */
 const strangeInTopics = /[^a-zA-Z0-9._-]/g;
