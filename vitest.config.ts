@@ -29,6 +29,7 @@ const apart = [
 const systemApart = [
   "apps/server/delayed-delivery.system.test.ts",
   "host/security/identity-provider.system.test.ts",
+  "testing/suites/client/missing-codecs.test.ts",
   `testing/suites/{data-dirs,hostile}/${suffixes}`,
   "tools/package/command.system.test.ts",
 ];

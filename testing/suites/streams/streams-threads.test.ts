@@ -64,7 +64,7 @@ test("threads share the tasks, answer queries, and are replaced after an error",
   ).toEqual([0, 1, 2, 3].map((partition) => [partition, 0]));
 
   await producer.send({ topic: "work", key: "a", value: "fail" });
-  await until(() => app.droppedRecords().length === 1);
+  await until(() => app.droppedRecords().length === 1 && errors.length > 0);
   expect(String(app.droppedRecords()[0]!.sample!.value)).toBe("fail");
   expect(errors[0]).toContain("the program fails here");
   const removed = await app.removeStreamThread();
