@@ -150,9 +150,9 @@ export const limits: readonly Limit[] = [
     either(column(/^time\(6\)/), manyDigits, notFiniteTimes, unusualTimes),
   ),
   changed(
-    "SQL table of plain rows: more than 38 digits, years outside 0 to 9999, the time 24:00",
+    "SQL table of plain rows: more than 38 digits, `money`, years outside 0 to 9999, the time 24:00",
     sqlOfRows,
-    either(manyDigits, unusualTimes),
+    either(manyDigits, unusualTimes, column(/^money/)),
   ),
   changed(
     "SQL table of plain rows: a decimal in JSON Schema",

@@ -165,6 +165,9 @@ export function instantText(instant: Instant, zone: Zone, withOffset = false): s
   return `${date} ${time}${fraction}${withOffset ? offsetText(offsetMs) : ""}${era}`;
 }
 
+/** The range of JavaScript's Date in milliseconds. The sources write its two ends for PostgreSQL's infinity. */
+export const dateMsMax = 8.64e15;
+
 export function offsetText(offsetMs: number): string {
   const seconds = Math.abs(offsetMs) / 1000;
   const rest = seconds % 60 === 0 ? "" : `:${two(seconds % 60)}`;

@@ -1,7 +1,7 @@
 // Converts dates, times and durations to the form that a column takes. Calculates in nanoseconds, so that no digit is
 // lost, and for all years that databases allow. Does no IO.
 import { daysOf, dateText as isoDate } from "../../cdc/types/time-text.ts";
-import { fromWall, offsetText, type Zone } from "../base/instant.ts";
+import { dateMsMax, fromWall, offsetText, type Zone } from "../base/instant.ts";
 import { dayNanos, type TimeKind } from "../base/meanings.ts";
 import type { Column, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { RecordRefused } from "./row.ts";
@@ -13,8 +13,6 @@ interface TimeRules {
 
 const secondNanos = 1_000_000_000n;
 export const milliNanos = 1_000_000n;
-/** The range of JavaScript's Date in milliseconds. The sources write its two ends for PostgreSQL's infinity. */
-export const dateMsMax = 8.64e15;
 
 /** What change data capture writes for infinity, in nanoseconds: as a date, in microseconds, and in milliseconds. */
 const infinities = new Map<bigint, string>([

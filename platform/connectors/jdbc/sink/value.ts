@@ -2,7 +2,7 @@
 // type decides the form, so data without a schema can be converted too. Does no IO.
 import { Decimal, type Schema } from "@blumfeld/connect";
 import { jsonText } from "../../base/json.ts";
-import { instantOf, instantText, parseInstant, type Zone } from "../base/instant.ts";
+import { dateMsMax, instantOf, instantText, parseInstant, type Zone } from "../base/instant.ts";
 import { type Meaning, meaningOf } from "../base/meanings.ts";
 import type { Column, ColumnKind, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { logicalName } from "../dialect/shared.ts";
@@ -17,7 +17,7 @@ import {
   vectorBytes,
 } from "./debezium-value.ts";
 import { RecordRefused } from "./row.ts";
-import { dateMsMax, isInterval, isoNanos, isYear, milliNanos, misfit, timeValue } from "./time-value.ts";
+import { isInterval, isoNanos, isYear, milliNanos, misfit, timeValue } from "./time-value.ts";
 
 export interface ValueRules {
   readonly dialect: Dialect;

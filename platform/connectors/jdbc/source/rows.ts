@@ -12,7 +12,7 @@ import {
   timestamp,
 } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
-import { type Instant, instantOf, instantText, parseInstant, utc, type Zone } from "../base/instant.ts";
+import { dateMsMax, type Instant, instantOf, instantText, parseInstant, utc, type Zone } from "../base/instant.ts";
 import type { Column, SqlValue } from "../dialect/dialect.ts";
 
 export interface RowOptions {
@@ -182,8 +182,9 @@ function mapTimestamp(column: Column, { granularity, zone }: RowOptions): Mapped
   const digits = unit === "micros" ? 6 : 9;
   const text = (instant: Instant): string => {
     if (form[0] === "string") return String(count(instant));
-    const [date, clock] = instantText({ ms: instant.ms, nanos: 0 }, zone).split(" ");
-    return `${date}T${clock}.${String(instant.nanos).padStart(9, "0").slice(0, digits)}`;
+    if (Math.abs(instant.ms) >= dateMsMax - dayMs) return instant.ms > 0 ? "infinity" : "-infinity";
+    const [date, clock, era] = instantText({ ms: instant.ms, nanos: 0 }, zone).split(" ");
+    return `${date}T${clock}.${String(instant.nanos).padStart(9, "0").slice(0, digits)}${era === undefined ? "" : " BC"}`;
   };
   return { column, schema: schemaOf("string", details), read: (value) => text(readInstant(value, zone)) };
 }
