@@ -245,6 +245,9 @@ describe("PostgresCdc on a real database", { timeout: 120_000 }, () => {
     const config = configOf("kept", "public.kept");
     const { offsets } = await run(config);
     const restart = (more: Config = {}) => run({ ...config, ...more }, offsets);
+    // The server releases the slot a moment after the connector has closed its connection.
+    const active = "SELECT 1 FROM pg_replication_slots WHERE slot_name = 'kept' AND active";
+    await expect.poll(async () => (await client.query(active)).rowCount).toBe(0);
     await client.query("SELECT pg_drop_replication_slot('kept')");
     await expect(restart()).rejects.toThrow(/the replication slot kept is gone, so changes may be lost.*when_needed/);
     await client.query("INSERT INTO kept VALUES (2)");
