@@ -2,6 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { setEnvironmentData } from "node:worker_threads";
 import { Producer } from "@blumfeld/client";
 import { StreamsBuilder } from "@blumfeld/streams";
 import { build } from "esbuild";
@@ -30,6 +31,7 @@ afterAll(() => rmSync(bundle, { force: true }));
 
 test("threads share the tasks, answer queries, and are replaced after an error", { timeout }, async () => {
   await world.createTopics({ work: 4, done: 1 });
+  setEnvironmentData("failures", new Int32Array(new SharedArrayBuffer(4)));
   const errors: string[] = [];
   const app = world.newApp(pathToFileURL(bundle), {
     applicationId: "threads",

@@ -1,5 +1,5 @@
 // The topology of the test for applications with several threads. Each thread loads this module, as a bundle.
-import { threadId } from "node:worker_threads";
+import { getEnvironmentData, threadId } from "node:worker_threads";
 import { string } from "@blumfeld/client";
 import { StreamsBuilder } from "@blumfeld/streams";
 
@@ -18,9 +18,10 @@ builder
 
 export const topology = builder.build();
 
-let failures = 0;
+/** The number of failures in all threads together. */
+const failures = getEnvironmentData("failures") as Int32Array;
 
 export const options = {
-  /** In each of the first two threads, the first failure ends the thread. The threads that replace them skip the record. */
-  processingErrorHandler: () => (failures++ === 0 && threadId < 3 ? ("fail" as const) : ("continue" as const)),
+  /** The first failure ends its thread. The thread that takes over the task skips the record. */
+  processingErrorHandler: () => (Atomics.add(failures, 0, 1) === 0 ? ("fail" as const) : ("continue" as const)),
 };
