@@ -31,6 +31,9 @@ export async function startKilledWorker(
     "value.converter": "org.apache.kafka.connect.json.JsonConverter",
     "value.converter.schemas.enable": "false",
     "offset.flush.interval.ms": 500,
+    // The sink tasks of a killed worker keep their partitions until their sessions expire: by default, for 45 s.
+    "consumer.session.timeout.ms": 6000,
+    "consumer.heartbeat.interval.ms": 1000,
     ...properties,
   };
   const run = (): Promise<ConnectWorker> =>
