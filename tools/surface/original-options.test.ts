@@ -20,9 +20,6 @@
 //    with "Accepted and without effect: " counts as without effect.
 //
 // An option that bears on encryption or on which data is sent may not be without effect: make it work, or refuse it.
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { connectors } from "@blumfeld/connectors";
 import {
   type Definition,
@@ -37,34 +34,15 @@ import { describe, expect, test } from "vitest";
 import { serviceTable } from "../../apps/cli/services/service-table.ts";
 import { builtInPlugins } from "../../platform/connect/plugins/index.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../../platform/connect/settings/connector-settings.ts";
+import { optionLists, weighty } from "./option-lists.ts";
 
 type Table = Readonly<Record<string, Definition & { readonly text: string }>>;
 
-/** Words in the names of options that bear on encryption, or on which data is sent. */
-const weighty = new RegExp(
-  "(^|[._-])(ssl|tls|sse|ssea|kms|csfle|encrypt\\w*|cipher\\w*|keystore|truststore|secure|mask\\w*|truncate|" +
-    "includ\\w*|exclud\\w*|whitelist|blacklist|filter\\w*|skip\\w*|drop)($|[._-])",
-  "i",
-);
 /** Options that have such a word, but are about metrics, rate limits, preflight requests or a topic's settings. */
 const notAboutData = /jmx|metric|^dos\.filter\.|^access\.control\.skip\.options$|^kafkastore\.topic\.skip\.validation$/;
 const withoutEffect = /^Accepted and (without effect|ignored)\b[:.]? ?/;
 
-function listFiles(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) return entry.name === "node_modules" ? [] : listFiles(path);
-    return entry.name.endsWith(".options.txt") ? [path] : [];
-  });
-}
-
-const lists = new Map<string, string[]>();
-for (const file of listFiles(fileURLToPath(new URL("../../platform", import.meta.url)))) {
-  const text = readFileSync(file, "utf8").replace(/#.*/g, "");
-  for (const [, heading, options] of text.matchAll(/\[([^\]]+)\]([^[]*)/g))
-    for (const name of heading!.trim().split(/[\s,]+/))
-      lists.set(name, [...(lists.get(name) ?? []), ...(options!.match(/\S+/g) ?? [])]);
-}
+const lists = new Map([...optionLists()].filter(([name]) => !name.startsWith("sql:")));
 
 const tables = new Map<string, Table>([
   ["every-source", sourceConnectorSettings],

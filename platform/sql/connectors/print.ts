@@ -12,7 +12,7 @@ export const print: Connector = {
     const options = new TableOptions("print", table.options);
     options.text("print-identifier");
     options.boolean("standard-error", false);
-    options.ignore("sink.parallelism");
+    options.withoutEffect({ "sink.parallelism": "one task prints all rows" });
     options.finish();
     return sinkOnly(Object.values(rowKinds));
   },

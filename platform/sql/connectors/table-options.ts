@@ -1,4 +1,6 @@
-// Reads the options of a table's WITH clause. All problems are collected, so that one error names every wrong option with its value and what is allowed.
+// Reads the options of a table's WITH clause. All problems are collected, so that one error names every wrong option
+// with its value and what is allowed. Each option of Flink is read, refused with `refuse`, or declared with
+// `withoutEffect`; tools/surface/sql-options.test.ts checks that.
 import { durationMs } from "../duration.ts";
 import { SqlError } from "../errors.ts";
 
@@ -10,15 +12,39 @@ export function sizeBytes(text: string): number | null {
   return found === null ? null : Number(found[1]) * sizes[(found[2] ?? "").toLowerCase()]!;
 }
 
+/** What a connector or format has made of a table's options. */
+export interface OptionsReport {
+  /** The table's options that were neither read nor declared. */
+  readonly unknown: readonly string[];
+  /** The reason for each option that is declared to be without effect. */
+  readonly withoutEffect: ReadonlyMap<string, string>;
+}
+
+export class OptionsError extends SqlError {
+  readonly report: OptionsReport;
+
+  constructor(message: string, report: OptionsReport) {
+    super("validate", message);
+    this.report = report;
+  }
+}
+
 export class TableOptions {
-  readonly #connector: string;
+  readonly #owner: string;
+  /** What stands before each name in the WITH clause, such as `csv.`. */
+  readonly #prefix: string;
   readonly #options: ReadonlyMap<string, string>;
-  readonly #known = new Set<string>(["connector", "property-version"]);
+  readonly #known = new Set<string>();
+  readonly #refused = new Set<string>();
+  readonly #withoutEffect = new Map<string, string>();
   readonly #problems: string[] = [];
 
-  constructor(connector: string, options: ReadonlyMap<string, string>) {
-    this.#connector = connector;
+  /** The options of a format are given without the format's name before them. */
+  constructor(name: string, options: ReadonlyMap<string, string>, kind: "connector" | "format" = "connector") {
+    this.#owner = `the ${kind} '${name}'`;
+    this.#prefix = kind === "format" ? `${name}.` : "";
     this.#options = options;
+    if (kind === "connector") this.#known.add("connector").add("property-version");
   }
 
   text(name: string): string | null {
@@ -28,7 +54,7 @@ export class TableOptions {
 
   required(name: string): string {
     const value = this.text(name);
-    if (value === null) this.problem(`'${name}' is missing`);
+    if (value === null) this.problem(`'${this.#prefix}${name}' is missing`);
     return value ?? "";
   }
 
@@ -37,11 +63,11 @@ export class TableOptions {
     const value = this.text(name);
     if (value === null) return otherwise;
     const found = words.find((word) => word.toLowerCase() === value.trim().toLowerCase());
-    if (found === undefined) this.problem(`'${name}' = '${value}' is not one of ${words.join(", ")}`);
+    if (found === undefined) this.problem(`'${this.#prefix}${name}' = '${value}' is not one of ${words.join(", ")}`);
     return found ?? otherwise;
   }
 
-  boolean(name: string, otherwise: boolean): boolean {
+  boolean(name: string, otherwise = false): boolean {
     return this.choice(name, ["true", "false"], `${otherwise}`) === "true";
   }
 
@@ -51,7 +77,7 @@ export class TableOptions {
     const number = Number(value.trim());
     if (value.trim() !== "" && Number.isInteger(number) && number >= least && number <= most) return number;
     const upper = most === Number.MAX_SAFE_INTEGER ? "" : ` to ${most}`;
-    this.problem(`'${name}' = '${value}' is not a whole number from ${least}${upper}`);
+    this.problem(`'${this.#prefix}${name}' = '${value}' is not a whole number from ${least}${upper}`);
     return otherwise;
   }
 
@@ -59,7 +85,8 @@ export class TableOptions {
     const value = this.text(name);
     if (value === null) return otherwiseMs;
     const found = durationMs(value);
-    if (found === null) this.problem(`'${name}' = '${value}' is not a duration such as 500 ms, 10 s or 5 min`);
+    if (found === null)
+      this.problem(`'${this.#prefix}${name}' = '${value}' is not a duration such as 500 ms, 10 s or 5 min`);
     return found ?? otherwiseMs;
   }
 
@@ -67,7 +94,8 @@ export class TableOptions {
     const value = this.text(name);
     if (value === null) return otherwise;
     const found = sizeBytes(value);
-    if (found === null) this.problem(`'${name}' = '${value}' is not a size such as 1024, 64 kb or 128 MB`);
+    if (found === null)
+      this.problem(`'${this.#prefix}${name}' = '${value}' is not a size such as 1024, 64 kb or 128 MB`);
     return found ?? otherwise;
   }
 
@@ -93,22 +121,38 @@ export class TableOptions {
     for (const name of names) this.#known.add(name);
   }
 
+  /** Accepts options that have no effect here, each with the reason. None of them may change a result on Flink. */
+  withoutEffect(reasons: Readonly<Record<string, string>>): void {
+    for (const [name, reason] of Object.entries(reasons)) {
+      this.#known.add(name);
+      this.#withoutEffect.set(name, reason);
+    }
+  }
+
+  /** Refuses an option, unless its value is one of `harmless`, such as Flink's default. `instead`: the next step. */
+  refuse(name: string, instead: string, ...harmless: readonly string[]): void {
+    this.#refused.add(name);
+    const value = this.#options.get(name)?.trim().toLowerCase();
+    if (value !== undefined && !harmless.some((each) => each.toLowerCase() === value))
+      this.problem(`'${this.#prefix}${name}' is not supported; ${instead}`);
+  }
+
   problem(text: string): void {
     this.#problems.push(text);
   }
 
   /** Call this when all options were read. Throws if one of them was wrong, or if the table has an option that the connector has not asked for. */
   finish(): void {
-    const unknown = [...this.#options.keys()].filter((name) => !this.#known.has(name));
-    const known = [...this.#known].sort().join(", ");
+    const unknown = [...this.#options.keys()].filter((name) => !this.#known.has(name) && !this.#refused.has(name));
+    const known = [...this.#known].sort().join(", ") || "none";
     const problems = [
       ...this.#problems,
       ...(unknown.length === 0 ? [] : [`unknown options: ${unknown.join(", ")}. Known are ${known}`]),
     ];
     if (problems.length > 0)
-      throw new SqlError(
-        "validate",
-        `the connector '${this.#connector}' refuses the table's options: ${problems.join("; ")}`,
-      );
+      throw new OptionsError(`${this.#owner} refuses the table's options: ${problems.join("; ")}`, {
+        unknown,
+        withoutEffect: this.#withoutEffect,
+      });
   }
 }
