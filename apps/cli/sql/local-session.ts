@@ -41,6 +41,7 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
       io.error(
         `${colors.yellow("Warning:")} a job has failed, and starts again in ${(delayMs / 1000).toFixed(1)} s: ${plainText(message)}\n`,
       ),
+    onWarning: (message) => io.error(`${colors.yellow("Warning:")} ${plainText(message)}\n`),
     cluster,
     ...(registry === undefined ? {} : { registry }),
   });

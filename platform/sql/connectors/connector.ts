@@ -43,6 +43,8 @@ export interface Abilities {
   readonly isBounded: boolean;
   /** The kinds of changes that can be written into the table. Null: the table cannot be written. */
   readonly accepts: readonly RowKind[] | null;
+  /** If `accepts` is null although the connector can write: what the table lacks for that. */
+  readonly whyNotWritten?: string;
   /** Whether a running query can ask the table for the rows with certain values, as a lookup join does. */
   readonly hasLookUp: boolean;
   /** The metadata that a column can be declared with (METADATA FROM …), by its key. */
@@ -90,6 +92,8 @@ export interface ConnectorHost {
   dropped(reason: string, sample: string): void;
   /** Counts a value that does not fit its column and was read as another one, such as null. `sample` is the value's text. */
   changed(reason: string, sample: string): void;
+  /** Tells the user why nothing happens at the moment, for example that a server does not answer. */
+  warn?(message: string): void;
 }
 
 export interface SinkHost extends ConnectorHost {
@@ -155,6 +159,10 @@ export interface Source {
    * False: after a restart, the source could not continue from its present position. The job then takes no checkpoint until this is true again. Default: true.
    */
   readonly isDivisible?: boolean;
+  /** The table's own value of `table.exec.source.idle-timeout`. Null or missing: that setting counts. */
+  readonly idleTimeoutMs?: number | null;
+  /** Whether the split has records that were not delivered yet. Such a split does not become idle. Default: false. */
+  hasBacklog?(split: string): boolean;
   /** The source's lag: how many records the other system has that were not read yet. Getting it sends no request. Null or missing: it is not known. */
   readonly pendingRecords?: number | null;
 }

@@ -19,6 +19,7 @@ export interface JobHostOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly print: (line: string) => void;
+  readonly onWarning?: (message: string) => void;
 }
 
 export interface JobCounts {
@@ -57,6 +58,10 @@ export class JobHost {
       random: () => random.uint32() / 2 ** 32,
       timeZone,
       print,
+      warn: (message) => {
+        logger.warn({ job: options.name, id: options.id }, message);
+        options.onWarning?.(message);
+      },
       dropped: (reason, sample) => this.#dropped.add(reason, sample),
       changed: (reason, sample) => this.#changed.add(reason, sample),
     };

@@ -36,6 +36,8 @@ export interface JobsOptions {
   readonly print: (line: string) => void;
   /** Called when a job has failed with this message, and will be started again after `delayMs`. For programs that show no log. */
   readonly onRestart?: (message: string, delayMs: number) => void;
+  /** Called with the reason when a job cannot make progress, for example because a server does not answer. */
+  readonly onWarning?: (message: string) => void;
 }
 
 export interface NewJob {

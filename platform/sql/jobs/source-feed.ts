@@ -147,9 +147,9 @@ export class SourceFeed implements SourceOutput {
    * Marks splits as idle if they have had no rows since this time. A split is a part of a source, such as a Kafka partition. The query's watermark does not
    * wait for an idle split. A split is no longer idle when its next row comes.
    */
-  idleSince(ms: number): void {
-    for (const split of this.#splits.values()) {
-      if (split.isIdle || split.lastRowsMs > ms) continue;
+  idleSince(ms: number, hasBacklog?: (split: string) => boolean | undefined): void {
+    for (const [name, split] of this.#splits) {
+      if (split.isIdle || split.lastRowsMs > ms || hasBacklog?.(name) === true) continue;
       split.isIdle = true;
       split.input.onIdle(true);
     }

@@ -203,11 +203,10 @@ export class SubtaskRun {
         // If the state is on disk, each checkpoint checks it, after it has moved unused records there. It is checked here only if none can be taken now.
         if (!this.memory.isOnDisk || this.undividedTable !== undefined) this.checkState();
       });
-    if (idleTimeoutMs > 0) {
-      const look = (): void => {
-        for (const { feed } of this.sources.values()) feed.idleSince(clock.monotonicMs() - idleTimeoutMs);
-      };
-      every(Math.max(1, idleTimeoutMs / 4), () => this.#betweenCheckpoints(look));
+    for (const { feed, source } of this.sources.values()) {
+      const timeoutMs = source.idleTimeoutMs ?? idleTimeoutMs;
+      const look = (): void => feed.idleSince(clock.monotonicMs() - timeoutMs, (split) => source.hasBacklog?.(split));
+      if (timeoutMs > 0) every(Math.max(1, timeoutMs / 4), () => this.#betweenCheckpoints(look));
     }
   }
 

@@ -42,6 +42,8 @@ export interface SqlEngineOptions {
   readonly print?: (line: string) => void;
   /** Called when a job has failed with this message, and will be started again after `delayMs`. The logger is told of that too. */
   readonly onRestart?: (message: string, delayMs: number) => void;
+  /** Called with the reason when a statement cannot make progress, for example because a server does not answer. */
+  readonly onWarning?: (message: string) => void;
   /** The settings with which Kafka's clients reach a cluster. If they are given, the topics of this cluster are tables without CREATE TABLE. */
   readonly cluster?: Readonly<Record<string, string>>;
   /** The Schema Registry for tables that do not name one, and for topics that are read without CREATE TABLE. */
@@ -50,7 +52,7 @@ export interface SqlEngineOptions {
   readonly home?: JobHome;
 }
 
-type OptionalParts = "cluster" | "home" | "onRestart" | "registry";
+type OptionalParts = "cluster" | "home" | "onRestart" | "onWarning" | "registry";
 type AllOptions = Required<Omit<SqlEngineOptions, OptionalParts>> & Pick<SqlEngineOptions, OptionalParts>;
 
 const standardOptions = (): AllOptions => ({

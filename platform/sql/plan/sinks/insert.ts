@@ -132,7 +132,12 @@ export function planSink(insert: Insert, input: PhysicalNode, context: PlanConte
   const { accepts } = abilities;
   const { changes } = input;
   const name = path.join(".");
-  if (accepts === null) throw new SqlError("plan", `${name}: its connector cannot be written, only read`, node.at);
+  if (accepts === null)
+    throw new SqlError(
+      "plan",
+      `${name}: ${abilities.whyNotWritten ?? "its connector cannot be written, only read"}`,
+      node.at,
+    );
   checkMetadata(connected, abilities, "write", node.at);
   if (node.onConflict !== null && (!accepts.includes(rowKinds.updateAfter) || accepts.includes(rowKinds.updateBefore)))
     throw new SqlError(
