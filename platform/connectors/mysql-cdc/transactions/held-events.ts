@@ -24,6 +24,8 @@ export interface HeldMemory {
 const memoryBytesMax = 8 * 1024 * 1024;
 /** A transaction writes no smaller blocks than this because of the memory that others take. */
 const blockBytesMin = 64 * 1024;
+/** The file is written and read in blocks of this size, or of one event if that is larger. */
+const blockBytes = 256 * 1024;
 /** Roughly the memory that a decoded event takes beside its bytes. */
 const decodedBytes = 400;
 /** In the file, each event follows its start and end (two doubles) and its length. */
@@ -37,6 +39,8 @@ export class HeldEvents {
   #bytes = 0;
   #file: FileHandle | null = null;
   readonly #blockLengths: number[] = [];
+  /** All blocks are written from this buffer. New buffers would pile up, since holding events rarely triggers a GC. */
+  #block = Buffer.alloc(0);
 
   constructor(memory: HeldMemory) {
     this.#memory = memory;
@@ -50,7 +54,9 @@ export class HeldEvents {
     this.#events.push(placed);
     this.#bytes += bytes;
     memory.bytes += bytes;
-    const isFull = memory.bytes > memoryBytesMax && this.#bytes > blockBytesMin;
+    const isFull =
+      (memory.bytes > memoryBytesMax && this.#bytes > blockBytesMin) ||
+      (this.#file !== null && this.#bytes > blockBytes);
     return isFull || this.#events.length === memory.eventsMax ? this.#write() : null;
   }
 
@@ -95,15 +101,25 @@ export class HeldEvents {
   }
 
   async #write(): Promise<void> {
-    const block = Buffer.allocUnsafe(this.#events.reduce((sum, { event }) => sum + prefixBytes + event.raw!.length, 0));
-    let at = 0;
-    for (const { end, event, start } of this.#events) {
-      block.writeDoubleLE(start, at);
-      block.writeDoubleLE(end, at + 8);
-      block.writeUInt32LE(event.raw!.length, at + 16);
-      at += prefixBytes + event.raw!.copy(block, at + prefixBytes);
-    }
+    const events = this.#events;
     this.#release();
+    let at = 0;
+    for (const { end, event, start } of events) {
+      const length = prefixBytes + event.raw!.length;
+      if (at + length > this.#block.length) {
+        if (at > 0) await this.#append(this.#block.subarray(0, at));
+        if (length > this.#block.length) this.#block = Buffer.allocUnsafe(Math.max(length, blockBytes));
+        at = 0;
+      }
+      this.#block.writeDoubleLE(start, at);
+      this.#block.writeDoubleLE(end, at + 8);
+      this.#block.writeUInt32LE(event.raw!.length, at + 16);
+      at += prefixBytes + event.raw!.copy(this.#block, at + prefixBytes);
+    }
+    await this.#append(this.#block.subarray(0, at));
+  }
+
+  async #append(block: Buffer): Promise<void> {
     try {
       if (this.#file === null) {
         const path = join(tmpdir(), `blumfeld-transaction-${randomUUID()}`);
