@@ -79,7 +79,7 @@ function numberSerde<Value>({ byteLength, isValid, name, read, write }: NumberFo
   return {
     name,
     serialize(value) {
-      if (!isValid(value)) refuse(`a number of ${name}`, value);
+      if (!isValid(value)) refuseNumber(name, value);
       const buffer = Buffer.allocUnsafe(byteLength);
       write(buffer, value);
       return buffer;
@@ -187,6 +187,15 @@ export function uuid(): Serde<string> {
 /** Returns the same serde with null as a further valid value, which is a tombstone in a compacted topic. */
 export function nullable<Value>(serde: Serde<Value>): Serde<Value | null> {
   return { ...(serde as Serde<Value | null>), name: `nullable ${serde.name}`, isNullable: true };
+}
+
+/** A number is refused for its fraction or its size, so its type alone would explain nothing. */
+function refuseNumber(name: string, value: unknown): never {
+  if (typeof value !== "number" && typeof value !== "bigint") refuse(`a number of ${name}`, value);
+  const isFraction = typeof value === "number" && !Number.isInteger(value);
+  const reason =
+    typeof value === "bigint" ? "n" : isFraction ? ", which is not a whole number" : ", which is out of its range";
+  throw new TypeError(`not a number of ${name} but ${value}${reason}`);
 }
 
 /** Throws the error for a value of the wrong type. Its message names the value's type, not the value, which may be a secret. */

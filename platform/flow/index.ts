@@ -1,6 +1,6 @@
 // The stream engine under Kafka Streams' DSL and SQL: pure and synchronous. docs/design/streams.md tells how its parts fit.
 export { type ChangelogMode, connectGraph, type GraphNode, type NodeOutput } from "./graph.ts";
-export { type DropReason, type Headers, noHeaders, Operator, type OperatorHost } from "./operator.ts";
+export { type DropReason, type Headers, interruption, noHeaders, Operator, type OperatorHost } from "./operator.ts";
 export { type AggregateOptions, AggregateRecords, type AggregateStep, AggregateTable } from "./operators/aggregate.ts";
 export {
   type DelayedLookUpOptions,

@@ -10,6 +10,12 @@ export type Headers = readonly RecordHeader[];
 
 export const noHeaders: Headers = [];
 
+/**
+ * A function that an operator calls throws this if its result is not there yet. The operator must then have written and
+ * sent nothing for its input, because it gets the same input again.
+ */
+export const interruption: unique symbol = Symbol("interruption");
+
 /** Why an operator dropped a record. */
 export type DropReason =
   | "nullKey"
@@ -77,11 +83,15 @@ export abstract class Operator {
     this.host = host;
   }
 
-  /** Called once, when the stores are ready and before the first record. */
-  begin(): void {}
+  /** Called once, when the stores are ready and before the first record. It may return a promise. */
+  begin(): unknown {
+    return undefined;
+  }
 
-  /** Called once, when no more records will come. The stores are still open. */
-  end(): void {}
+  /** Called once, when no more records will come. The stores are still open. It may return a promise. */
+  end(): unknown {
+    return undefined;
+  }
 
   /** Handles a record of a stream. Each record stands for itself: it does not replace an earlier one with the same key. */
   onRecord(_key: unknown, _value: unknown, _time: number, _headers: Headers): void {

@@ -1,4 +1,5 @@
 // What this package does differently from Kafka Streams, because hardly anybody wants what Kafka Streams does there. Each difference has a switch.
+import { checkNames } from "./option-checks.ts";
 
 /**
  * Each option is a behaviour of this package that differs from Kafka Streams. True: this package's behaviour, which the option's description names first.
@@ -121,6 +122,8 @@ const defaults: Differences = {
 };
 
 export function differencesOf(option: DifferencesOption = {}): Differences {
-  if (option !== "none") return { ...defaults, ...option };
-  return Object.fromEntries(Object.keys(defaults).map((name) => [name, false])) as unknown as Differences;
+  const names = Object.keys(defaults) as (keyof Differences)[];
+  if (option !== "none") checkNames("differences", option, names);
+  const switches = names.map((name) => [name, option === "none" ? false : (option[name] ?? defaults[name])]);
+  return Object.fromEntries(switches) as Differences;
 }

@@ -1,6 +1,7 @@
 // Kafka Streams' API in TypeScript.
 
 export type { Timer } from "@blumfeld/flow";
+export type { Awaitable } from "./calls/promises.ts";
 export { sessionWindowed, timeWindowed } from "./codecs/windowed-serdes.ts";
 export type { Differences, DifferencesOption } from "./differences.ts";
 export { type Branched, BranchedKStream } from "./dsl/branched-kstream.ts";

@@ -32,6 +32,13 @@ export interface FailedRecord extends RecordPlace {
   readonly value: unknown;
 }
 
+/** Returns `promiseTimeoutMs` or its default. Throws a RangeError if a timer cannot wait for this time. */
+export function promiseTimeoutOf({ promiseTimeoutMs = 30_000 }: Partial<StreamsOptions>): number {
+  if (typeof promiseTimeoutMs === "number" && promiseTimeoutMs >= 1 && promiseTimeoutMs < 2 ** 31)
+    return promiseTimeoutMs;
+  throw new RangeError(`promiseTimeoutMs is ${promiseTimeoutMs}: it must be from 1 to ${2 ** 31 - 1}`);
+}
+
 export const cacheBytesDefault = 10 * 1024 * 1024;
 
 export interface StreamsOptions {
@@ -66,6 +73,11 @@ export interface StreamsOptions {
    * 0: every update is passed on immediately. Default: 10 MiB. Kafka's `statestore.cache.max.bytes`.
    */
   readonly cacheBytesMax?: number;
+  /**
+   * How long the application waits for a promise that a function of the program has returned. After that, the call has
+   * failed. `mapValuesAsync` and `foreachAsync` have their own `timeoutMs`. Default: 30,000.
+   */
+  readonly promiseTimeoutMs?: number;
   /**
    * Wraps each processor of the topology, those of the DSL's operations included, for example to measure or trace them. Kafka's `processor.wrapper.class`.
    */

@@ -54,13 +54,16 @@ export class AggregateSessions extends WindowedAggregate<SessionState> {
       end = Math.max(end, session.window.end);
     }
     // A late record still counts if it joins a session that is open.
-    if (end < this.closeTime) return this.drop("late");
+    const isLate = end < this.closeTime;
+    if (!isLate) aggregate = this.add(key, value, aggregate);
+    this.#closedBefore = this.closeTime;
+    if (isLate) return this.dropLate();
     const isMoment = start === end;
     if (!isMoment) for (const session of sessions) this.#withdraw(session);
     const windowed = { key, window: { start, end } };
     const hasOld = isMoment && sessions.length > 0 && this.#replacesMoments;
     const old = hasOld ? this.sentOld(windowed, sessions[0]!.value) : null;
-    this.update(windowed, this.add(key, value, aggregate), old, end, noHeaders);
+    this.update(windowed, aggregate, old, end, noHeaders);
   }
 
   /** The earliest end of the sessions that a record with this time can join. */
@@ -69,9 +72,7 @@ export class AggregateSessions extends WindowedAggregate<SessionState> {
     // If sessions are sent only when they close (`isFinal`), the store keeps them one millisecond longer, so it may still have sessions that are closed. A new
     // record must not join these, so they are excluded here. Without `isFinal`, the store has usually dropped the closed sessions already.
     if (!this.isFinal) return endMin;
-    const closedBefore = this.#closedBefore;
-    this.#closedBefore = this.closeTime;
-    return Math.max(endMin, this.closeTime, this.#lastsFullGap ? endMin : closedBefore + 1);
+    return Math.max(endMin, this.closeTime, this.#lastsFullGap ? endMin : this.#closedBefore + 1);
   }
 
   protected override closedBetween(from: number, to: number): Iterable<WindowRow> {

@@ -45,7 +45,7 @@ export class AggregateSlidingWindows extends WindowedAggregate<WindowState> {
 
   protected override aggregate(key: unknown, value: unknown, time: number, headers: Headers): void {
     const lengthMs = this.#lengthMs;
-    if (time + lengthMs < this.closeTime) return this.drop("late");
+    if (time + lengthMs < this.closeTime) return this.dropLate();
     if (time < lengthMs) return this.#aggregateEarly(key, value, time, headers);
     const starts = new Set<number>();
     /**
@@ -116,7 +116,7 @@ export class AggregateSlidingWindows extends WindowedAggregate<WindowState> {
   }
 
   #add(window: Windowed<unknown>, { time: aggregateTime, value: aggregate }: Aggregated, ...record: Added): void {
-    if (window.window.end < this.closeTime) this.drop("late");
+    if (window.window.end < this.closeTime) this.dropLate();
     else this.addTo(window, aggregate, aggregateTime, ...record);
   }
 

@@ -12,7 +12,7 @@ export type RecordFunction<Result> = (key: unknown, value: unknown) => Result;
 /** Makes a new value from a record's value and key. The value comes first, because few functions need the key. */
 export type ValueFunction<Result> = (value: unknown, key: unknown) => Result;
 
-/** Passes on the records for which the predicate returns `wanted`. */
+/** Passes on the records for which the predicate returns a truthy value if `wanted`, or else a falsy one. */
 export class FilterRecords extends Operator {
   readonly #predicate: RecordFunction<boolean>;
   readonly #wanted: boolean;
@@ -24,7 +24,7 @@ export class FilterRecords extends Operator {
   }
 
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
-    if (this.#predicate(key, value) === this.#wanted) this.forward(key, value, time, headers);
+    if (Boolean(this.#predicate(key, value)) === this.#wanted) this.forward(key, value, time, headers);
   }
 }
 

@@ -70,7 +70,7 @@ export class FilterTable extends DeriveTable {
   }
 
   protected override derive(key: unknown, value: unknown): unknown {
-    return this.#predicate(key, value) === this.#wanted ? value : null;
+    return Boolean(this.#predicate(key, value)) === this.#wanted ? value : null;
   }
 
   /** If a row was not in the table before and is not in it now, no deletion is sent. Only the old value can tell this. */

@@ -18,7 +18,7 @@ export class AggregateTimeWindows extends WindowedAggregate<WindowState> {
       const end = start + sizeMs;
       // Each window is judged alone: a record may be late for one, and in time for the next.
       if (end <= this.closeTime) {
-        this.drop("late");
+        this.dropLate();
         continue;
       }
       const windowed = { key, window: { start, end } };

@@ -3,7 +3,7 @@
 // The time of such an operator is the highest time of the records that it has accepted. A window closes when this time passes the window's end plus the grace
 // period. From then on no record can change the window.
 import { IdleClock } from "../idle-clock.ts";
-import { type Headers, noHeaders } from "../operator.ts";
+import { type Headers, interruption, noHeaders } from "../operator.ts";
 import type { TableState } from "../table-state.ts";
 import type { Timers } from "../timers.ts";
 import type { Windowed, WindowRow } from "../windows.ts";
@@ -39,6 +39,8 @@ export interface WindowedAggregateOptions<State extends TableState> {
   readonly takesNull: boolean;
   /** The options for sending each window only once, when it has closed. Null: every change of a window is sent. */
   readonly finalResults: FinalResults | null;
+  /** Whether the aggregate's functions may throw an `interruption`. */
+  readonly isInterruptible: boolean;
 }
 
 export abstract class WindowedAggregate<State extends TableState> extends Aggregate {
@@ -53,6 +55,11 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
   readonly #takesNull: boolean;
   readonly #final: FinalResults | null;
   readonly #idleClock: IdleClock | null;
+  /**
+   * A record may change several windows, with calls of the functions for each. If a call may be interrupted, the changes
+   * wait here until all calls have ended. Null: they are made at once.
+   */
+  readonly #effects: (() => void)[] | null;
 
   /** `closesAfterMs` is how long after a window's end it still takes records. */
   constructor(options: WindowedAggregateOptions<State>, closesAfterMs: number) {
@@ -63,6 +70,7 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
     this.add = add;
     this.#closesAfterMs = closesAfterMs;
     this.#takesNull = takesNull;
+    this.#effects = options.isInterruptible ? [] : null;
     this.#final = finalResults;
     this.isFinal = finalResults?.isComplete ?? false;
     const idle = finalResults?.idle ?? null;
@@ -83,7 +91,8 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
     const closeTime = time - this.#closesAfterMs;
     if (this.isFinal) this.#closeBefore(closeTime, headers);
     else if (closeTime > this.closeTime) this.closeTime = closeTime;
-    this.aggregate(key, value, time, headers);
+    if (this.#effects === null) this.aggregate(key, value, time, headers);
+    else this.#aggregateWhole(this.#effects, key, value, time, headers);
     if (this.#final !== null && !this.isFinal) this.#sendClosed(this.#final, headers);
   }
 
@@ -94,8 +103,31 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
 
   /** Writes a window, and sends the change unless only final results are sent. */
   protected update(key: Windowed<unknown>, value: unknown, old: unknown, time: number, headers: Headers): void {
+    if (this.#effects === null) this.#write(key, value, old, time, headers);
+    else this.#effects.push(() => this.#write(key, value, old, time, headers));
+  }
+
+  /** Counts the record as late for one of its windows. */
+  protected dropLate(): void {
+    if (this.#effects === null) this.drop("late");
+    else this.#effects.push(() => this.drop("late"));
+  }
+
+  #write(key: Windowed<unknown>, value: unknown, old: unknown, time: number, headers: Headers): void {
     if (this.#final === null) this.change(key, value, old, time, headers, true);
     else this.state.put(key, value, time);
+  }
+
+  #aggregateWhole(effects: (() => void)[], key: unknown, value: unknown, time: number, headers: Headers): void {
+    try {
+      this.aggregate(key, value, time, headers);
+    } catch (error) {
+      // After any other error, the windows before the failed one have the record, as in Kafka Streams.
+      if (error === interruption) effects.length = 0;
+      throw error;
+    } finally {
+      for (const effect of effects.splice(0)) effect();
+    }
   }
 
   /** Adds a record to the aggregate of a window. `aggregate` is null if the window has none yet. */

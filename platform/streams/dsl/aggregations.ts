@@ -1,5 +1,6 @@
 // How grouped streams are aggregated into tables: by key only, by time windows or by sessions. The aggregates of a single grouped stream and those of a cogroup
 // (several grouped streams with one table) share this code.
+
 import type { Serde } from "@blumfeld/client";
 import {
   AggregateRecords,
@@ -13,8 +14,10 @@ import {
   type WindowedAggregateOptions,
   type WindowState,
 } from "@blumfeld/flow";
+import type { Calls } from "../calls/calls.ts";
 import { sessionWindowed, timeWindowed } from "../codecs/windowed-serdes.ts";
 import type { Differences } from "../differences.ts";
+import { materialized, type OptionName, windowedMaterialized } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import type { Serdes } from "../plan/streams.ts";
 import { AggregatedTable, type TableNode } from "../plan/tables.ts";
@@ -43,8 +46,20 @@ export function reduceSteps(reducer: (aggregate: never, value: never) => unknown
   };
 }
 
+/** Returns steps that may wait for promises. Those of `count` never do. */
+function awaited(steps: Steps, calls: Calls): Steps {
+  if (steps === countSteps) return steps;
+  const { add, initialize } = steps;
+  return {
+    initialize: calls.of(() => initialize(), "the initializer"),
+    add: calls.of((key, value, aggregate) => add(key, value, aggregate), "the aggregator", "value"),
+  };
+}
+
 /** What differs between aggregates by key, by time windows and by sessions. */
 export interface Aggregation {
+  /** The options that the aggregate has. */
+  readonly options: readonly OptionName[];
   store(plan: Plan, prefix: string, options: Materialized<never, never>, inherited: Serdes): StoreDefinition;
   table(name: string, parent: PlanNode, store: StoreDefinition, steps: Steps): TableNode;
   /** Returns the serde for the keys of the resulting table. `inner`: the serde of the records' keys. */
@@ -52,9 +67,13 @@ export interface Aggregation {
 }
 
 export const byKey: Aggregation = {
+  options: materialized,
   store: tableStore,
-  table: (name, parent, store, { add, initialize }) =>
-    new AggregatedTable(name, parent, store, "append", (state) => new AggregateRecords(initialize, add, state)),
+  table: (name, parent, store, steps) =>
+    new AggregatedTable(name, parent, store, "append", (state, calls) => {
+      const { add, initialize } = awaited(steps, calls);
+      return new AggregateRecords(initialize, add, state);
+    }),
   keySerde: (inner) => inner,
 };
 
@@ -71,6 +90,7 @@ export function byTimeWindows(
   const neededMs = graceMs + (isSliding ? Math.max(2 * sizeMs, 1) : sizeMs);
   const extraMs = extraFor(strategy, differences);
   return {
+    options: windowedMaterialized,
     store: (plan, prefix, options, inherited) => ({
       ...windowStore(plan, prefix, options, inherited, strategy),
       kind: "window",
@@ -80,10 +100,11 @@ export function byTimeWindows(
     }),
     table(name, parent, store, steps) {
       const closing = { closesAfterMs: graceMs, hasEnd: isSliding };
-      return new WindowedTable(name, parent, store, closing, (context, sendsOld) => {
+      return new WindowedTable(name, parent, store, closing, (context, sendsOld, calls) => {
         const options: WindowedAggregateOptions<WindowState> = {
           ...commonOptions(context, store, strategy, differences),
-          ...steps,
+          ...awaited(steps, calls),
+          isInterruptible: steps !== countSteps,
           state: context.tableState(store.name) as WindowState,
           sendsOld,
           takesNull: !isSliding && !differences.windowsLeaveOutNull,
@@ -113,20 +134,26 @@ export function bySessions(
     replacesMoments: differences.replacedValuesAreExact,
   };
   return {
+    options: windowedMaterialized,
     store: (plan, prefix, options, inherited) => ({
       ...windowStore(plan, prefix, options, inherited, strategy),
       kind: "session",
       retentionMs: retentionOf(options, neededMs, extraMs),
     }),
     table: (name, parent, store, steps) =>
-      new WindowedTable(name, parent, store, closing, (context, sendsOld) => {
-        return new AggregateSessions(sessionOptions, merge, {
-          ...commonOptions(context, store, strategy, differences),
-          ...steps,
-          state: context.tableState(store.name) as SessionState,
-          sendsOld,
-          takesNull: !differences.windowsLeaveOutNull,
-        });
+      new WindowedTable(name, parent, store, closing, (context, sendsOld, calls) => {
+        return new AggregateSessions(
+          sessionOptions,
+          steps === countSteps ? merge : calls.of(merge, "the sessionMerger", "value"),
+          {
+            ...commonOptions(context, store, strategy, differences),
+            ...awaited(steps, calls),
+            isInterruptible: steps !== countSteps,
+            state: context.tableState(store.name) as SessionState,
+            sendsOld,
+            takesNull: !differences.windowsLeaveOutNull,
+          },
+        );
       }),
     keySerde: (inner) => inner && (sessionWindowed(inner) as Serde<unknown>),
   };

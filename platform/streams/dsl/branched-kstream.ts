@@ -1,7 +1,11 @@
 // The branches of a stream that `split` divides.
+
 import { PassThrough, type RecordFunction, SplitRecords } from "@blumfeld/flow";
+import { awaiting } from "../calls/awaiting.ts";
+import type { Calls } from "../calls/calls.ts";
 import { TopologyError } from "../errors.ts";
 import { checkedName } from "../names.ts";
+import { checkOptions } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { StreamProcessor } from "../plan/streams.ts";
 import type { KStream } from "./kstream.ts";
@@ -14,9 +18,9 @@ export interface Branched<K, V> {
    * Called with the branch as soon as it is added. The stream that the function returns takes the place of the branch in the map that `defaultBranch` or
    * `noDefaultBranch` returns.
    */
-  readonly withFunction?: (branch: KStream<K, V>) => KStream<K, V>;
+  withFunction?(branch: KStream<K, V>): KStream<K, V>;
   /** Called with the branch as soon as it is added. The map that `defaultBranch` or `noDefaultBranch` returns then leaves out this branch. */
-  readonly withConsumer?: (branch: KStream<K, V>) => void;
+  withConsumer?(branch: KStream<K, V>): void;
 }
 
 /** A stream that is being divided. Each record goes to the first branch whose predicate is true. */
@@ -35,11 +39,13 @@ export class BranchedKStream<K, V> {
     this.#name = name;
     this.#streamOf = streamOf;
     const predicates = this.#predicates;
-    this.#node = plan.add(new StreamProcessor(name, [parent], () => new SplitRecords(predicates)));
+    const create = (calls: Calls) =>
+      new SplitRecords(predicates.map((each) => calls.of(each, "the predicate of a branch")));
+    this.#node = plan.add(new StreamProcessor(name, [parent], (task) => awaiting(task, create)));
   }
 
   /** Adds a branch for the records for which the predicate is true, and which no branch before it has taken. */
-  branch(predicate: (key: K, value: V) => boolean, options: Branched<K, V> = {}): this {
+  branch(predicate: (key: K, value: V) => unknown, options: Branched<K, V> = {}): this {
     this.#predicates.push(predicate as RecordFunction<boolean>);
     this.#add(options, this.#predicates.length);
     return this;
@@ -56,7 +62,9 @@ export class BranchedKStream<K, V> {
     return this.#branches;
   }
 
-  #add({ name, withConsumer, withFunction }: Branched<K, V>, index: number): void {
+  #add(options: Branched<K, V>, index: number): void {
+    checkOptions("a branch", options, ["name", "withFunction", "withConsumer"]);
+    const { name, withConsumer, withFunction } = options;
     if (this.#hasDefault) throw new TopologyError(`${this.#name} has its default branch, which must be the last`);
     this.#hasDefault = index === 0;
     const fullName = checkedName(`${this.#name}${name ?? index}`);

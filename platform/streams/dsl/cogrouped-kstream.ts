@@ -1,5 +1,8 @@
 // CogroupedKStream: several grouped streams that are aggregated into one table, by key only or also by windows.
+
 import type { AggregateStep, SessionMerger, Windowed } from "@blumfeld/flow";
+import type { Awaitable } from "../calls/promises.ts";
+import { checkOptions } from "../option-checks.ts";
 import type { Plan } from "../plan/plan.ts";
 import { MergedTable } from "../plan/windowed-tables.ts";
 import { type Aggregation, byKey, bySessions, byTimeWindows } from "./aggregations.ts";
@@ -32,14 +35,14 @@ export class CogroupedKStream<K, R> {
   /** Adds a grouped stream. `aggregator` adds each of its values to the row of the value's key. */
   cogroup<V>(
     group: KGroupedStream<K, V>,
-    aggregator: (key: K, value: V, aggregate: R) => R | null,
+    aggregator: (key: K, value: V, aggregate: R) => Awaitable<R | null>,
   ): CogroupedKStream<K, R> {
     const input = { group: group as KGroupedStream<unknown, unknown>, add: aggregator as AggregateStep };
     return new CogroupedKStream(this.#plan, [...this.#inputs, input]);
   }
 
   /** Makes the table. For each key, the aggregation begins with the value that `initializer` returns. */
-  aggregate(initializer: () => R, options: Materialized<K, R> = {}): KTable<K, R> {
+  aggregate(initializer: () => Awaitable<R>, options: Materialized<K, R> = {}): KTable<K, R> {
     return this.aggregated(byKey, initializer, options);
   }
 
@@ -59,9 +62,10 @@ export class CogroupedKStream<K, R> {
   /** @internal */
   aggregated<ResultKey>(
     aggregation: Aggregation,
-    initialize: () => R,
+    initialize: () => Awaitable<R>,
     options: Materialized<K, R>,
   ): KTable<ResultKey, R> {
+    checkOptions("aggregate", options, aggregation.options);
     const plan = this.#plan;
     const prefix = "COGROUPKSTREAM-AGGREGATE-";
     const store = aggregation.store(plan, prefix, options as never, { ...this.#inputs[0]!.group.serdes, value: null });
@@ -100,7 +104,7 @@ export class TimeWindowedCogroupedKStream<K, R> {
   }
 
   /** Makes the table. For each key and window, the aggregation begins with the value that `initializer` returns. */
-  aggregate(initializer: () => R, options: WindowedMaterialized<K, R> = {}): KTable<Windowed<K>, R> {
+  aggregate(initializer: () => Awaitable<R>, options: WindowedMaterialized<K, R> = {}): KTable<Windowed<K>, R> {
     return this.#cogroup.aggregated(this.#aggregation, initializer, options);
   }
 }
@@ -118,8 +122,8 @@ export class SessionWindowedCogroupedKStream<K, R> {
 
   /** Makes the table. If a record connects two sessions, `sessionMerger` combines their aggregates. */
   aggregate(
-    initializer: () => R,
-    sessionMerger: (key: K, one: R, other: R) => R | null,
+    initializer: () => Awaitable<R>,
+    sessionMerger: (key: K, one: R, other: R) => Awaitable<R | null>,
     options: WindowedMaterialized<K, R> = {},
   ): KTable<Windowed<K>, R> {
     return this.#cogroup.aggregated(this.#by(sessionMerger as SessionMerger), initializer, options);

@@ -1,4 +1,5 @@
 // EmitStrategy: whether a windowed aggregate sends every change of a window, or each window once.
+import { checkOptions } from "../option-checks.ts";
 
 export interface FinalOptions {
   /**
@@ -23,6 +24,7 @@ export class EmitStrategy {
 
   /** Sends each window once, when it has closed. */
   static onWindowClose(options: FinalOptions = {}): EmitStrategy {
+    checkOptions("onWindowClose", options, ["closeWhenIdleMs"]);
     return new EmitStrategy(checkedFinal(options));
   }
 }

@@ -1,6 +1,9 @@
 // KGroupedStream: records grouped by key, which an aggregate turns into a table.
+
 import { int64Number } from "@blumfeld/client";
 import type { AggregateStep } from "@blumfeld/flow";
+import type { Awaitable } from "../calls/promises.ts";
+import { checkOptions } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { Repartition, repartitionNames, type Serdes } from "../plan/streams.ts";
 import { type Aggregation, byKey, countSteps, reduceSteps, type Steps } from "./aggregations.ts";
@@ -37,14 +40,14 @@ export class KGroupedStream<K, V> {
   }
 
   /** Combines the values of each key to one of the same type. The first value is taken as it is. */
-  reduce(reducer: (aggregate: V, value: V) => V | null, options: Materialized<K, V> = {}): KTable<K, V> {
+  reduce(reducer: (aggregate: V, value: V) => Awaitable<V | null>, options: Materialized<K, V> = {}): KTable<K, V> {
     return this.aggregated(byKey, "KSTREAM-REDUCE-", options, this.serdes, reduceSteps(reducer));
   }
 
   /** Combines the values of each key to one of any type, beginning with what the initializer returns. If the aggregator returns null, the row is deleted. */
   aggregate<R>(
-    initializer: () => R,
-    aggregator: (key: K, value: V, aggregate: R) => R | null,
+    initializer: () => Awaitable<R>,
+    aggregator: (key: K, value: V, aggregate: R) => Awaitable<R | null>,
     options: Materialized<K, R> = {},
   ): KTable<K, R> {
     const steps = { initialize: initializer, add: aggregator as AggregateStep };
@@ -62,7 +65,7 @@ export class KGroupedStream<K, V> {
   }
 
   /** Begins an aggregate of several grouped streams, each with an aggregator of its own. `aggregator` is the one for this stream. */
-  cogroup<R>(aggregator: (key: K, value: V, aggregate: R) => R | null): CogroupedKStream<K, R> {
+  cogroup<R>(aggregator: (key: K, value: V, aggregate: R) => Awaitable<R | null>): CogroupedKStream<K, R> {
     return new CogroupedKStream<K, R>(this.plan, []).cogroup(this, aggregator);
   }
 
@@ -75,6 +78,11 @@ export class KGroupedStream<K, V> {
     steps: Steps,
   ): KTable<ResultKey, R> {
     const { plan } = this;
+    checkOptions(
+      steps === countSteps ? "count" : prefix.includes("REDUCE") ? "reduce" : "aggregate",
+      options,
+      aggregation.options,
+    );
     const store = aggregation.store(plan, prefix, options as never, inherited);
     const name = plan.nameOr(options.name, prefix);
     const node = plan.add(aggregation.table(name, this.partitionedByKey(store.name), store, steps));

@@ -1,6 +1,10 @@
 // KGroupedTable: the rows of a table grouped by another key, which an aggregate turns into a new table.
+
 import { int64Number } from "@blumfeld/client";
 import { type AggregateStep, AggregateTable } from "@blumfeld/flow";
+import type { Calls } from "../calls/calls.ts";
+import type { Awaitable } from "../calls/promises.ts";
+import { checkOptions, materialized } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { Repartition, type Serdes } from "../plan/streams.ts";
 import { AggregatedTable } from "../plan/tables.ts";
@@ -35,43 +39,53 @@ export class KGroupedTable<K, V> {
 
   /** Counts the rows of each group. */
   count(options: Materialized<K, number> = {}): KTable<K, number> {
-    const add: AggregateStep = (_key, _value, count) => ((count as number | null) ?? 0) + 1;
-    const subtract: AggregateStep = (_key, _value, count) => (count as number) - 1;
-    const serdes = { ...this.serdes, value: int64Number() };
-    return this.#aggregate("KTABLE-AGGREGATE-", options, serdes, add, subtract);
+    checkOptions("count", options, materialized);
+    return this.#aggregate("KTABLE-AGGREGATE-", options, { ...this.serdes, value: int64Number() }, () => [
+      (_key, _value, count) => ((count as number | null) ?? 0) + 1,
+      (_key, _value, count) => (count as number) - 1,
+    ]);
   }
 
   /** Combines the values of each group to one of the same type. */
   reduce(
-    adder: (aggregate: V, value: V) => V | null,
-    subtractor: (aggregate: V, value: V) => V | null,
+    adder: (aggregate: V, value: V) => Awaitable<V | null>,
+    subtractor: (aggregate: V, value: V) => Awaitable<V | null>,
     options: Materialized<K, V> = {},
   ): KTable<K, V> {
-    const add: AggregateStep = (_key, value, aggregate) =>
-      aggregate === null ? value : adder(aggregate as V, value as V);
-    const subtract: AggregateStep = (_key, value, aggregate) => subtractor(aggregate as V, value as V);
-    return this.#aggregate("KTABLE-REDUCE-", options, this.serdes, add, subtract);
+    checkOptions("reduce", options, materialized);
+    return this.#aggregate("KTABLE-REDUCE-", options, this.serdes, (calls) => {
+      const add = calls.of(adder, "the adder", "value");
+      const subtract = calls.of(subtractor, "the subtractor", "value");
+      return [
+        (_key, value, aggregate) => (aggregate === null ? value : add(aggregate as V, value as V)),
+        (_key, value, aggregate) => subtract(aggregate as V, value as V),
+      ];
+    });
   }
 
   /** Combines the values of each group into one result, which may have another type. Begins with the value that `initializer` returns. */
   aggregate<R>(
-    initializer: () => R,
-    adder: (key: K, value: V, aggregate: R) => R | null,
-    subtractor: (key: K, value: V, aggregate: R) => R | null,
+    initializer: () => Awaitable<R>,
+    adder: (key: K, value: V, aggregate: R) => Awaitable<R | null>,
+    subtractor: (key: K, value: V, aggregate: R) => Awaitable<R | null>,
     options: Materialized<K, R> = {},
   ): KTable<K, R> {
-    const add: AggregateStep = (key, value, aggregate) =>
-      adder(key as K, value as V, aggregate === null ? initializer() : (aggregate as R));
-    const subtract: AggregateStep = (key, value, aggregate) => subtractor(key as K, value as V, aggregate as R);
-    return this.#aggregate("KTABLE-AGGREGATE-", options, { ...this.serdes, value: null }, add, subtract);
+    checkOptions("aggregate", options, materialized);
+    return this.#aggregate("KTABLE-AGGREGATE-", options, { ...this.serdes, value: null }, (calls) => {
+      const initialize = calls.of(() => initializer(), "the initializer");
+      const add = calls.of(adder as AggregateStep, "the adder", "value");
+      return [
+        (key, value, aggregate) => add(key, value, aggregate === null ? initialize() : aggregate),
+        calls.of(subtractor as AggregateStep, "the subtractor", "value"),
+      ];
+    });
   }
 
   #aggregate<R>(
     prefix: string,
     options: Materialized<K, R>,
     inherited: Serdes,
-    add: AggregateStep,
-    subtract: AggregateStep,
+    stepsOf: (calls: Calls) => readonly [add: AggregateStep, subtract: AggregateStep],
   ): KTable<K, R> {
     const plan = this.plan;
     const store = tableStore(plan, "KTABLE-AGGREGATE-", options as never, inherited);
@@ -82,7 +96,7 @@ export class KGroupedTable<K, V> {
       parent,
       store,
       "retract",
-      (state) => new AggregateTable(add, subtract, state),
+      (state, calls) => new AggregateTable(...stepsOf(calls), state),
     );
     return new KTable(plan, plan.add(node), store, options.store ?? null);
   }

@@ -1,4 +1,5 @@
 // KStream: a stream of records, where each record is a fact of its own.
+
 import type { Serde } from "@blumfeld/client";
 import {
   FilterRecords,
@@ -12,7 +13,12 @@ import {
   PassThrough,
   VisitRecords,
 } from "@blumfeld/flow";
+import { awaiting, awaitingResults } from "../calls/awaiting.ts";
+import type { Calls } from "../calls/calls.ts";
+import type { Awaitable } from "../calls/promises.ts";
+import { listFunction, pairFunction, pairsFunction } from "../calls/results.ts";
 import { checkedName } from "../names.ts";
+import { checkOptions, materialized, named, withSerdes } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import {
   Repartition,
@@ -24,7 +30,7 @@ import {
 } from "../plan/streams.ts";
 import { TableOfRecords } from "../plan/tables.ts";
 import type { FixedKeyProcessorSupplier, ProcessorSupplier } from "../processors/api.ts";
-import { type AsyncCalls, checkAsyncCalls, MapValuesAsync } from "../processors/async-values.ts";
+import { type AsyncCalls, checkAsyncCalls, inTurnsByKey, MapValuesAsync } from "../processors/async-values.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { TopicNameExtractor } from "../topology/extractors.ts";
 import { BranchedKStream } from "./branched-kstream.ts";
@@ -39,6 +45,12 @@ import { tableStore } from "./stores.ts";
 import { joinGlobalTable, joinStreams, joinTable } from "./stream-joins.ts";
 import type { TypedTopic } from "./topics.ts";
 
+/** Any number of results of a function. */
+type Many<T> = Awaitable<Iterable<Awaitable<T>>> | AsyncIterable<T>;
+
+/** Makes the operator for a function of the program. `what` names the function in messages. */
+type Create = (calls: Calls, what: string, task: TaskContext) => Operator;
+
 /** How `mapValuesAsync` calls its function. */
 export interface AsyncOptions extends Named, AsyncCalls {}
 
@@ -46,8 +58,10 @@ export interface AsyncOptions extends Named, AsyncCalls {}
  * A stream of records with keys of type `K` and values of type `V`. Made by `StreamsBuilder.stream`.
  *
  * Functions get the arguments of their counterparts in Java, in the same order. Functions that only change a value get the key after it.
+ *
+ * A function may return a promise. The task then waits for it before it takes the next record, and before it commits.
  */
-export class KStream<K, V> {
+export class KStream<out K, out V> {
   /** @internal */
   readonly plan: Plan;
   /** @internal */
@@ -67,27 +81,37 @@ export class KStream<K, V> {
     this.serdes = serdes;
   }
 
-  /** Keeps the records for which the predicate is true. */
-  filter(predicate: (key: K, value: V) => boolean, options: Named = {}): KStream<K, V> {
-    return this.#then("KSTREAM-FILTER-", options, () => new FilterRecords(predicate as never, true), this.serdes);
+  /** Keeps the records for which the predicate returns a truthy value. A type guard narrows the stream's type. */
+  filter<V2 extends V>(predicate: (key: K, value: V) => value is V2, options?: Named): KStream<K, V2>;
+  filter<K2 extends K>(predicate: (key: K, value: V) => key is K2, options?: Named): KStream<K2, V>;
+  filter(predicate: (key: K, value: V) => unknown, options?: Named): KStream<K, V>;
+  filter(predicate: (key: K, value: V) => unknown, options: Named = {}): KStream<K, V> {
+    const create: Create = (calls, what) => new FilterRecords(calls.of(predicate, what) as never, true);
+    return this.#then("filter", "KSTREAM-FILTER-", options, create, this.serdes);
   }
 
-  /** Keeps the records for which the predicate is false. */
-  filterNot(predicate: (key: K, value: V) => boolean, options: Named = {}): KStream<K, V> {
-    return this.#then("KSTREAM-FILTER-", options, () => new FilterRecords(predicate as never, false), this.serdes);
+  /** Keeps the records for which the predicate returns a falsy value. A type guard narrows the stream's type. */
+  filterNot<V2 extends V>(predicate: (key: K, value: V) => value is V2, options?: Named): KStream<K, Exclude<V, V2>>;
+  filterNot<K2 extends K>(predicate: (key: K, value: V) => key is K2, options?: Named): KStream<Exclude<K, K2>, V>;
+  filterNot(predicate: (key: K, value: V) => unknown, options?: Named): KStream<K, V>;
+  filterNot(predicate: (key: K, value: V) => unknown, options: Named = {}): KStream<K, V> {
+    const create: Create = (calls, what) => new FilterRecords(calls.of(predicate, what) as never, false);
+    return this.#then("filterNot", "KSTREAM-FILTER-", options, create, this.serdes);
   }
 
   /** Gives each record a new value. */
-  mapValues<R>(mapper: (value: V, key: K) => R, options: Named = {}): KStream<K, R> {
-    const serdes = { ...this.serdes, value: null };
-    return this.#then("KSTREAM-MAPVALUES-", options, () => new MapValues(mapper as never), serdes, "values");
+  mapValues<R>(mapper: (value: V, key: K) => Awaitable<R>, options: Named = {}): KStream<K, R> {
+    const create: Create = (calls, what) => new MapValues(calls.of(mapper, what, "value") as never);
+    return this.#then("mapValues", "KSTREAM-MAPVALUES-", options, create, { ...this.serdes, value: null }, "values");
   }
 
   /**
-   * Gives each record a new value by an asynchronous function, such as a call of another service. Results go on in the order of the records, unless the options
-   * say otherwise. A commit waits for the calls under way, so none is lost after a failure, but the function may be called again for the same record.
+   * Like `mapValues` with an asynchronous function, but many calls are under way at the same time. Results go on in the
+   * order of the records, unless the options say otherwise. A commit waits for the calls under way, so none is lost after
+   * a failure, but the function may be called again for the same record.
    */
   mapValuesAsync<R>(mapper: (value: V, key: K) => Promise<R>, options: AsyncOptions = {}): KStream<K, R> {
+    checkOptions("mapValuesAsync", options, ["name", "concurrency", "order", "timeoutMs"]);
     checkAsyncCalls(options);
     const name = this.plan.nameOr(options.name, "KSTREAM-MAPVALUES-");
     const create = (context: TaskContext) => new MapValuesAsync(mapper as never, options, context);
@@ -96,38 +120,62 @@ export class KStream<K, V> {
   }
 
   /** Makes any number of records of each record, with the same key. */
-  flatMapValues<R>(mapper: (value: V, key: K) => Iterable<R>, options: Named = {}): KStream<K, R> {
+  flatMapValues<R>(mapper: (value: V, key: K) => Many<R>, options: Named = {}): KStream<K, R> {
     const serdes = { ...this.serdes, value: null };
-    return this.#then("KSTREAM-FLATMAPVALUES-", options, () => new FlatMapValues(mapper as never), serdes, "values");
+    const create: Create = (calls, what, task) =>
+      awaitingResults(task, what, new FlatMapValues(listFunction(calls, mapper as never, what)));
+    return this.#then("flatMapValues", "KSTREAM-FLATMAPVALUES-", options, create, serdes, "values");
   }
 
   /**
    * Gives each record a new key. If a later operation needs equal keys in one partition, as aggregates and joins do, the records first go through a repartition
    * topic.
    */
-  selectKey<R>(mapper: (key: K, value: V) => R, options: Named = {}): KStream<R, V> {
-    const serdes = { ...this.serdes, key: null };
-    return this.#then("KSTREAM-KEY-SELECT-", options, () => new MapKeys(mapper as never), serdes, "keys");
+  selectKey<R>(mapper: (key: K, value: V) => Awaitable<R>, options: Named = {}): KStream<R, V> {
+    const create: Create = (calls, what) => new MapKeys(calls.of(mapper, what, "key") as never);
+    return this.#then("selectKey", "KSTREAM-KEY-SELECT-", options, create, { ...this.serdes, key: null }, "keys");
   }
 
   /** Makes a new record of each record. */
-  map<K2, V2>(mapper: (key: K, value: V) => KeyValue<K2, V2>, options: Named = {}): KStream<K2, V2> {
-    return this.#then("KSTREAM-MAP-", options, () => new MapRecords(mapper as never), noSerdes, "keys");
+  map<K2, V2>(
+    mapper: (key: K, value: V) => Awaitable<KeyValue<Awaitable<K2>, Awaitable<V2>>>,
+    options: Named = {},
+  ): KStream<K2, V2> {
+    const create: Create = (calls, what, task) =>
+      awaitingResults(task, what, new MapRecords(pairFunction(calls, mapper as never, what)));
+    return this.#then("map", "KSTREAM-MAP-", options, create, noSerdes, "keys");
   }
 
   /** Replaces each record by the records that the function returns for it. These may be none. */
-  flatMap<K2, V2>(mapper: (key: K, value: V) => Iterable<KeyValue<K2, V2>>, options: Named = {}): KStream<K2, V2> {
-    return this.#then("KSTREAM-FLATMAP-", options, () => new FlatMapRecords(mapper as never), noSerdes, "keys");
+  flatMap<K2, V2>(mapper: (key: K, value: V) => Many<KeyValue<K2, V2>>, options: Named = {}): KStream<K2, V2> {
+    const create: Create = (calls, what, task) =>
+      awaitingResults(task, what, new FlatMapRecords(pairsFunction(calls, mapper as never, what)));
+    return this.#then("flatMap", "KSTREAM-FLATMAP-", options, create, noSerdes, "keys");
   }
 
   /** Calls the function for each record, and passes the record on. */
-  peek(action: (key: K, value: V) => void, options: Named = {}): KStream<K, V> {
-    return this.#then("KSTREAM-PEEK-", options, () => new VisitRecords(action as never), this.serdes);
+  peek(action: (key: K, value: V) => unknown, options: Named = {}): KStream<K, V> {
+    const create: Create = (calls, what) => new VisitRecords(calls.of(action, what) as never);
+    return this.#then("peek", "KSTREAM-PEEK-", options, create, this.serdes);
   }
 
   /** Calls the function for each record. Returns no stream, so nothing can follow. To pass the records on, use `peek`. */
-  foreach(action: (key: K, value: V) => void, options: Named = {}): void {
-    this.#then("KSTREAM-FOREACH-", options, () => new VisitRecords(action as never), this.serdes);
+  foreach(action: (key: K, value: V) => unknown, options: Named = {}): void {
+    const create: Create = (calls, what) => new VisitRecords(calls.of(action, what) as never);
+    this.#then("foreach", "KSTREAM-FOREACH-", options, create, this.serdes);
+  }
+
+  /**
+   * Like `foreach` with an asynchronous function, but calls for different keys are under way at the same time. Those for
+   * one key are made one after another. A commit waits for the calls under way.
+   */
+  foreachAsync(action: (key: K, value: V) => PromiseLike<unknown>, options: Omit<AsyncOptions, "order"> = {}): void {
+    checkOptions("foreachAsync", options, ["name", "concurrency", "timeoutMs"]);
+    checkAsyncCalls(options);
+    const name = this.plan.nameOr(options.name, "KSTREAM-FOREACH-");
+    const create = (context: TaskContext) =>
+      new MapValuesAsync(inTurnsByKey(action as never), { ...options, order: "none" }, context);
+    this.plan.add(new StreamProcessor(name, [this.node], create));
   }
 
   /** Passes each record to a processor of the program. The result is the stream of the records that the processor sends. They may have other keys. */
@@ -142,7 +190,8 @@ export class KStream<K, V> {
   }
 
   /** Merges both streams into one. There is no order between the records of the two. */
-  merge(other: KStream<K, V>, options: Named = {}): KStream<K, V> {
+  merge<K2 = K, V2 = V>(other: KStream<K2, V2>, options: Named = {}): KStream<K | K2, V | V2> {
+    checkOptions("merge", options, named);
     const name = this.plan.nameOr(options.name, "KSTREAM-MERGE-");
     const parents = [...new Set([this.node, other.node])];
     const node = this.plan.add(new StreamProcessor(name, parents, () => new PassThrough(), { isMerge: true }));
@@ -151,12 +200,14 @@ export class KStream<K, V> {
 
   /** Divides the stream into branches. */
   split(options: Named = {}): BranchedKStream<K, V> {
+    checkOptions("split", options, named);
     const name = this.plan.nameOr(options.name, "KSTREAM-BRANCH-");
     return new BranchedKStream(this.plan, this.node, name, (node) => new KStream(this.plan, node, this.serdes));
   }
 
   /** Writes the records to a topic. With a function, each record goes to the topic that it returns. The topics must exist. */
   to(topic: string | TypedTopic<K, V> | TopicNameExtractor<K, V>, options: Produced<K, V> = {}): void {
+    checkOptions("to", options, [...withSerdes, "partitioner"]);
     const name = this.plan.nameOr(options.name, "KSTREAM-SINK-");
     const typed = typeof topic === "object" ? topic : null;
     const target = typed?.name ?? (topic as string | TopicNameExtractor<unknown, unknown>);
@@ -169,6 +220,7 @@ export class KStream<K, V> {
 
   /** Writes the records to a topic of the application and reads them back. Records without a key are dropped. */
   repartition(options: Repartitioned<K, V> = {}): KStream<NonNullable<K>, V> {
+    checkOptions("repartition", options, [...withSerdes, "partitions", "partitioner"]);
     const { name, partitions } = options;
     const prefix = name === undefined ? this.plan.newName("KSTREAM-REPARTITION-") : checkedName(name);
     const serdes = this.#serdesWith(options);
@@ -178,6 +230,7 @@ export class KStream<K, V> {
 
   /** Makes a table of the stream: each record replaces the value of its key, and null deletes it. Records without a key are dropped. */
   toTable(options: Materialized<NonNullable<K>, NonNullable<V>> = {}): KTable<NonNullable<K>, NonNullable<V>> {
+    checkOptions("toTable", options, materialized);
     const plan = this.plan;
     const name = plan.nameOr(options.name, "KSTREAM-TOTABLE-");
     const store = tableStore(plan, "KSTREAM-TOTABLE-", options as never, this.serdes);
@@ -195,7 +248,7 @@ export class KStream<K, V> {
    * selector returns. Records without a match are left out.
    */
   join<VO, R>(
-    stream: KStream<K, VO>,
+    stream: KStream<K | null, VO>,
     joiner: ValueJoiner<K, V, VO, R>,
     windows: JoinWindows,
     options?: StreamJoined<K, V, VO>,
@@ -207,7 +260,7 @@ export class KStream<K, V> {
   ): KStream<K, R>;
   join<KG, VG, R>(
     table: GlobalKTable<KG, VG>,
-    selector: (key: K, value: V) => KG | null,
+    selector: (key: K, value: V) => Awaitable<KG | null>,
     joiner: ValueJoiner<K, V, VG, R>,
     options?: Named,
   ): KStream<K, R>;
@@ -217,7 +270,7 @@ export class KStream<K, V> {
 
   /** The same as `join`, but records of this stream without a match are joined with null. */
   leftJoin<VO, R>(
-    stream: KStream<K, VO>,
+    stream: KStream<K | null, VO>,
     joiner: ValueJoiner<K, V, VO | null, R>,
     windows: JoinWindows,
     options?: StreamJoined<K, V, VO>,
@@ -229,7 +282,7 @@ export class KStream<K, V> {
   ): KStream<K, R>;
   leftJoin<KG, VG, R>(
     table: GlobalKTable<KG, VG>,
-    selector: (key: K, value: V) => KG | null,
+    selector: (key: K, value: V) => Awaitable<KG | null>,
     joiner: ValueJoiner<K, V, VG | null, R>,
     options?: Named,
   ): KStream<K, R>;
@@ -238,12 +291,12 @@ export class KStream<K, V> {
   }
 
   /** Joins the stream with another one. Records of either stream without a match are joined with null. */
-  outerJoin<VO, R>(
-    stream: KStream<K, VO>,
-    joiner: ValueJoiner<K, V | null, VO | null, R>,
+  outerJoin<VO, R, KO extends K | null = K>(
+    stream: KStream<KO, VO>,
+    joiner: ValueJoiner<K | KO, V | null, VO | null, R>,
     windows: JoinWindows,
     options?: StreamJoined<K, V, VO>,
-  ): KStream<K, R> {
+  ): KStream<K | KO, R> {
     return this.#join(outerJoin, stream, [joiner, windows, options]);
   }
 
@@ -261,13 +314,19 @@ export class KStream<K, V> {
 
   /** Groups the records by their keys. Records without a key are left out. */
   groupByKey(options: Grouped<K, V> = {}): KGroupedStream<NonNullable<K>, V> {
+    checkOptions("groupByKey", options, withSerdes);
     return new KGroupedStream(this.plan, this.node, options.name ?? null, this.#groupSerdes(options, this.serdes));
   }
 
   /** Groups the records by a new key. Records whose new key is null are left out. */
-  groupBy<R>(selector: (key: K, value: V) => R, options: Grouped<R, V> = {}): KGroupedStream<NonNullable<R>, V> {
+  groupBy<R>(
+    selector: (key: K, value: V) => Awaitable<R>,
+    options: Grouped<R, V> = {},
+  ): KGroupedStream<NonNullable<R>, V> {
+    checkOptions("groupBy", options, withSerdes);
     const name = this.plan.nameOr(options.name, "KSTREAM-KEY-SELECT-");
-    const select = () => new MapKeys(selector as never);
+    const select = (task: TaskContext) =>
+      awaiting(task, (calls) => new MapKeys(calls.of(selector, "the function of groupBy", "key") as never));
     const node = this.plan.add(new StreamProcessor(name, [this.node], select, { changes: "keys" }));
     const serdes = this.#groupSerdes(options, { ...this.serdes, key: null });
     return new KGroupedStream(this.plan, node, options.name ?? null, serdes);
@@ -307,13 +366,17 @@ export class KStream<K, V> {
   }
 
   #then<K2, V2>(
+    operation: string,
     prefix: string,
-    { name }: Named,
-    create: () => Operator,
+    options: Named,
+    create: Create,
     serdes: Serdes,
     changes?: "keys" | "values",
   ): KStream<K2, V2> {
-    const node = new StreamProcessor(this.plan.nameOr(name, prefix), [this.node], create, { changes });
+    checkOptions(operation, options, named);
+    const operatorOf = (task: TaskContext) =>
+      awaiting(task, (calls) => create(calls, `the function of ${operation}`, task));
+    const node = new StreamProcessor(this.plan.nameOr(options.name, prefix), [this.node], operatorOf, { changes });
     return new KStream(this.plan, this.plan.add(node), serdes);
   }
 }

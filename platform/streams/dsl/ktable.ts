@@ -1,12 +1,18 @@
 // KTable: a table that changes, where the latest value of a key counts.
+
 import { isDeepStrictEqual } from "node:util";
 import { FilterTable, type KeyValue, MapTable, type NodeOutput, RegroupTable, TableToRecords } from "@blumfeld/flow";
+import { awaiting } from "../calls/awaiting.ts";
+import { type Awaitable, storeTheTable, synchronous } from "../calls/promises.ts";
+import { pairFunction } from "../calls/results.ts";
+import { checkOptions, materialized, named, withSerdes } from "../option-checks.ts";
 import type { Plan } from "../plan/plan.ts";
 import { type Serdes, streamOutput } from "../plan/streams.ts";
 import { derivedReader } from "../plan/table-reader.ts";
 import { ChangeProcessor, type Derivation, DerivedTable, type TableNode } from "../plan/tables.ts";
 import type { ValueTransformerSupplier } from "../processors/api.ts";
 import { transformation } from "../processors/transformed-table.ts";
+import type { TaskContext } from "../task/context.ts";
 import { innerJoin, type JoinKind, leftJoin, outerJoin, type ValueJoiner } from "./joins.ts";
 import { KGroupedTable } from "./kgrouped-table.ts";
 import { KStream } from "./kstream.ts";
@@ -19,7 +25,7 @@ import { joinByForeignKey, joinTables } from "./table-joins.ts";
 const regroupedOutput: NodeOutput = { changes: "retract", upsertKey: null, timeAttribute: "timestamp" };
 
 /** A table of values of type `V` by keys of type `K`. Made by `StreamsBuilder.table`, by `KStream.toTable` and by aggregates. */
-export class KTable<K, V> {
+export class KTable<out K, out V> {
   /** The name of the table's store, if the program has named it. */
   readonly queryableStoreName: string | null;
   /** @internal */
@@ -37,28 +43,39 @@ export class KTable<K, V> {
     this.queryableStoreName = queryableStoreName;
   }
 
-  /** Keeps the rows for which the predicate is true. */
-  filter(predicate: (key: K, value: V) => boolean, options: Materialized<K, V> = {}): KTable<K, V> {
+  /** Keeps the rows for which the predicate returns a truthy value. A type guard narrows the table's type. */
+  filter<V2 extends V>(predicate: (key: K, value: V) => value is V2, options?: Materialized<K, V>): KTable<K, V2>;
+  filter<K2 extends K>(predicate: (key: K, value: V) => key is K2, options?: Materialized<K, V>): KTable<K2, V>;
+  filter(predicate: (key: K, value: V) => unknown, options?: Materialized<K, V>): KTable<K, V>;
+  filter(predicate: (key: K, value: V) => unknown, options: Materialized<K, V> = {}): KTable<K, V> {
     return this.#filter(predicate, true, options);
   }
 
-  /** Keeps the rows for which the predicate is false. */
-  filterNot(predicate: (key: K, value: V) => boolean, options: Materialized<K, V> = {}): KTable<K, V> {
+  /** Keeps the rows for which the predicate returns a falsy value. */
+  filterNot<V2 extends V>(
+    predicate: (key: K, value: V) => value is V2,
+    options?: Materialized<K, V>,
+  ): KTable<K, Exclude<V, V2>>;
+  filterNot(predicate: (key: K, value: V) => unknown, options?: Materialized<K, V>): KTable<K, V>;
+  filterNot(predicate: (key: K, value: V) => unknown, options: Materialized<K, V> = {}): KTable<K, V> {
     return this.#filter(predicate, false, options);
   }
 
   /** Gives each row a new value. A row for which the mapper returns null is left out. */
   mapValues<R>(
-    mapper: (value: V, key: K) => R,
+    mapper: (value: V, key: K) => Awaitable<R>,
     options: Materialized<K, NonNullable<R>> = {},
   ): KTable<K, NonNullable<R>> {
+    checkOptions("mapValues", options, materialized);
+    const what = "the function of mapValues";
     return this.#derive(
       "KTABLE-MAPVALUES-",
       options,
       { ...this.serdes, value: null },
       {
-        reader: (parent) => derivedReader(parent, mapper as never),
-        create: (tableOptions) => new MapTable(mapper as never, tableOptions),
+        reader: (parent) => derivedReader(parent, synchronous(mapper, what, storeTheTable) as never),
+        create: (tableOptions, task) =>
+          awaiting(task, (calls) => new MapTable(calls.of(mapper, what, "value") as never, tableOptions)),
       },
     );
   }
@@ -71,6 +88,7 @@ export class KTable<K, V> {
     supplier: ValueTransformerSupplier<K, V, R>,
     { stores = [], ...options }: Materialized<K, NonNullable<R>> & ProcessorOptions = {},
   ): KTable<K, NonNullable<R>> {
+    checkOptions("transformValues", { stores, ...options }, [...materialized, "stores"]);
     const derivation = transformation(supplier as never, stores);
     return this.#derive("KTABLE-TRANSFORMVALUES-", options, { ...this.serdes, value: null }, derivation);
   }
@@ -83,6 +101,7 @@ export class KTable<K, V> {
 
   /** The table's changes as a stream: the new value of a row, or null for a deleted one. */
   toStream(options: Named = {}): KStream<K, V | null> {
+    checkOptions("toStream", options, named);
     const name = this.plan.nameOr(options.name, "KTABLE-TOSTREAM-");
     const node = new ChangeProcessor(name, this.node, "upsert", streamOutput, () => new TableToRecords());
     return new KStream(this.plan, this.plan.add(node), this.serdes);
@@ -93,13 +112,23 @@ export class KTable<K, V> {
    * null take no part.
    */
   groupBy<K2, V2>(
-    selector: (key: K, value: V) => KeyValue<K2, V2>,
+    selector: (key: K, value: V) => Awaitable<KeyValue<K2, V2>>,
     options: Grouped<K2, V2> = {},
   ): KGroupedTable<NonNullable<K2>, NonNullable<V2>> {
+    checkOptions("groupBy", options, withSerdes);
     const name = this.plan.nameOr(options.name, "KTABLE-SELECT-");
     // The old values are needed, because an aggregate subtracts the old value of a row before it adds the new one.
     this.node.sendOld(true);
-    const create = () => new RegroupTable(selector as never, isDeepStrictEqual);
+    const create = (task: TaskContext) =>
+      awaiting(task, (calls) => {
+        const what = "the function of groupBy";
+        const select = pairFunction(calls, selector as never, what);
+        const [settledKey, settledValue] = [calls.settler(what, "key"), calls.settler(what, "value")];
+        return new RegroupTable((key, value) => {
+          const pair = select(key, value);
+          return { key: settledKey(pair.key), value: settledValue(pair.value) };
+        }, isDeepStrictEqual);
+      });
     const node = this.plan.add(new ChangeProcessor(name, this.node, "retract", regroupedOutput, create));
     return new KGroupedTable(this.plan, node, options as Grouped<unknown, unknown>);
   }
@@ -111,7 +140,7 @@ export class KTable<K, V> {
   join<VO, R>(other: KTable<K, VO>, joiner: ValueJoiner<K, V, VO, R>, options?: Materialized<K, R>): KTable<K, R>;
   join<KO, VO, R>(
     other: KTable<KO, VO>,
-    foreignKey: (value: V, key: K) => KO | null,
+    foreignKey: (value: V, key: K) => Awaitable<KO | null>,
     joiner: ValueJoiner<K, V, VO, R>,
     options?: ForeignJoined<K, R, KO>,
   ): KTable<K, R>;
@@ -127,7 +156,7 @@ export class KTable<K, V> {
   ): KTable<K, R>;
   leftJoin<KO, VO, R>(
     other: KTable<KO, VO>,
-    foreignKey: (value: V, key: K) => KO | null,
+    foreignKey: (value: V, key: K) => Awaitable<KO | null>,
     joiner: ValueJoiner<K, V, VO | null, R>,
     options?: ForeignJoined<K, R, KO>,
   ): KTable<K, R>;
@@ -154,13 +183,21 @@ export class KTable<K, V> {
     return new KTable<K, R>(this.plan, node, serdes, options.store ?? null);
   }
 
-  #filter(predicate: (key: K, value: V) => boolean, wanted: boolean, options: Materialized<K, V>): KTable<K, V> {
+  #filter(predicate: (key: K, value: V) => unknown, wanted: boolean, options: Materialized<K, V>): KTable<K, V> {
+    const operation = wanted ? "filter" : "filterNot";
+    checkOptions(operation, options, materialized);
+    const what = `the predicate of ${operation}`;
+    const test = synchronous(predicate, what, storeTheTable);
     const { isVersioned } = this.node;
     const mustStore = this.plan.differences.filtersDeleteOnlyTheirRows;
-    const keep = (value: unknown, key: unknown) => (predicate(key as K, value as V) === wanted ? value : null);
+    const keep = (value: unknown, key: unknown) => (Boolean(test(key as K, value as V)) === wanted ? value : null);
     const derivation: Derivation = {
       reader: (parent) => derivedReader(parent, keep),
-      create: (tableOptions) => new FilterTable(predicate as never, wanted, isVersioned, tableOptions),
+      create: (tableOptions, task) =>
+        awaiting(
+          task,
+          (calls) => new FilterTable(calls.of(predicate, what) as never, wanted, isVersioned, tableOptions),
+        ),
     };
     // Asks the table that is being filtered to send the old value of each changed row. From the old value, the filter knows whether the row was in its result.
     // If it was not, no deletion is sent for it. A table that is not stored sends old values only with `mustStore`.

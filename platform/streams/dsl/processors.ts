@@ -1,5 +1,7 @@
 // What `KStream.process` and `KStream.processValues` have in common.
+
 import { checkedName } from "../names.ts";
+import { checkOptions } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { ProgramProcessor } from "../plan/processors.ts";
 import type { AnyProcessorSupplier } from "../processors/processor-node.ts";
@@ -20,8 +22,10 @@ export function addProcessor(
   parent: PlanNode,
   supplier: AnyProcessorSupplier,
   hasFixedKeys: boolean,
-  { name: own, stores = [] }: ProcessorOptions,
+  options: ProcessorOptions,
 ): PlanNode {
+  checkOptions(hasFixedKeys ? "processValues" : "process", options, ["name", "stores"]);
+  const { name: own, stores = [] } = options;
   const prefix = hasFixedKeys ? "KSTREAM-PROCESSVALUES-" : "KSTREAM-PROCESSOR-";
   // Generated names are numbered. Unlike other operations, a processor to which the program has given a name uses up no number.
   const name = own === undefined ? plan.newName(prefix) : checkedName(own);

@@ -1,6 +1,8 @@
 // SessionWindowedKStream: records grouped by key and by sessions.
+
 import { int64Number } from "@blumfeld/client";
 import type { AggregateStep, SessionMerger, Windowed } from "@blumfeld/flow";
+import type { Awaitable } from "../calls/promises.ts";
 import { type Aggregation, bySessions, countSteps, reduceSteps } from "./aggregations.ts";
 import { EmitStrategy } from "./emit-strategy.ts";
 import type { KGroupedStream } from "./kgrouped-stream.ts";
@@ -42,7 +44,7 @@ export class SessionWindowedKStream<K, V> {
 
   /** Combines the values of each session to one of the same type. The first value is taken as it is. */
   reduce(
-    reducer: (aggregate: V, value: V) => V | null,
+    reducer: (aggregate: V, value: V) => Awaitable<V | null>,
     options: WindowedMaterialized<K, V> = {},
   ): KTable<Windowed<K>, V> {
     const steps = reduceSteps(reducer);
@@ -52,9 +54,9 @@ export class SessionWindowedKStream<K, V> {
 
   /** Combines the values of each session to one of any type. If a record connects two sessions, `sessionMerger` combines their aggregates. */
   aggregate<R>(
-    initializer: () => R,
-    aggregator: (key: K, value: V, aggregate: R) => R | null,
-    sessionMerger: (key: K, one: R, other: R) => R | null,
+    initializer: () => Awaitable<R>,
+    aggregator: (key: K, value: V, aggregate: R) => Awaitable<R | null>,
+    sessionMerger: (key: K, one: R, other: R) => Awaitable<R | null>,
     options: WindowedMaterialized<K, R> = {},
   ): KTable<Windowed<K>, R> {
     const inherited = { ...this.#group.serdes, value: null };

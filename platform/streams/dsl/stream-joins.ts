@@ -1,7 +1,10 @@
 // The joins of a stream: with another stream, with a table, and with a global table.
+
 import { bytes, type Serde } from "@blumfeld/client";
 import { LookUp, LookUpAfterGrace, type RecordFunction } from "@blumfeld/flow";
-import { StreamJoinNode } from "../plan/joins.ts";
+import { awaiting, awaitingResults } from "../calls/awaiting.ts";
+import { checkOptions, named as onlyName, withSerdes } from "../option-checks.ts";
+import { joiner, StreamJoinNode } from "../plan/joins.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { type Serdes, StreamProcessor } from "../plan/streams.ts";
 import type { TableReader } from "../plan/table-reader.ts";
@@ -35,6 +38,7 @@ export function joinStreams(
   windows: JoinWindows,
   options: AnyStreamJoined,
 ): { readonly node: PlanNode; readonly serdes: Serdes } {
+  checkOptions("a join of streams", options, [...withSerdes, "otherValue", "store", "type", "logging"]);
   const { plan } = left;
   const { afterMs, beforeMs, graceMs } = windows;
   const key = options.key ?? left.serdes.key;
@@ -124,6 +128,7 @@ export function joinTable(
   join: AnyJoiner,
   options: Joined<unknown, unknown, unknown>,
 ): { readonly node: PlanNode; readonly serdes: Serdes } {
+  checkOptions("a join with a table", options, [...withSerdes, "otherValue", "gracePeriodMs"]);
   const { plan } = stream;
   const { gracePeriodMs } = options;
   const serdes = { key: options.key ?? stream.serdes.key, value: options.value ?? stream.serdes.value };
@@ -137,7 +142,7 @@ export function joinTable(
     const node = new StreamProcessor(
       name,
       [parent],
-      (context) => new LookUp({ ...lookUp, table: reader.open(context) }),
+      (context) => awaitingResults(context, joiner, new LookUp({ ...lookUp, table: reader.open(context) })),
       { stores: reader.stores, copartitionedWith },
     );
     node.takesNullKeys = !needsRow;
@@ -151,7 +156,7 @@ export function joinTable(
     [parent],
     (context) => {
       const waiting = new StoredWaitingRecords(context, { name: bufferName, ...serdes });
-      return new LookUpAfterGrace({
+      const operator = new LookUpAfterGrace({
         ...lookUp,
         table: reader.open(context),
         waiting,
@@ -163,6 +168,7 @@ export function joinTable(
         },
         acceptsNullKeys: plan.differences.joinsWithGraceAcceptNullKeys,
       });
+      return awaitingResults(context, joiner, operator);
     },
     { stores: [bufferName, ...reader.stores], ownStores: [buffer], copartitionedWith },
   );
@@ -189,10 +195,18 @@ export function joinGlobalTable(
   join: AnyJoiner,
   options: Named,
 ): { readonly node: PlanNode; readonly serdes: Serdes } {
+  checkOptions("a join with a global table", options, onlyName);
   const { plan } = stream;
   // Inner joins have this prefix too, as in Kafka Streams.
   const name = plan.nameOr(options.name, "KSTREAM-LEFTJOIN-");
-  const create = (context: TaskContext) => new LookUp({ keyOf, join, needsRow, table: context.globalTable(storeName) });
+  const create = (context: TaskContext) => {
+    const table = context.globalTable(storeName);
+    const lookUp = awaiting(
+      context,
+      (calls) => new LookUp({ keyOf: calls.of(keyOf, "the selector", "key"), join, needsRow, table }),
+    );
+    return awaitingResults(context, joiner, lookUp);
+  };
   const node = new StreamProcessor(name, [stream.node], create, { changes: plan.unknownChange });
   node.takesNullKeys = !needsRow;
   return { node: plan.add(node), serdes: { key: stream.serdes.key, value: null } };

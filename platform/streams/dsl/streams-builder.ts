@@ -1,6 +1,7 @@
 // StreamsBuilder: creates the streams and tables of a program that uses Kafka Streams' DSL, and builds the topology from them.
 
 import { type DifferencesOption, differencesOf } from "../differences.ts";
+import { checkOptions, consumed, materialized } from "../option-checks.ts";
 import { checkExplicitNames } from "../plan/explicit-names.ts";
 import { type Optimization, Plan } from "../plan/plan.ts";
 import { topologyOf } from "../plan/plan-topology.ts";
@@ -75,7 +76,9 @@ export class StreamsBuilder {
   readonly #plan: Plan;
   readonly #ensureExplicitNames: boolean;
 
-  constructor({ differences, ensureExplicitNames = false, topologyOptimization = "none" }: StreamsBuilderOptions = {}) {
+  constructor(options: StreamsBuilderOptions = {}) {
+    checkOptions("StreamsBuilder", options, ["differences", "ensureExplicitNames", "topologyOptimization"]);
+    const { differences, ensureExplicitNames = false, topologyOptimization = "none" } = options;
     this.#plan = new Plan(differencesOf(differences), optimizationsOf(topologyOptimization));
     this.#ensureExplicitNames = ensureExplicitNames;
   }
@@ -93,6 +96,7 @@ export class StreamsBuilder {
     topics: TypedTopic<K, V> | string | readonly string[] | RegExp,
     options: Consumed<K, V> = {},
   ): KStream<K | null, V> {
+    checkOptions("stream", options, consumed);
     const typed = isTyped(topics) ? topics : null;
     const names = isTyped(topics) ? [topics.name] : typeof topics === "string" ? [topics] : topics;
     const name = this.#plan.nameOr(options.name, "KSTREAM-SOURCE-");
@@ -161,6 +165,7 @@ export class StreamsBuilder {
     options: Consumed<K, V>,
     supplier: ProcessorSupplier<K, V | null>,
   ): this {
+    checkOptions("addGlobalStore", options, consumed);
     const { sourceName, tableName: processorName, timestampExtractor } = this.#sourceNames(options);
     const source = { store: store.definition, topic, sourceName, processorName, timestampExtractor };
     this.#plan.add(new ProgramGlobalStore({ ...source, ...serdesOf(options), supplier: supplier as never }));
@@ -188,6 +193,7 @@ export class StreamsBuilder {
     options: Consumed<K, V> & Materialized<K, V>,
     isGlobal: boolean,
   ): { readonly node: TableSource; readonly serdes: Serdes; readonly store: StoreDefinition } {
+    checkOptions(isGlobal ? "globalTable" : "table", options, [...new Set([...consumed, ...materialized])]);
     const plan = this.#plan;
     const topicName = typeof topic === "string" ? topic : topic.name;
     const serdes = serdesOf(typeof topic === "string" ? options : topic);

@@ -1,6 +1,8 @@
 // Suppressed: how long `KTable.suppress` keeps changes back.
+
 import type { Windowed } from "@blumfeld/flow";
 import { checkedName } from "../names.ts";
+import { checkOptions } from "../option-checks.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Serdes } from "../plan/streams.ts";
 import type { TableNode } from "../plan/tables.ts";
@@ -26,6 +28,8 @@ export interface TimeLimitOptions extends BufferLimits {
   readonly whenFull?: "emit" | "fail";
 }
 
+const limits = ["name", "recordsMax", "bytesMax", "logging"] as const;
+
 type Options = WindowCloseOptions & TimeLimitOptions;
 
 export class Suppressed<K> {
@@ -46,6 +50,7 @@ export class Suppressed<K> {
 
   /** Sends each window once, when it has closed. */
   static untilWindowCloses(options: WindowCloseOptions = {}): Suppressed<Windowed<unknown>> {
+    checkOptions("untilWindowCloses", options, [...limits, "closeWhenIdleMs"]);
     return new Suppressed(({ window }: Windowed<unknown>) => window.end, 0, {
       ...checkedFinal(options),
       whenFull: "fail",
@@ -54,6 +59,7 @@ export class Suppressed<K> {
 
   /** Sends only the last change of a key within `waitMs`. */
   static untilTimeLimit(waitMs: number, options: TimeLimitOptions = {}): Suppressed<unknown> {
+    checkOptions("untilTimeLimit", options, [...limits, "whenFull", "closeWhenIdleMs"]);
     if (!(Number.isSafeInteger(waitMs) && waitMs >= 0))
       throw new RangeError(`a time limit of ${waitMs} ms: it must be a whole number from 0`);
     return new Suppressed<unknown>(null, waitMs, options);

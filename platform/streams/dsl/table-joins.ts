@@ -1,4 +1,5 @@
 // The joins of a table with another one: by their common keys, and by a foreign key in the left table's rows.
+import { checkOptions, materialized } from "../option-checks.ts";
 import { ForeignJoin, type ForeignJoinPlan } from "../plan/foreign-join.ts";
 import { JoinedTable } from "../plan/joins.ts";
 import type { Plan } from "../plan/plan.ts";
@@ -27,6 +28,7 @@ export function joinTables(
   join: AnyJoiner,
   options: Materialized<never, never>,
 ): JoinedTableResult {
+  checkOptions("a join of tables", options, materialized);
   const { plan } = left;
   const inherited = { key: left.serdes.key, value: null };
   const store = isMaterialized(options) ? tableStore(plan, "KTABLE-MERGE-", options, inherited) : null;
@@ -51,6 +53,7 @@ export function joinByForeignKey(
   join: AnyJoiner,
   options: ForeignJoined<never, never, never>,
 ): JoinedTableResult {
+  checkOptions("a join by a foreign key", options, [...materialized, "otherPartitioner"]);
   const { plan } = left;
   const partName = partNames(plan, options.name);
   // Each call of `partName` takes the next number of the topology, and generated names contain these numbers. So the calls must come in the same order as in

@@ -1,6 +1,8 @@
 // TimeWindowedKStream: records grouped by key and by time windows, sliding ones included.
+
 import { int64Number } from "@blumfeld/client";
 import type { AggregateStep, Windowed } from "@blumfeld/flow";
+import type { Awaitable } from "../calls/promises.ts";
 import { type Aggregation, byTimeWindows, countSteps, reduceSteps } from "./aggregations.ts";
 import { EmitStrategy } from "./emit-strategy.ts";
 import type { KGroupedStream } from "./kgrouped-stream.ts";
@@ -40,7 +42,7 @@ export class TimeWindowedKStream<K, V> {
 
   /** Combines the values of each key in each window to one of the same type. The first value is taken as it is. */
   reduce(
-    reducer: (aggregate: V, value: V) => V | null,
+    reducer: (aggregate: V, value: V) => Awaitable<V | null>,
     options: WindowedMaterialized<K, V> = {},
   ): KTable<Windowed<K>, V> {
     const { serdes } = this.#group;
@@ -49,8 +51,8 @@ export class TimeWindowedKStream<K, V> {
 
   /** Combines the values of each key in each window into one result, which may have another type. Begins with the value that `initializer` returns. */
   aggregate<R>(
-    initializer: () => R,
-    aggregator: (key: K, value: V, aggregate: R) => R | null,
+    initializer: () => Awaitable<R>,
+    aggregator: (key: K, value: V, aggregate: R) => Awaitable<R | null>,
     options: WindowedMaterialized<K, R> = {},
   ): KTable<Windowed<K>, R> {
     const inherited = { ...this.#group.serdes, value: null };

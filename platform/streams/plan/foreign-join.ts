@@ -1,7 +1,9 @@
 // The join of two tables by a foreign key. The tables may have different keys and partitions, so the sides send each other messages through two topics: the
 // left one subscribes to rows of the right one, and gets answers.
+
 import { bytes, type Serde } from "@blumfeld/client";
 import type { Operator } from "@blumfeld/flow";
+import { awaiting, awaitingResults } from "../calls/awaiting.ts";
 import { ResolveAnswers, SendSubscriptions } from "../foreign-join/left-side.ts";
 import { type AddressedAnswer, answerSerde, exactAnswerSerde, subscriptionSerde } from "../foreign-join/messages.ts";
 import {
@@ -15,6 +17,7 @@ import type { TaskContext } from "../task/context.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { StreamPartitioner } from "../topology/extractors.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
+import { joiner } from "./joins.ts";
 import { PlanNode } from "./plan.ts";
 import { type Serdes, streamOutput } from "./streams.ts";
 import type { TableReader } from "./table-reader.ts";
@@ -145,20 +148,25 @@ export class ForeignJoin extends PlanNode {
     const { foreignKeyOf, isLeftJoin } = this.#plan;
     const { foreignKey, leftValue: value, primaryKey } = this.#serdesOf(context);
     const { partition } = context;
-    return new SendSubscriptions({
-      serdes: { primaryKey, value },
-      foreignKey,
-      foreignKeyOf,
-      isLeftJoin,
-      partition,
-    });
+    return awaiting(
+      context,
+      (calls) =>
+        new SendSubscriptions({
+          serdes: { primaryKey, value },
+          foreignKey,
+          foreignKeyOf: calls.of(foreignKeyOf, "the function for the foreign key", "key"),
+          isLeftJoin,
+          partition,
+        }),
+    );
   }
 
   #resolve(context: TaskContext): Operator {
     const { isLeftJoin, join } = this.#plan;
     const { leftValue: value, primaryKey, rightValue } = this.#serdesOf(context);
     const table = this.#leftReader.open(context);
-    return new ResolveAnswers({ serdes: { primaryKey, value }, rightValue, table, join, isLeftJoin });
+    const resolver = new ResolveAnswers({ serdes: { primaryKey, value }, rightValue, table, join, isLeftJoin });
+    return awaitingResults(context, joiner, resolver);
   }
 
   #storeOf(context: TaskContext): SubscriptionStore {

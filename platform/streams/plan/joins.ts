@@ -1,4 +1,5 @@
 // Joins in the plan: of two streams, and of two tables by their keys.
+
 import {
   JoinStreamSide,
   JoinTableSide,
@@ -11,6 +12,8 @@ import {
   type StreamJoinOptions,
   type UnmatchedStore,
 } from "@blumfeld/flow";
+import { awaitingInput, awaitingResults } from "../calls/awaiting.ts";
+import { storeTheTable, synchronous } from "../calls/promises.ts";
 import { StoreSerde } from "../stores/formats.ts";
 import type { TaskContext } from "../task/context.ts";
 import { StoredUnmatchedRecords } from "../task/unmatched-store.ts";
@@ -20,6 +23,9 @@ import { PlanNode } from "./plan.ts";
 import { streamOutput } from "./streams.ts";
 import { joinedReader, storeReader, type TableReader } from "./table-reader.ts";
 import { TableNode } from "./tables.ts";
+
+/** The name of a join's function in messages. */
+export const joiner = "the joiner";
 
 export interface JoinSideNames {
   /** The name of the processor that stores the records of this side of the join. Only joins of streams have one. */
@@ -75,7 +81,7 @@ export class StreamJoinNode extends PlanNode {
     const waiting = unmatched === null ? [] : [unmatched.name];
     add(left.join, [left.window], [right.store.name, ...waiting], join(true));
     add(right.join, [right.window], [left.store.name, ...waiting], join(false));
-    add(name, [left.join, right.join], [], () => new PassThrough());
+    add(name, [left.join, right.join], [], (context) => awaitingInput(context, joiner, new PassThrough()));
   }
 
   #defineSelfJoin(topology: TopologyDefinition, parent: string): void {
@@ -84,7 +90,8 @@ export class StreamJoinNode extends PlanNode {
     const common = { kind: "processor", output: streamOutput, stores: [store.name] } as const;
     topology.addStore(store);
     topology.addNode({ ...common, name: window, parents: [parent], create: () => new PassThrough() });
-    const create: Create = (context) => new JoinWithSelf(options, context.stores.get(store.name) as never);
+    const create: Create = (context) =>
+      awaitingResults(context, joiner, new JoinWithSelf(options, context.stores.get(store.name) as never));
     topology.addNode({ ...common, name, parents: [window], create });
   }
 
@@ -146,7 +153,9 @@ export class JoinedTable extends TableNode {
 
   override reader(): TableReader {
     const { join, needs, store } = this.#plan;
-    return store === null ? joinedReader(...this.#readers, join, needs) : storeReader(store);
+    return store === null
+      ? joinedReader(...this.#readers, synchronous(join, `the joiner in ${this.name}`, storeTheTable), needs)
+      : storeReader(store);
   }
 
   override define(topology: TopologyDefinition, parents: readonly string[]): void {
@@ -196,7 +205,11 @@ export class JoinedTable extends TableNode {
       output,
       stores: store === null ? [] : [store.name],
       create: (context) =>
-        new MergeTableSides({ state: store === null ? null : context.tableState(store.name), sendsOld }),
+        awaitingInput(
+          context,
+          joiner,
+          new MergeTableSides({ state: store === null ? null : context.tableState(store.name), sendsOld }),
+        ),
     });
   }
 }

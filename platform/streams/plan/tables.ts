@@ -1,5 +1,8 @@
 // The operations whose result is a table. A table is stored only if the program names its store, or if what follows needs the old values or reads its rows.
+
 import { type AggregateOptions, type NodeOutput, type Operator, ReadTable, type TableOptions } from "@blumfeld/flow";
+import { awaitingAggregate } from "../calls/awaiting.ts";
+import type { Calls } from "../calls/calls.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { TimestampExtractor } from "../topology/extractors.ts";
@@ -203,14 +206,14 @@ export class DerivedTable extends TableNode {
 export class AggregatedTable extends TableNode {
   readonly #store: StoreDefinition;
   readonly #needs: "append" | "retract";
-  readonly #create: (options: AggregateOptions) => Operator;
+  readonly #create: (options: AggregateOptions, calls: Calls) => Operator;
 
   constructor(
     name: string,
     parent: PlanNode,
     store: StoreDefinition,
     needs: "append" | "retract",
-    create: (options: AggregateOptions) => Operator,
+    create: (options: AggregateOptions, calls: Calls) => Operator,
   ) {
     super(name, [parent]);
     this.#store = store;
@@ -243,7 +246,10 @@ export class AggregatedTable extends TableNode {
       needs: this.#needs,
       output: this.output,
       stores: [store.name],
-      create: (context: TaskContext) => create({ state: context.tableState(store.name), sendsOld }),
+      create: (context: TaskContext) =>
+        awaitingAggregate(context, store.name, (calls) =>
+          create({ state: context.tableState(store.name), sendsOld }, calls),
+        ),
     });
   }
 }
@@ -255,14 +261,14 @@ export class AggregatedTable extends TableNode {
 export class ChangeProcessor extends PlanNode {
   readonly #needs: "upsert" | "retract";
   readonly #output: NodeOutput;
-  readonly #create: () => Operator;
+  readonly #create: (context: TaskContext) => Operator;
 
   constructor(
     name: string,
     parent: TableNode,
     needs: "upsert" | "retract",
     output: NodeOutput,
-    create: () => Operator,
+    create: (context: TaskContext) => Operator,
   ) {
     super(name, [parent], false);
     this.#needs = needs;

@@ -1,5 +1,8 @@
 // The operations that make windowed tables, and those that wait for windows to close.
+
 import { type Operator, PassThrough, Suppress, type SuppressOptions } from "@blumfeld/flow";
+import { awaitingAggregate } from "../calls/awaiting.ts";
+import type { Calls } from "../calls/calls.ts";
 import { TopologyError } from "../errors.ts";
 import type { TaskContext } from "../task/context.ts";
 import { StoredChanges, SuppressedView } from "../task/stored-changes.ts";
@@ -21,14 +24,14 @@ export interface WindowClosing {
 export class WindowedTable extends TableNode {
   readonly closing: WindowClosing;
   readonly #store: StoreDefinition;
-  readonly #create: (context: TaskContext, sendsOld: boolean) => Operator;
+  readonly #create: (context: TaskContext, sendsOld: boolean, calls: Calls) => Operator;
 
   constructor(
     name: string,
     parent: PlanNode,
     store: StoreDefinition,
     closing: WindowClosing,
-    create: (context: TaskContext, sendsOld: boolean) => Operator,
+    create: (context: TaskContext, sendsOld: boolean, calls: Calls) => Operator,
   ) {
     super(name, [parent]);
     this.closing = closing;
@@ -60,7 +63,7 @@ export class WindowedTable extends TableNode {
       needs: "append",
       output: this.output,
       stores: [this.#store.name],
-      create: (context) => create(context, sendsOld),
+      create: (context) => awaitingAggregate(context, this.#store.name, (calls) => create(context, sendsOld, calls)),
     });
   }
 }

@@ -1,6 +1,8 @@
 // The interfaces of processors, which a program writes when the operations of the DSL are not enough. Names and their meaning are those of Kafka Streams'
 // Processor API.
+
 import type { Headers, Timer } from "@blumfeld/flow";
+import type { Awaitable } from "../calls/promises.ts";
 import type { StateStore } from "../stores/api.ts";
 import type { FixedKeyRecord } from "./fixed-key-record.ts";
 import type { StoreBuilder } from "./store-builder.ts";
@@ -84,7 +86,7 @@ export interface FixedKeyProcessorContext<K, V> extends ProcessingContext {
 }
 
 interface Lifecycle<Context, Input> {
-  /** Called once, when the stores are ready and before the first record. */
+  /** Called once, when the stores are ready and before the first record. A promise is awaited, as is that of `close`. */
   readonly init?: (context: Context) => void;
   /** Called for each record. It is synchronous: when it returns, the record counts as processed. */
   readonly process: (record: Input) => void;
@@ -117,7 +119,7 @@ export interface ValueTransformer<K, V, R> {
   /** Called once, when the stores are ready and before the first row. */
   readonly init?: (context: ProcessingContext) => void;
   /** Returns the row's new value. `value` is null if the row was deleted. If this function returns null, the new table does not have the row. */
-  readonly transform: (value: V | null, key: K) => R | null;
+  readonly transform: (value: V | null, key: K) => Awaitable<R | null>;
   /** Called when the task ends. */
   readonly close?: () => void;
 }

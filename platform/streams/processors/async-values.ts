@@ -144,6 +144,23 @@ export class MapValuesAsync extends Operator implements PendingWork {
   }
 }
 
+/** Returns a function that calls `action`, but only when its earlier calls with an equal key have ended. */
+export function inTurnsByKey(action: (key: unknown, value: unknown) => unknown) {
+  const lastCalls = new Map<unknown, Promise<unknown>>();
+  return async (value: unknown, key: unknown): Promise<void> => {
+    if (key === null) return void (await action(key, value));
+    const id = comparable(key);
+    const call = async () => action(key, value);
+    const own = lastCalls.get(id)?.then(call, call) ?? call();
+    lastCalls.set(id, own);
+    try {
+      await own;
+    } finally {
+      if (lastCalls.get(id) === own) lastCalls.delete(id);
+    }
+  };
+}
+
 /** Converts a key to a form in which equal keys can be found: keys that are objects are equal if their JSON is equal. */
 function comparable(key: unknown): unknown {
   if (typeof key !== "object" || key === null) return key;

@@ -1,5 +1,7 @@
 // Runs a processor of the program in a task, and gives it its context.
+
 import { type Headers, noHeaders, Operator } from "@blumfeld/flow";
+import { refusePromise } from "../calls/promises.ts";
 import { StreamsError } from "../errors.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { FixedKeyProcessor, ForwardedRecord, Processor, ProcessorContext, Punctuator } from "./api.ts";
@@ -10,6 +12,9 @@ import { processingContext } from "./processing-context.ts";
 export type ProcessorKind = "free" | "fixed" | "global";
 
 export type AnyProcessor = Processor<unknown, unknown> | FixedKeyProcessor<unknown, unknown>;
+
+const processorsAreSynchronous =
+  "A processor is synchronous: when it returns, the record counts as processed. Wait in mapValues or mapValuesAsync before it, or in foreach after it";
 
 export class ProcessorOperator extends Operator {
   readonly #processor: Processor<unknown, unknown>;
@@ -32,7 +37,7 @@ export class ProcessorOperator extends Operator {
     this.#context = context;
   }
 
-  override begin(): void {
+  override begin(): unknown {
     const own = processingContext({
       operator: this,
       task: this.#context,
@@ -47,11 +52,11 @@ export class ProcessorOperator extends Operator {
       },
       forward: (record, childName) => this.#forward(record, childName),
     };
-    this.#processor.init?.(processorContext);
+    return this.#processor.init?.(processorContext);
   }
 
-  override end(): void {
-    this.#processor.close?.();
+  override end(): unknown {
+    return this.#processor.close?.();
   }
 
   override onRecord(key: unknown, value: unknown, timestamp: number, headers: Headers): void {
@@ -65,14 +70,7 @@ export class ProcessorOperator extends Operator {
     this.#headers = headers;
     this.#isWorking = true;
     try {
-      const result = action(input);
-      if (result instanceof Promise) {
-        // The TypeError below already ends the call, so a later rejection of the promise is ignored.
-        result.catch(() => {});
-        throw new TypeError(
-          "it returned a promise. A processor is synchronous: when it returns, the record counts as processed",
-        );
-      }
+      refusePromise(action(input), "it", processorsAreSynchronous);
     } finally {
       this.#isWorking = false;
     }

@@ -1,5 +1,7 @@
 // Wraps each processor of a topology in an object of the program, for example to measure or trace it (KIP-1112).
+
 import type { Operator } from "@blumfeld/flow";
+import { Hold } from "../calls/hold.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { ProcessorDefinition } from "../topology/definition.ts";
 import type { ProcessingContext, ProcessorRecord } from "./api.ts";
@@ -69,8 +71,13 @@ function wrapOperator(
   operator.begin = () =>
     outer.init(processingContext({ operator, task, stores, punctuate: (now, punctuator) => punctuator(now) }));
   operator.end = () => outer.close();
-  operator.onRecord = (key, value, timestamp, headers) => outer.process({ key, value, timestamp, headers });
+  const hold = new Hold(task);
+  const process = (record: ProcessorRecord<unknown, unknown>) =>
+    hold.add(outer.process(record), "the processorWrapper", (error) =>
+      task.onFailure(operator, error, record.key, record.value),
+    );
+  operator.onRecord = (key, value, timestamp, headers) => process({ key, value, timestamp, headers });
   operator.onChange = (key, value, old, timestamp, headers, isLatest) =>
-    outer.process({ key, value: new TableChange(value, old, isLatest), timestamp, headers });
+    process({ key, value: new TableChange(value, old, isLatest), timestamp, headers });
   return operator;
 }

@@ -1,6 +1,8 @@
 // The stores that a program adds for its processors.
+
 import type { Serde } from "@blumfeld/client";
 import { checkedName } from "../names.ts";
+import { checkOptions, type OptionName, withSerdes } from "../option-checks.ts";
 import type {
   KeyValueStore,
   SessionStore,
@@ -77,51 +79,61 @@ export interface CustomBuilderOptions<Store extends CustomStateStore> {
 export const Stores = {
   /** A store with one value for each key. With `entriesMax` it keeps only the entries that were used last. */
   keyValueStoreBuilder<K, V>(options: KeyValueBuilderOptions<K, V>): StoreBuilder<KeyValueStore<K, V>> {
-    return builderOf({ kind: "keyValue", ...options });
+    return builderOf("keyValue", options);
   },
   /** One value for each key, with its timestamp: the kind of store that tables have. */
   timestampedKeyValueStoreBuilder<K, V>(
     options: KeyValueBuilderOptions<K, V>,
   ): StoreBuilder<TimestampedKeyValueStore<K, V>> {
-    return builderOf({ kind: "keyValue", format: "timestamped", ...options });
+    return builderOf("keyValue", options, { format: "timestamped" });
   },
   /** A store that also keeps a key's earlier values, each with the time from which it was valid. */
   versionedKeyValueStoreBuilder<K, V>(
     options: VersionedBuilderOptions<K, V>,
   ): StoreBuilder<VersionedKeyValueStore<K, V>> {
     checkTime(options.name, "historyRetentionMs", options.historyRetentionMs, 0);
-    return builderOf({ kind: "versioned", ...options });
+    return builderOf("versioned", options);
   },
   /** A store that finds a value by its key and the start of its window. */
   windowStoreBuilder<K, V>(options: WindowBuilderOptions<K, V>): StoreBuilder<WindowStore<K, V>> {
     checkWindows(options);
-    return builderOf({ kind: "window", ...options });
+    return builderOf("window", options);
   },
   /** Values by key and start of a window, with their timestamps: the kind of store that windowed tables have. */
   timestampedWindowStoreBuilder<K, V>(options: WindowBuilderOptions<K, V>): StoreBuilder<TimestampedWindowStore<K, V>> {
     checkWindows(options);
-    return builderOf({ kind: "window", format: "timestamped", ...options });
+    return builderOf("window", options, { format: "timestamped" });
   },
   /** Values by key, start and end of a session. */
   sessionStoreBuilder<K, V>(options: SessionBuilderOptions<K, V>): StoreBuilder<SessionStore<K, V>> {
     checkTime(options.name, "retentionMs", options.retentionMs, 0);
-    return builderOf({ kind: "session", ...options });
+    return builderOf("session", options);
   },
   /** A store of the program's own class, such as an index. Java's `StoreBuilder`, implemented by the program. */
   customStoreBuilder<Store extends CustomStateStore>(options: CustomBuilderOptions<Store>): StoreBuilder<Store> {
-    return builderOf({ kind: "custom", ...options });
+    return builderOf("custom", options);
   },
 };
 
-interface AnyOptions {
-  readonly kind: StoreDefinition["kind"];
-  readonly name: string;
-  readonly [option: string]: unknown;
-}
+const common = [...withSerdes, "type", "logging", "caching"] as const;
 
-function builderOf<Store extends StateStore>({ key = null, type = "disk", value = null, ...rest }: AnyOptions) {
-  checkedName(rest.name);
-  return new StoreBuilder<Store>({ ...rest, key, value, type } as StoreDefinition);
+const optionNames = {
+  keyValue: [...common, "entriesMax"],
+  versioned: [...common, "historyRetentionMs"],
+  window: [...common, "windowSizeMs", "retentionMs", "retainDuplicates"],
+  session: [...common, "retentionMs"],
+  custom: ["name", "create", "logging", "key"],
+} as const satisfies Record<string, readonly OptionName[]>;
+
+function builderOf<Store extends StateStore>(
+  kind: keyof typeof optionNames,
+  options: { readonly name: string },
+  fixed = {},
+) {
+  checkOptions(`the store ${options.name}`, options, optionNames[kind]);
+  checkedName(options.name);
+  const { key = null, type = "disk", value = null } = options as Readonly<Record<string, unknown>>;
+  return new StoreBuilder<Store>({ kind, ...fixed, ...options, key, value, type } as StoreDefinition);
 }
 
 function checkWindows<K, V>({ name, retentionMs, windowSizeMs }: WindowBuilderOptions<K, V>): void {

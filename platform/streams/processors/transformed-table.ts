@@ -1,5 +1,10 @@
 // Runs a program's `ValueTransformer`, for the changes of a table and for operations that read the resulting table.
+
 import { type Headers, TableOperator, type TableOptions, type TableView } from "@blumfeld/flow";
+import { awaiting } from "../calls/awaiting.ts";
+import type { Calls } from "../calls/calls.ts";
+import { Hold } from "../calls/hold.ts";
+import { refusePromise, storeTheTable } from "../calls/promises.ts";
 import type { TableReader } from "../plan/table-reader.ts";
 import type { Derivation } from "../plan/tables.ts";
 import type { StateStore } from "../stores/api.ts";
@@ -22,7 +27,7 @@ export function transformation(
     create(options, task) {
       const transformer = supplier();
       transformers.set(task, transformer);
-      return new TransformTable(transformer, options, names, task);
+      return awaiting(task, (calls) => new TransformTable(transformer, options, names, task, calls));
     },
     reader: (parent): TableReader => ({
       historyMs: parent.historyMs,
@@ -32,25 +37,39 @@ export function transformation(
   };
 }
 
+const what = "the function of transformValues";
+
 class TransformTable extends TableOperator {
   readonly #transformer: Transformer;
+  readonly #transform: Transformer["transform"];
+  readonly #hold: Hold;
   readonly #stores: readonly string[];
   readonly #task: TaskContext;
 
-  constructor(transformer: Transformer, options: TableOptions, stores: readonly string[], task: TaskContext) {
+  constructor(
+    transformer: Transformer,
+    options: TableOptions,
+    stores: readonly string[],
+    task: TaskContext,
+    calls: Calls,
+  ) {
     super(options);
+    this.#transform = calls.of((value: unknown, key: unknown) => transformer.transform(value, key), what);
+    this.#hold = new Hold(task);
     this.#transformer = transformer;
     this.#stores = stores;
     this.#task = task;
   }
 
-  override begin(): void {
+  override begin(): unknown {
     const punctuate = (now: number, punctuator: Punctuator) => this.#punctuate(now, punctuator);
-    this.#transformer.init?.(processingContext({ operator: this, task: this.#task, stores: this.#stores, punctuate }));
+    return this.#transformer.init?.(
+      processingContext({ operator: this, task: this.#task, stores: this.#stores, punctuate }),
+    );
   }
 
-  override end(): void {
-    this.#transformer.close?.();
+  override end(): unknown {
+    return this.#transformer.close?.();
   }
 
   override onChange(
@@ -61,20 +80,21 @@ class TransformTable extends TableOperator {
     headers: Headers,
     isLatest: boolean,
   ): void {
-    const newValue = this.#transformer.transform(value, key) ?? null;
+    const newValue = this.#transform(value, key) ?? null;
     const oldValue = this.sendsOld ? this.#old(key, old) : null;
     this.change(key, newValue, oldValue, time, headers, isLatest);
   }
 
   #old(key: unknown, old: unknown): unknown {
-    return this.state === null ? (this.#transformer.transform(old, key) ?? null) : this.state.get(key);
+    return this.state === null ? (this.#transform(old, key) ?? null) : this.state.get(key);
   }
 
   #punctuate(now: number, punctuator: Punctuator): void {
+    const fail = (error: unknown) => this.host.onFailure(this, error, null, null);
     try {
-      punctuator(now);
+      this.#hold.add(punctuator(now), "the function of a timer", fail);
     } catch (error) {
-      this.host.onFailure(this, error, null, null);
+      fail(error);
     }
   }
 }
@@ -107,7 +127,7 @@ class TransformedView implements TableView {
     let result: unknown = null;
     const row = { topic: null, partition: -1, offset: -1, timestamp: this.#parent.time, headers: [] };
     this.#task.during(row, () => {
-      result = this.#transformer().transform(value, key) ?? null;
+      result = refusePromise(this.#transformer().transform(value, key), what, storeTheTable) ?? null;
     });
     return result;
   }

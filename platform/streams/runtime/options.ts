@@ -1,6 +1,6 @@
 // The settings of a running application.
 import type { ClientOptions } from "@blumfeld/client";
-import type { StreamsOptions } from "../options.ts";
+import { promiseTimeoutOf, type StreamsOptions } from "../options.ts";
 import { checkOffsetReset, type OffsetReset } from "../topology/offset-reset.ts";
 import type { StreamsClients } from "./client-settings.ts";
 
@@ -136,6 +136,7 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
     throw new RangeError(
       `transactionTimeoutMs is ${transactionTimeoutMs}: it must be at least commitIntervalMs, ${numbers.commitIntervalMs}, because a transaction lasts until the next commit`,
     );
+  promiseTimeoutOf(options);
   checkOffsetReset(autoOffsetReset, "autoOffsetReset");
   return {
     ...numbers,
@@ -156,6 +157,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     maxTaskIdleMs: true,
     futureMsMax: true,
     cacheBytesMax: true,
+    promiseTimeoutMs: true,
     deserializationErrorHandler: true,
     processingErrorHandler: true,
     processorWrapper: true,

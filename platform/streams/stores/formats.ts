@@ -1,5 +1,7 @@
 // Turns a store's keys and values into bytes and back, and stored values into the records of a changelog.
+
 import type { MessageHeaders, Serde } from "@blumfeld/client";
+import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
 import {
   decodeSessionWithHeaders,
   decodeTimestamped,
@@ -50,8 +52,10 @@ export class StoreSerde<T> {
   /** Returns what the serde returns. Bytes are valid only until the next call, because the serde may use its buffer again. */
   encode(value: T): Uint8Array | string {
     try {
+      checkSettled(value);
       return this.#serde.serialize(value, this.#context);
     } catch (error) {
+      if (value === undefined) throw new UndefinedError(this.#context.part, `the store ${this.#store}`, error);
       throw this.#failure("written", error);
     }
   }

@@ -1,5 +1,5 @@
 // What a task offers to the operators that it creates.
-import type { TableState, TableView, Timers } from "@blumfeld/flow";
+import type { OperatorHost, TableState, TableView, Timers } from "@blumfeld/flow";
 import type { StateStore } from "../stores/api.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { InputRecord } from "./input-queue.ts";
@@ -17,7 +17,7 @@ export interface PendingWork {
   release(): void;
 }
 
-export interface TaskContext {
+export interface TaskContext extends Pick<OperatorHost, "onFailure"> {
   readonly applicationId: string;
   /** The task's id: the numbers of its subtopology and its partition, such as `0_3`. */
   readonly taskId: string;
@@ -35,6 +35,8 @@ export interface TaskContext {
    * Tells the task that an operator has begun work that ends later, such as calls of asynchronous functions. The task waits for this work before it commits.
    */
   addPendingWork(work: PendingWork): void;
+  /** How long a promise that a function of the program has returned may take. */
+  readonly promiseTimeoutMs: number;
   /** Asks for a commit as soon as possible. */
   requestCommit(): void;
   /** The record that is being processed. */

@@ -1,6 +1,8 @@
 // The records of one topic that a task has not processed yet. The first of them is decoded, because its time decides which topic's record comes next.
+
 import { type MessageHeaders, type Serde, type SerdeContext, string } from "@blumfeld/client";
 import type { Headers, Operator } from "@blumfeld/flow";
+import { refusePromise } from "../calls/promises.ts";
 import { decodeChange } from "../codecs/index.ts";
 import type { SourceDefinition } from "../topology/definition.ts";
 
@@ -126,7 +128,7 @@ export class InputQueue {
     if (definition.timestampExtractor === null) {
       const problem = `its timestamp is ${this.time}. Give the source a timestampExtractor that returns another time`;
       this.#host.onUnreadable(record, new Error(problem));
-    } else if (this.time >= 0) {
+    } else if (!(this.time < 0)) {
       const problem = `the timestampExtractor returned ${this.time}. It must return a whole number of milliseconds below 2^53`;
       this.#host.onUnreadable(record, new Error(problem));
     } else this.#host.onUnusableTime(definition.name, record, "negativeTime");
@@ -170,6 +172,11 @@ export class InputQueue {
     if (timestampExtractor === null) return record.timestamp;
     const { headers, offset, partition, timestamp, topic } = record;
     const consumed = { topic, partition, offset, timestamp, headers, key: this.key, value: this.value };
-    return timestampExtractor(consumed, this.partitionTime);
+    const time = timestampExtractor(consumed, this.partitionTime);
+    return refusePromise(
+      time,
+      "the timestampExtractor",
+      "It must be synchronous, because the time decides which record comes next",
+    );
   }
 }

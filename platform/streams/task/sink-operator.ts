@@ -1,6 +1,9 @@
 // The operator of a sink: encodes records and gives them to the task's collector.
+
 import type { Serde, SerdeContext } from "@blumfeld/client";
 import { type Headers, Operator } from "@blumfeld/flow";
+import { computeBefore, isPromise, refusePromise } from "../calls/promises.ts";
+import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
 import { encodeChange } from "../codecs/index.ts";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
 import { StreamsError } from "../errors.ts";
@@ -64,7 +67,12 @@ export class SinkOperator extends Operator {
     const { topic } = this.#keyContext;
     const partition =
       partitioner !== undefined
-        ? (partitionCount: number) => partitioner(topic, key, value, partitionCount)
+        ? (partitionCount: number) =>
+            refusePromise(
+              partitioner(topic, key, value, partitionCount),
+              `the partitioner of ${this.name}`,
+              computeBefore,
+            )
         : partitionOf === undefined
           ? this.#ownKey(keyBytes)
           : partitionOf(value);
@@ -93,6 +101,7 @@ export class SinkOperator extends Operator {
   #topicOf(key: unknown, value: unknown, choose: TopicNameExtractor<unknown, unknown>): string {
     const topic: unknown = choose(key, value, this.#options.recordContext());
     if (typeof topic === "string" && topic !== "") return topic;
+    refusePromise(topic, `the function that chooses the topic of ${this.name}`, computeBefore);
     throw new StreamsError(
       `the function that chooses the topic of ${this.name} returned ${topic}: it must return a name`,
     );
@@ -108,12 +117,15 @@ export class SinkOperator extends Operator {
 function encode(serde: Serde<unknown>, value: unknown, context: SerdeContext): EncodedPart {
   if (value === null) return null;
   try {
+    checkSettled(value);
     return serde.serialize(value, context);
   } catch (cause) {
     const { part, topic } = context;
+    if (value === undefined) throw new UndefinedError(part, topic, cause);
     const reason = cause instanceof Error ? cause.message : cause;
+    const nextStep = `. Correct the ${part}, or give the operation that writes it another ${part} serde`;
     throw new StreamsError(
-      `the ${part} of a record for ${topic} cannot be written by the serde ${serde.name}: ${reason}. Give the operation that writes it another ${part} serde`,
+      `the ${part} of a record for ${topic} cannot be written by the serde ${serde.name}: ${reason}${isPromise(value) ? "" : nextStep}`,
       { cause },
     );
   }

@@ -6,6 +6,7 @@
 //   task.advanceWallClock(now);
 //   const offsets = task.flush();     // then wait until the collector's records are written, and commit the offsets
 //   task.commit(changelogOffsets);
+
 import {
   connectGraph,
   type DropReason,
@@ -16,7 +17,12 @@ import {
   Timers,
 } from "@blumfeld/flow";
 import { type StateStore as ByteStore, StateDamagedError, StateWriteError } from "@blumfeld/state";
+import { outcomeOf } from "../calls/calls.ts";
+import { Hold } from "../calls/hold.ts";
+import { isPromise } from "../calls/promises.ts";
+import { withOrigin } from "../calls/undefined-results.ts";
 import { StreamsError } from "../errors.ts";
+import { promiseTimeoutOf } from "../options.ts";
 import type { ChangelogRecord, RecordContext, StoreContext } from "../stores/context.ts";
 import type { StoreType } from "../stores/options.ts";
 import type { RecordCache } from "../stores/record-cache.ts";
@@ -40,6 +46,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
   readonly taskId: string;
   readonly partition: number;
   readonly cache: RecordCache | null;
+  readonly promiseTimeoutMs: number;
   readonly streamTimers = new Timers();
   readonly wallClockTimers = new Timers();
   readonly sentTimes = new Map<string, number>();
@@ -72,6 +79,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     this.taskId = taskId;
     this.partition = Number(taskId.split("_")[1]);
     this.cache = cache;
+    this.promiseTimeoutMs = promiseTimeoutOf(streams);
     this.#topology = topology;
     this.#options = options;
     this.#nodes = new TaskNodes(topology, streams, new Fetches((work) => this.addPendingWork(work)));
@@ -136,6 +144,11 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     await Promise.race(this.#pending.filter(({ isIdle }) => !isIdle).map((work) => work.ended()));
   }
 
+  /** Whether the task can take no record until one of the program's asynchronous functions has ended. */
+  get isFull(): boolean {
+    return this.#pending.some(({ isFull }) => isFull);
+  }
+
   /** Passes the results of the program's asynchronous functions to the next operators. */
   release(): void {
     for (const work of this.#pending) work.release();
@@ -154,11 +167,15 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     this.#wallClockTime = now;
     if (this.#hasBegun) return;
     this.#hasBegun = true;
+    const hold = new Hold(this);
     for (const operator of this.#operators) {
-      try {
-        operator.begin();
-      } catch (error) {
+      const fail = (error: unknown) => {
         throw this.#fail(`${operator.name} could not begin`, this.record(), error);
+      };
+      try {
+        hold.add(operator.begin(), "init", fail);
+      } catch (error) {
+        fail(error);
       }
     }
   }
@@ -232,7 +249,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
   /** Whether there is a record that may be processed at this time of the wall clock. */
   isReady(now: number): boolean {
     this.begin(now);
-    return !this.#pending.some(({ isFull }) => isFull) && this.#inputs.isReady(now);
+    return !this.isFull && this.#inputs.isReady(now);
   }
 
   /** Processes the record that comes next, and runs the timers that become due by it. Throws a StreamsError if the task must end. */
@@ -273,7 +290,9 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     const errors: unknown[] = [];
     for (const operator of this.#hasBegun ? this.#operators : []) {
       try {
-        operator.end();
+        const ended = operator.end();
+        const outcome = isPromise(ended) ? await outcomeOf(ended, "close", this.promiseTimeoutMs) : {};
+        if ("error" in outcome) throw outcome.error;
       } catch (error) {
         errors.push(this.#fail(`${operator.name} could not be closed`, this.record(), error));
       }
@@ -344,8 +363,9 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     this.#leftOut.add(name, reason, this.record(), this.#record.input);
   }
 
-  onFailure(operator: Operator, error: unknown, key: unknown, value: unknown): void {
-    if (error === this.#failure) throw error;
+  onFailure(operator: Operator, thrown: unknown, key: unknown, value: unknown): void {
+    if (thrown === this.#failure) throw thrown;
+    const error = withOrigin(this, thrown);
     const { offset, partition, topic } = this.record();
     const processor = operator.name;
     // The error handler decides only about single records. It is not asked if the task's state is lost, because then no record can be processed, or if a schema

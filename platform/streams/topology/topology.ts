@@ -1,6 +1,8 @@
 // A topology: what a streams program does with its records, ready to be run.
+
 import type { Serde } from "@blumfeld/client";
 import { TopologyError } from "../errors.ts";
+import { checkOptions } from "../option-checks.ts";
 import type { ProcessorSupplier } from "../processors/api.ts";
 import { defineGlobalStore, globalStoreError } from "../processors/global-store.ts";
 import { processorNode } from "../processors/processor-node.ts";
@@ -68,6 +70,7 @@ export class Topology {
     topics: string | readonly string[] | RegExp,
     options: TopicSourceOptions<K, V> = {},
   ): this {
+    checkOptions("addSource", options, ["key", "value", "timestampExtractor", "offsetReset"]);
     const list = typeof topics === "string" ? [topics] : topics;
     if (Array.isArray(list) && list.length === 0)
       throw new TopologyError(`the source ${name} has no topics: give it one`);
@@ -105,6 +108,7 @@ export class Topology {
     options: SinkOptions<K, V>,
     ...parents: readonly string[]
   ): this {
+    checkOptions("addSink", options, ["key", "value", "partitioner"]);
     this.#checkParents(name, parents);
     this.definition.addNode({
       kind: "sink",
@@ -134,6 +138,7 @@ export class Topology {
     { processorName, sourceName, timestampExtractor, topic, ...serdes }: GlobalSource<K, V>,
     supplier: ProcessorSupplier<K, V | null>,
   ): this {
+    checkOptions("addGlobalStore", serdes, ["key", "value"]);
     defineGlobalStore(this.definition, {
       store: store.definition,
       sourceName,
@@ -156,6 +161,7 @@ export class Topology {
     { processorName, sourceName, timestampExtractor, topic, ...serdes }: GlobalSource<K, V>,
     supplier: ProcessorSupplier<K, V | null>,
   ): this {
+    checkOptions("addReadOnlyStateStore", serdes, ["key", "value"]);
     const { definition } = this;
     definition.addNode({
       kind: "source",

@@ -46,6 +46,7 @@ export class Language {
   readonly topics = new Map<string, TopicTypes>();
   /** The types of the keys and values of a sink that chooses the topic for each record by a function. */
   anyTopic: TopicTypes | null = null;
+  #built: Topology | null = null;
   readonly #results = new Map<string, unknown>();
 
   /** `config`: the settings of Kafka Streams with which the expected results were recorded. */
@@ -66,7 +67,14 @@ export class Language {
       last = result;
       if (operation.id !== undefined) this.#results.set(operation.id, result);
     }
-    return this.topology.definition.nodes.size > 0 ? this.topology : this.builder.build();
+    this.#built = this.topology.definition.nodes.size > 0 ? this.topology : this.builder.build();
+    return this.#built;
+  }
+
+  /** Whether this key-value store of the built topology keeps a timestamp with each value. */
+  hasTimestamps(store: string): boolean {
+    const definition = this.#built?.definition.stores.get(store);
+    return definition?.kind === "keyValue" && (definition.format ?? "plain") !== "plain";
   }
 
   /** Returns the result of the operation with this id. With `id/branch`, returns one branch of that result. */

@@ -8,7 +8,7 @@ import { TaskSessionStore } from "../../stores/session-store.ts";
 import { TaskVersionedStore } from "../../stores/versioned-store.ts";
 import { TaskWindowStore } from "../../stores/window-store.ts";
 import { type Expression, evaluate, type Scope, textOf, truthOf } from "./expressions.ts";
-import type { Operation } from "./operations.ts";
+import type { Language, Operation } from "./operations.ts";
 
 type Statement = readonly [name: string, ...parts: never[]];
 type Variables = Readonly<Record<string, unknown>>;
@@ -31,16 +31,26 @@ interface Call {
 export class StatementProcessor {
   readonly #operation: Operation;
   readonly #timers: Timer[] = [];
+  /** The variables of the statement `set`. */
+  readonly #own = new Map<string, unknown>();
+  readonly #hasTimestamps: (store: string) => boolean;
   #context!: Context;
 
-  constructor(operation: Operation) {
+  constructor(operation: Operation, language: Language) {
+    this.#hasTimestamps = (store) => language.hasTimestamps(store);
     this.#operation = operation;
   }
 
   readonly init = (context: ProcessingContext): void => {
     this.#context = context as Context;
     for (const { by, do: statements, ms, start } of (this.#operation.every ?? []) as readonly Schedule[]) {
-      const run = (now: number) => this.#run(statements, { now }, { record: null, time: now, headers: [] });
+      const timer = this.#timers.length;
+      const run = (now: number) =>
+        this.#run(
+          statements,
+          { ...Object.fromEntries(this.#own), now, timer },
+          { record: null, time: now, headers: [] },
+        );
       const options = { startTime: start };
       this.#timers.push(context.schedule(ms, by === "wall" ? "wallClock" : "streamTime", run, options));
     }
@@ -49,13 +59,15 @@ export class StatementProcessor {
   readonly process = (record: ProcessorRecord<unknown, unknown> | FixedKeyRecord<unknown, unknown>): void => {
     const { headers, key: k, timestamp: t, value: v } = record;
     const call = { record: record instanceof FixedKeyRecord ? record : null, time: t, headers };
-    this.#run(this.#operation.do as readonly Statement[], { k, v, t }, call);
+    this.#run(this.#operation.do as readonly Statement[], { ...Object.fromEntries(this.#own), k, v, t }, call);
   };
 
   #run(statements: readonly Statement[], variables: Variables, call: Call): void {
     const scope = this.#scopeOf(variables, call);
     const valueFor = (expression: Expression) => evaluate(expression, scope);
     const context = this.#context;
+    const stored = (store: string, value: unknown, timestamp: number) =>
+      value !== null && this.#hasTimestamps(store) ? { value, timestamp } : value;
     const actions: Readonly<Record<string, (...parts: never[]) => void>> = {
       forward: (key: Expression, value: Expression, time: Expression = null, child?: string) =>
         this.#forward(valueFor(key), valueFor(value), (valueFor(time) as number | null) ?? call.time, call, child),
@@ -64,7 +76,7 @@ export class StatementProcessor {
         put(
           context.getStateStore(store),
           valueFor(key),
-          valueFor(value),
+          stored(store, valueFor(value), start),
           start,
           (valueFor(end) as number | null) ?? start,
         );
@@ -78,8 +90,9 @@ export class StatementProcessor {
         this.#run(truthOf(valueFor(condition)) ? yes : no, variables, call),
       each: (store: string, then: readonly Statement[]) => {
         for (const { key, value } of context.getStateStore<KeyValueStore<unknown, unknown>>(store).all())
-          this.#run(then, { ...variables, sk: key, sv: value }, call);
+          this.#run(then, { ...variables, sk: key, sv: bare(value) }, call);
       },
+      set: (name: string, value: Expression) => this.#own.set(name, valueFor(value)),
       commit: () => context.commit(),
       cancel: (timer: number) => this.#timers[timer]!.cancel(),
       eval: valueFor,
@@ -103,6 +116,7 @@ export class StatementProcessor {
     const context = this.#context;
     const ofContext: Readonly<Record<string, () => unknown>> = {
       streamTime: () => context.currentStreamTimeMs(),
+      task: () => context.taskId,
       wall: () => context.currentSystemTimeMs(),
       topic: () => context.recordMetadata()?.topic ?? null,
       offset: () => context.recordMetadata()?.offset ?? null,
@@ -111,10 +125,12 @@ export class StatementProcessor {
       get: (store: string, key: unknown, time?: number) => get(context.getStateStore(store), key, time),
       header: (name: string) => headers.findLast(({ key }) => key === name)?.value?.toString() ?? null,
     };
+    const own = this.#own;
     return {
       variable(name) {
         if (name in ofContext) return ofContext[name]!();
         if (name in variables) return variables[name];
+        if (own.has(name)) return own.get(name);
         throw new Error(`there is no variable ${name} here`);
       },
       call(name, values) {
@@ -135,5 +151,12 @@ function get(store: StateStore, key: unknown, time?: number): unknown {
   if (store instanceof TaskWindowStore) return store.fetch(key, time!);
   if (store instanceof TaskVersionedStore)
     return (time === undefined ? store.get(key) : store.get(key, time))?.value ?? null;
-  return (store as KeyValueStore<unknown, unknown>).get(key);
+  return bare((store as KeyValueStore<unknown, unknown>).get(key));
+}
+
+/** A stored value without its timestamp. */
+function bare(stored: unknown): unknown {
+  return typeof stored === "object" && stored !== null && "timestamp" in stored && "value" in stored
+    ? stored.value
+    : stored;
 }

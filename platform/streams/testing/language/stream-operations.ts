@@ -32,23 +32,24 @@ const valueFunction = ({ fn }: Operation) => {
 };
 
 const operations: Readonly<Record<string, Handler<Stream>>> = {
-  filter: (operation, from) => from.filter(predicateOf(operation.fn), operation),
-  filterNot: (operation, from) => from.filterNot(predicateOf(operation.fn), operation),
-  selectKey: (operation, from) => from.selectKey(keyValueFunction(operation.fn), operation),
-  mapValues: (operation, from) => from.mapValues(valueFunction(operation), operation),
-  map: (operation, from) => from.map(keyValueFunction(operation.fn), operation),
-  flatMap: (operation, from) => from.flatMap(keyValueFunction(operation.fn), operation),
-  flatMapValues: (operation, from) => from.flatMapValues(valueFunction(operation), operation),
-  peek: (operation, from) => from.peek(keyValueFunction(operation.fn), operation),
-  foreach: (operation, from) => from.foreach(keyValueFunction(operation.fn), operation),
-  process(operation, from) {
+  filter: (operation, from) => from.filter(predicateOf(operation.fn), { name: operation.name }),
+  filterNot: (operation, from) => from.filterNot(predicateOf(operation.fn), { name: operation.name }),
+  selectKey: (operation, from) => from.selectKey(keyValueFunction(operation.fn), { name: operation.name }),
+  mapValues: (operation, from) => from.mapValues(valueFunction(operation), { name: operation.name }),
+  map: (operation, from) => from.map(keyValueFunction(operation.fn), { name: operation.name }),
+  flatMap: (operation, from) => from.flatMap(keyValueFunction(operation.fn), { name: operation.name }),
+  flatMapValues: (operation, from) => from.flatMapValues(valueFunction(operation), { name: operation.name }),
+  peek: (operation, from) => from.peek(keyValueFunction(operation.fn), { name: operation.name }),
+  foreach: (operation, from) => from.foreach(keyValueFunction(operation.fn), { name: operation.name }),
+  process(operation, from, language) {
     const options = { name: operation.name, stores: operation.stores as readonly string[] | undefined };
-    const supplier = () => new StatementProcessor(operation);
+    const supplier = () => new StatementProcessor(operation, language);
     return operation.fixed === true ? from.processValues(supplier, options) : from.process(supplier, options);
   },
-  merge: (operation, from, language) => from.merge(language.result(operation.with as string) as Stream, operation),
+  merge: (operation, from, language) =>
+    from.merge(language.result(operation.with as string) as Stream, { name: operation.name }),
   split(operation, from, { topics }) {
-    const split = from.split(operation);
+    const split = from.split({ name: operation.name });
     for (const branch of operation.branches as readonly Branch[]) {
       const { to } = branch;
       if (to !== undefined) topics.set(to, typesOf(operation));

@@ -16,7 +16,7 @@ const operations: Readonly<Record<string, Handler<KTable<unknown, unknown>>>> = 
     return from.mapValues((value, key) => map(key, value), tableOptions(operation));
   },
   toStream(operation, from) {
-    const stream = from.toStream(operation);
+    const stream = from.toStream({ name: operation.name });
     return operation.fn === undefined ? stream : stream.selectKey(keyValueFunction(operation.fn));
   },
   join: joinHandler("join"),

@@ -13,8 +13,12 @@ const operations: Readonly<Record<string, Handler<unknown>>> = {
     for (const name of names) topics.set(name, typesOf(operation));
     topology.addSource(operation.name!, names, serdesOf(operation));
   },
-  addProcessor(operation, _from, { topology }) {
-    topology.addProcessor(operation.name!, () => new StatementProcessor(operation), ...parentsOf(operation));
+  addProcessor(operation, _from, language) {
+    language.topology.addProcessor(
+      operation.name!,
+      () => new StatementProcessor(operation, language),
+      ...parentsOf(operation),
+    );
   },
   addSink(operation, _from, { topics, topology }) {
     const topic = operation.topic as string;
@@ -24,12 +28,13 @@ const operations: Readonly<Record<string, Handler<unknown>>> = {
   addStore(operation, _from, { topology }) {
     topology.addStateStore(storeOf(operation), ...(operation.processors as readonly string[]));
   },
-  addGlobalStore(operation, _from, { topics, topology }) {
+  addGlobalStore(operation, _from, language) {
+    const { topics, topology } = language;
     const topic = operation.topic as string;
     topics.set(topic, typesOf(operation));
     const names = { sourceName: operation.source as string, processorName: operation.name! };
     topology.addGlobalStore(storeOf(operation), { topic, ...names, ...serdesOf(operation) }, () => {
-      return new StatementProcessor(operation);
+      return new StatementProcessor(operation, language);
     });
   },
 };
