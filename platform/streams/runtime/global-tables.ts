@@ -128,9 +128,12 @@ export class GlobalTables {
     this.#isWhole = false;
     for (const message of messages) {
       task.add(message.topic, [message]);
-      while (task.isReady(this.#clock.wallMs())) task.processNext();
-      // A serde may be fetching the schema with which the value that it has just stored can be read.
-      while (task.isWaiting) await task.ended();
+      do {
+        while (task.isReady(this.#clock.wallMs())) task.processNext();
+        // A serde may be fetching the schema with which the value that it has just stored can be read.
+        if (task.isWaiting) await task.ended();
+        task.release();
+      } while (task.isWaiting || task.hasRecords);
     }
     // Commit, so that the changes of the store do not pile up in memory.
     task.commit(new Map());

@@ -115,6 +115,23 @@ export class TaskSet {
     return this.tasks.some(({ task }) => task.isWaiting);
   }
 
+  /** Whether a task can take no record until an asynchronous function of the program has ended. */
+  get isHeld(): boolean {
+    return this.tasks.some(({ task }) => task.isFull);
+  }
+
+  /** Resolves with true as soon as such a function has ended, or after `waitMs`. */
+  oneEnded(waitMs: number): Promise<true> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, waitMs, true);
+      const end = () => {
+        clearTimeout(timer);
+        resolve(true);
+      };
+      for (const { task } of this.#tasks.values()) if (task.isFull) task.ended().then(end, end);
+    });
+  }
+
   get needsCommit(): boolean {
     const tasks = this.tasks;
     if (tasks.some(({ task }) => task.isCommitRequested)) return true;

@@ -243,6 +243,7 @@ export class StreamThread implements ApplicationThread {
             const before = running.processedCount;
             hasMore = running.process();
             meter.processed(processMs, running.processedCount - before);
+            if (!hasMore && running.isHeld) hasMore = await running.oneEnded(waitingPollMs);
           }
           await commits.output.room();
           if (this.#clock.monotonicMs() < nextCommitMs && !running.needsCommit) continue;
