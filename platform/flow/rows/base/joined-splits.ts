@@ -75,6 +75,8 @@ export class JoinedSplits {
       isIdle = false;
       if (split.watermark < lowest) lowest = split.watermark;
     }
+    // Otherwise the watermark would depend on the order in which the splits have become idle.
+    if (isIdle) lowest = Math.max(...[...this.#splits].map(({ watermark }) => watermark));
     if (lowest > this.#watermark && (lowest < endOfInput || (this.#hasEnded && this.#splits.size === 0))) {
       this.#watermark = lowest;
       this.output.onWatermark(lowest);

@@ -71,6 +71,7 @@ class TopicSink implements Sink {
           delivery: deliveryGuarantee,
           transactionalId,
           topic: topic.name,
+          host,
         }),
     );
     this.#writer.use();

@@ -20,6 +20,17 @@ interface Formats {
 const upserts: readonly RowKind[] = [rowKinds.updateAfter, rowKinds.delete];
 const upsertsTaken: readonly RowKind[] = [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete];
 
+function obstacleToWriting(
+  { columns }: ConnectedTable,
+  { delivery, partitioner, topics }: KafkaTableOptions,
+): string | null {
+  if (topics.length !== 1 && !columns.some(({ metadata }) => metadata === "topic"))
+    return "the table has several topics, so each row must name its own: add a column STRING METADATA FROM 'topic'";
+  const needsList = [delivery, partitioner].find((each) => each === "exactly-once" || each === "round-robin");
+  if (topics.length > 0 || needsList === undefined) return null;
+  return `${needsList} cannot write to a 'topic-pattern': list the topics in 'topic', with semicolons between them`;
+}
+
 export function kafkaConnector(findFormat: FindFormat, isUpsert: boolean): Connector {
   const name = isUpsert ? "upsert-kafka" : "kafka";
   const formatsOf = (options: KafkaTableOptions): Formats => ({
@@ -59,13 +70,16 @@ export function kafkaConnector(findFormat: FindFormat, isUpsert: boolean): Conne
       const metadata = new Map<string, MetadataColumn>(recordMetadata);
       for (const [key, type] of formats.value.metadata)
         metadata.set(metadata.has(key) ? `value.${key}` : key, { type, isReadOnly: true });
-      const canWrite = formats.value.writer !== null && options.topics.length === 1;
+      if (options.topics.length !== 1) metadata.set("topic", { ...metadata.get("topic")!, isReadOnly: false });
+      const whyNotWritten = obstacleToWriting(table, options);
+      const canWrite = formats.value.writer !== null && whyNotWritten === null;
       return {
         sends: isUpsert ? upserts : formats.value.kinds,
         deletesByKey: isUpsert,
         ...(formats.value.mayRepeat && { repeats: { readsFromBeginning: options.start.at === "earliest" } }),
         isBounded: options.end !== null,
         accepts: canWrite ? (isUpsert ? upsertsTaken : formats.value.kinds) : null,
+        ...(whyNotWritten !== null && { whyNotWritten }),
         hasLookUp: false,
         metadata,
       };

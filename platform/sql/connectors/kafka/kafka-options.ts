@@ -1,6 +1,8 @@
 // The options of the connectors `kafka` and `upsert-kafka`, with Flink's names and defaults.
+import { hidesMetadataOption } from "../../catalog/table.ts";
 import type { ConnectedTable } from "../connector.ts";
 import { TableOptions } from "../table-options.ts";
+import { type WatermarkOptions, watermarkOptions } from "../watermark-options.ts";
 
 export interface PartitionPlace {
   readonly partition: number;
@@ -31,6 +33,7 @@ export interface KafkaTableOptions {
   /** Where the source stops reading. Null: it never does. */
   readonly end: Place | null;
   readonly discoveryMs: number;
+  readonly watermarks: WatermarkOptions;
   readonly key: FormatChoice | null;
   readonly value: FormatChoice;
   /** The names of the columns that are in the record's key. */
@@ -41,6 +44,8 @@ export interface KafkaTableOptions {
   readonly partitioner: "default" | "fixed" | "round-robin";
   readonly delivery: Delivery;
   readonly transactionalIdPrefix: string | null;
+  /** For `upsert-kafka`: only the last change of each key within these bounds is written. Null: every change is. */
+  readonly buffer: { readonly keysMax: number; readonly waitMs: number } | null;
 }
 
 function formatChoice(options: TableOptions, name: string, prefix: string): FormatChoice {
@@ -121,11 +126,23 @@ function keyFieldsOf(options: TableOptions, table: ConnectedTable, isUpsert: boo
   return fields;
 }
 
+function deliveryOf(options: TableOptions, isUpsert: boolean): Delivery {
+  const deliveries = ["at-least-once", "exactly-once", "none"] as const;
+  const older = isUpsert ? "at-least-once" : options.choice("sink.semantic", deliveries, "at-least-once");
+  return options.choice("sink.delivery-guarantee", deliveries, older);
+}
+
+function bufferOf(options: TableOptions): KafkaTableOptions["buffer"] {
+  const keysMax = options.number("sink.buffer-flush.max-rows", 0, 0)!;
+  const waitMs = options.duration("sink.buffer-flush.interval", 0);
+  return keysMax > 0 && waitMs > 0 ? { keysMax, waitMs } : null;
+}
+
 export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): KafkaTableOptions {
   const options = new TableOptions(isUpsert ? "upsert-kafka" : "kafka", table.table.options);
-  const topics = isUpsert ? [options.required("topic")] : options.list("topic");
-  const topicPattern = isUpsert ? null : patternOf(options);
-  if (!isUpsert && (topics.length === 0) === (topicPattern === null))
+  const topics = options.list("topic");
+  const topicPattern = patternOf(options);
+  if ((topics.length === 0) === (topicPattern === null))
     options.problem("the table needs either 'topic' or 'topic-pattern'");
   const properties = options.below("properties.");
   if (!properties.has("bootstrap.servers")) options.problem("'properties.bootstrap.servers' is missing");
@@ -144,8 +161,7 @@ export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): Kaf
   const partitioner = isUpsert
     ? "default"
     : options.choice("sink.partitioner", ["default", "fixed", "round-robin"], "default");
-  const deliveries = ["at-least-once", "exactly-once", "none"] as const;
-  const delivery = options.choice("sink.delivery-guarantee", deliveries, "at-least-once");
+  const delivery = deliveryOf(options, isUpsert);
   const transactionalIdPrefix = options.text("sink.transactional-id-prefix");
   if (delivery === "exactly-once" && transactionalIdPrefix === null)
     options.problem("'sink.delivery-guarantee' = 'exactly-once' needs 'sink.transactional-id-prefix'");
@@ -157,6 +173,7 @@ export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): Kaf
     start: isUpsert ? { at: "earliest" } : startOf(options),
     end: endOf(options),
     discoveryMs: options.duration("scan.topic-partition-discovery.interval", 5 * 60_000),
+    watermarks: watermarkOptions(options),
     key: keyFormat === null || keyFormat === "" ? null : formatChoice(options, keyFormat, "key."),
     value:
       valueFormat === null ? formatChoice(options, format ?? "", "") : formatChoice(options, valueFormat, "value."),
@@ -166,9 +183,18 @@ export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): Kaf
     partitioner,
     delivery,
     transactionalIdPrefix,
+    buffer: isUpsert ? bufferOf(options) : null,
   };
-  options.ignore("scan.parallelism", "sink.parallelism", "sink.transaction-naming-strategy");
-  if (isUpsert) options.ignore("sink.buffer-flush.max-rows", "sink.buffer-flush.interval");
+  // As in Flink, these count only with their mode, and may stay in a table whose mode is another one.
+  for (const place of isUpsert ? ["bounded"] : ["startup", "bounded"])
+    for (const name of ["specific-offsets", "timestamp-millis"]) options.text(`scan.${place}.${name}`);
+  // The planner reads this one.
+  options.boolean(hidesMetadataOption);
+  options.withoutEffect({
+    "scan.parallelism": "all subtasks of the job read the table",
+    "sink.parallelism": "one subtask writes the table",
+    "sink.transaction-naming-strategy": "a job has one transactional id, which it keeps",
+  });
   options.finish();
   return read;
 }

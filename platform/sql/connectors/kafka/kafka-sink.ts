@@ -1,15 +1,14 @@
 // Writes the rows of a table as Kafka records.
 import type { HeadersInput, ProducerRecord } from "@blumfeld/client";
 import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
+import { SqlError } from "../../errors.ts";
 import type { Format, RowWriter } from "../../formats/format.ts";
-import type { MapValue, Row } from "../../values/value.ts";
+import type { MapValue, Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, Sink, SinkHost, SinkTransaction } from "../connector.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import { KafkaWriter } from "./kafka-writer.ts";
-import { columnPlaces, formatTable } from "./record-columns.ts";
-
-/** Roughly how many bytes of memory a record takes, besides its key and value. */
-const recordOverheadBytes = 200;
+import { LastChanges } from "./last-changes.ts";
+import { columnPlaces, formatTable, metadataCaster, recordMetadata } from "./record-columns.ts";
 
 export class KafkaSink implements Sink {
   readonly transaction: SinkTransaction | null;
@@ -19,11 +18,12 @@ export class KafkaSink implements Sink {
   readonly #value: RowWriter;
   readonly #keyColumns: readonly number[];
   readonly #valueColumns: readonly number[];
-  readonly #headersAt: number;
-  readonly #timestampAt: number;
-  #partitionCount = 0;
-  #nextPartition = 0;
-  readonly #topic: string;
+  readonly #headersOf: (row: Row) => Value;
+  readonly #timestampOf: (row: Row) => Value;
+  readonly #topicOf: (row: Row) => string;
+  readonly #lastChanges: LastChanges | null;
+  /** For `round-robin`: the number of partitions of each topic, and the partition of its next record. */
+  readonly #turns = new Map<string, { readonly count: number; next: number }>();
 
   constructor(
     table: ConnectedTable,
@@ -33,7 +33,7 @@ export class KafkaSink implements Sink {
   ) {
     const { delivery, properties } = options;
     this.#options = options;
-    this.#topic = options.topics[0]!;
+    const topic = options.topics[0] ?? null;
     const places = columnPlaces(table, options, formats.value);
     const columnsOf = (at: readonly number[]): number[] =>
       at
@@ -43,9 +43,17 @@ export class KafkaSink implements Sink {
         .map(({ column }) => column);
     this.#keyColumns = columnsOf(places.inKey);
     this.#valueColumns = columnsOf(places.inValue);
-    this.#headersAt = table.columns.findIndex(({ metadata }) => metadata === "headers");
-    this.#timestampAt = table.columns.findIndex(({ metadata }) => metadata === "timestamp");
-    const rest = { topic: this.#topic, timeZone: host.timeZone, dropped: host.dropped.bind(host) };
+    const metadataOf = (key: string): ((row: Row) => Value) => {
+      const at = table.columns.findIndex(({ metadata }) => metadata === key);
+      if (at < 0) return () => null;
+      const cast = metadataCaster(table.columns[at]!.type, recordMetadata.get(key)!.type, host.timeZone);
+      return (row) => cast(row[at]!);
+    };
+    this.#headersOf = metadataOf("headers");
+    this.#timestampOf = metadataOf("timestamp");
+    const named = metadataOf("topic");
+    this.#topicOf = options.topics.length === 1 ? () => topic! : (row) => allowedTopic(named(row), options);
+    const rest = { topic, timeZone: host.timeZone, dropped: host.dropped.bind(host) };
     const writerOf = (format: Format, isKey: boolean): RowWriter =>
       format.writer!(
         formatTable(isKey ? places.keyColumns : places.valueColumns, (isKey ? options.key! : options.value).options, {
@@ -60,16 +68,27 @@ export class KafkaSink implements Sink {
     // All exactly-once tables on one cluster share a transaction. Its id has the prefix that the first of these tables sets.
     this.#writer = host.shared(
       `kafka ${cluster} ${transactionalId === null ? host.number : delivery}`,
-      () => new KafkaWriter({ properties, delivery, transactionalId, topic: this.#topic }),
+      () =>
+        new KafkaWriter({
+          properties,
+          delivery,
+          transactionalId,
+          topic: topic ?? "",
+          host,
+        }),
     );
     this.#writer.use();
+    this.#lastChanges =
+      options.buffer && new LastChanges(options.buffer, host.timers, (records) => this.#writer.sendNow(records));
     this.transaction = transactionalId === null ? null : this.#writer;
   }
 
   async open(): Promise<void> {
     await this.#key?.prepare?.();
     await this.#value.prepare?.();
-    if (this.#options.partitioner !== "default") this.#partitionCount = await this.#writer.partitionCount(this.#topic);
+    if (this.#options.partitioner !== "round-robin") return;
+    for (const topic of this.#options.topics)
+      this.#turns.set(topic, { count: await this.#writer.partitionCount(topic), next: 0 });
   }
 
   onRow(kind: RowKind, row: Row): void {
@@ -86,13 +105,15 @@ export class KafkaSink implements Sink {
           this.#options.isUpsert ? rowKinds.insert : kind,
           columns.map((column) => row[column]!),
         );
+    const topic = this.#topicOf(row);
     const record: ProducerRecord = {
-      topic: this.#topic,
+      topic,
       key: key as Buffer | null,
       value: value as Buffer | null,
-      ...this.#metadataOf(row),
+      ...this.#metadataOf(row, topic),
     };
-    this.#writer.send(record, (key?.length ?? 0) + (value?.length ?? 0) + recordOverheadBytes);
+    if (this.#lastChanges === null) this.#writer.send(record);
+    else this.#lastChanges.add(record);
   }
 
   onWatermark(): void {}
@@ -104,6 +125,7 @@ export class KafkaSink implements Sink {
   }
 
   async prepare(): Promise<null> {
+    this.#lastChanges?.flush();
     await this.#writer.flush();
     return null;
   }
@@ -111,18 +133,27 @@ export class KafkaSink implements Sink {
   async commit(): Promise<void> {}
 
   close(): Promise<void> {
+    this.#lastChanges?.clear();
     return this.#writer.close();
   }
 
-  #metadataOf(row: Row): Partial<ProducerRecord> {
+  #metadataOf(row: Row, topic: string): Partial<ProducerRecord> {
     const metadata: { headers?: HeadersInput; partition?: number; timestamp?: number } = {};
-    const headers = this.#headersAt < 0 ? null : (row[this.#headersAt] as MapValue | null);
+    const headers = this.#headersOf(row) as MapValue | null;
     if (headers !== null)
       metadata.headers = headers.keys.map((key, at) => [key as string, headers.values[at] as Buffer | null] as const);
-    const timestamp = this.#timestampAt < 0 ? null : (row[this.#timestampAt] as number | null);
+    const timestamp = this.#timestampOf(row) as number | null;
     if (timestamp !== null) metadata.timestamp = timestamp;
     if (this.#options.partitioner === "fixed") metadata.partition = 0;
-    if (this.#options.partitioner === "round-robin") metadata.partition = this.#nextPartition++ % this.#partitionCount;
+    const turn = this.#turns.get(topic);
+    if (turn !== undefined) metadata.partition = turn.next++ % turn.count;
     return metadata;
   }
+}
+
+/** Returns the topic that a row names. Throws if it is none of the table's. */
+function allowedTopic(named: Value, { topicPattern, topics }: KafkaTableOptions): string {
+  if (typeof named === "string" && (topicPattern?.test(named) ?? topics.includes(named))) return named;
+  const allowed = topicPattern === null ? `one of ${topics.join(", ")}` : "a name that 'topic-pattern' matches";
+  throw new SqlError("run", `a row has the topic ${named === null ? "NULL" : `'${named}'`}, but it must be ${allowed}`);
 }

@@ -14,7 +14,8 @@ import {
 import type { TimerHandle } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
-import { atMost } from "../waiting.ts";
+import { atMost, unlessAborted } from "../waiting.ts";
+import { ClusterWatch } from "./cluster-watch.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import type { BatchReader } from "./record-reader.ts";
 import { isReadBy, type Offsets, offsetsAt, splitName } from "./split-places.ts";
@@ -50,7 +51,7 @@ export class KafkaSource implements Source {
     await using admin = this.#newAdmin();
     const { share } = output;
     const isOwn = (partition: TopicPartitionInput): boolean => share === undefined || isReadBy(partition, share);
-    let partitions = (await this.#firstPartitions(saved, admin, consumer)).filter(isOwn);
+    let partitions = (await unlessAborted(this.#firstPartitions(saved, admin, consumer), signal)).filter(isOwn);
     consumer.assign(await this.#begin(partitions, consumer, admin, output));
     this.#hasBegun = this.#ends === null;
     this.#consumer = consumer;
@@ -102,7 +103,8 @@ export class KafkaSource implements Source {
     // request, because a checkpoint may call `save` while that is under way.
     if (end === null) this.#hasBegun = endsOf(saved) !== null;
     else this.#ends = endsOf(saved);
-    const partitions = await this.#partitions(admin, consumer);
+    const watch = new ClusterWatch(this.#options.properties, this.#host);
+    const partitions = await watch.during(this.#partitions(admin, consumer), this.#options.topics);
     if (end === null) return partitions;
     const ends = this.#ends ?? (await this.#offsetsAt(end, partitions, consumer, admin));
     this.#ends = ends;
@@ -124,6 +126,18 @@ export class KafkaSource implements Source {
       records += Math.max(0, end - (lag?.position ?? start));
     }
     return records;
+  }
+
+  get idleTimeoutMs(): number | null {
+    return this.#options.watermarks.idleTimeoutMs;
+  }
+
+  hasBacklog(split: string): boolean {
+    const fetched = this.#consumer?.lags().find((each) => splitName(each) === split);
+    const position = fetched?.position ?? this.#starts.get(split);
+    const end = this.#ends?.get(split) ?? fetched?.endOffset;
+    // A partition that has not answered a fetch yet may have records.
+    return position === undefined || end === undefined || position < end;
   }
 
   save(): Uint8Array {
@@ -217,7 +231,16 @@ export class KafkaSource implements Source {
     if (fresh.length === 0) return new Map();
     // Partitions that were added while the source ran, or while its job was stopped, are read from their beginning: all their records are new.
     const areAdded = this.#hasBegun || fresh.length < partitions.length;
-    return this.#offsetsAt(areAdded ? { at: "earliest" } : this.#options.start, fresh, consumer, admin);
+    const start: KafkaTableOptions["start"] = areAdded ? { at: "earliest" } : this.#options.start;
+    const offsets = await this.#offsetsAt(start, fresh, consumer, admin);
+    if (start.at !== "offsets") return offsets;
+    // As in Flink, a partition that the list leaves out begins at the group's offset, or else at its first record.
+    const others = fresh.filter((each) => !start.offsets.some(({ partition }) => partition === each.partition));
+    if (others.length === 0) return offsets;
+    const found = this.#options.properties.has("group.id")
+      ? await this.#committed(others, consumer, admin, "earliest")
+      : await this.#offsetsAt({ at: "earliest" }, others, consumer, admin);
+    return new Map([...offsets, ...found]);
   }
 
   #untilOf(partitions: readonly TopicPartitionInput[]): (TopicPartitionInput & { offset: number })[] {
@@ -237,7 +260,12 @@ export class KafkaSource implements Source {
     return offsetsAt(place, partitions, consumer, (wanted) => this.#committed(wanted, consumer, admin));
   }
 
-  async #committed(wanted: readonly TopicPartitionInput[], consumer: Consumer, admin: Admin): Promise<Offsets> {
+  async #committed(
+    wanted: readonly TopicPartitionInput[],
+    consumer: Consumer,
+    admin: Admin,
+    reset = this.#options.properties.get("auto.offset.reset") ?? "none",
+  ): Promise<Offsets> {
     const groupId = this.#options.properties.get("group.id");
     if (groupId === undefined)
       throw new SqlError(
@@ -251,7 +279,6 @@ export class KafkaSource implements Source {
     }
     const missing = wanted.filter((each) => !offsets.has(splitName(each)));
     if (missing.length === 0) return offsets;
-    const reset = this.#options.properties.get("auto.offset.reset") ?? "none";
     if (reset !== "earliest" && reset !== "latest")
       throw new SqlError(
         "run",

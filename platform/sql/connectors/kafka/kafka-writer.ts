@@ -10,7 +10,8 @@ import {
   settingsFor,
   type Transaction,
 } from "@blumfeld/client";
-import type { SinkTransaction } from "../connector.ts";
+import type { ConnectorHost, SinkTransaction } from "../connector.ts";
+import { ClusterWatch } from "./cluster-watch.ts";
 import type { Delivery } from "./kafka-options.ts";
 
 export interface KafkaWriterOptions {
@@ -20,8 +21,11 @@ export interface KafkaWriterOptions {
   readonly transactionalId: string | null;
   /** The checkpoint's number is stored as the committed offset of a consumer group, for partition 0 of this topic. */
   readonly topic: string;
+  readonly host: Pick<ConnectorHost, "timers" | "warn">;
 }
 
+/** Roughly how many bytes of memory a record takes, besides its key and value. */
+const recordOverheadBytes = 200;
 /** How many bytes of records may wait for their acknowledgement before the query waits too. */
 const waitingBytesMax = 32 * 1024 * 1024;
 /** Records are given to the producer in lists of this length, because a promise for each single record would cost more than the record. */
@@ -29,9 +33,14 @@ const listRecordsMax = 1000;
 /** The longest transaction timeout that brokers allow by default (`transaction.max.timeout.ms`). */
 const transactionTimeoutMs = 15 * 60_000;
 
+/** The memory that a record takes whose key and value are bytes. */
+const bytesOf = ({ key, value }: ProducerRecord): number =>
+  ((key as Uint8Array | null)?.length ?? 0) + ((value as Uint8Array | null)?.length ?? 0) + recordOverheadBytes;
+
 export class KafkaWriter implements SinkTransaction {
   readonly #options: KafkaWriterOptions;
   readonly #producer: Producer;
+  readonly #watch: ClusterWatch;
   #transaction: Transaction | null = null;
   #records: ProducerRecord[] = [];
   #recordBytes = 0;
@@ -44,6 +53,7 @@ export class KafkaWriter implements SinkTransaction {
 
   constructor(options: KafkaWriterOptions) {
     this.#options = options;
+    this.#watch = new ClusterWatch(options.properties, options.host);
     const { options: client } = producerOptionsFromProperties(settingsFor("producer", options.properties).settings);
     const acks = options.delivery === "none" ? 0 : client.acks;
     this.#producer = new Producer(
@@ -64,7 +74,7 @@ export class KafkaWriter implements SinkTransaction {
 
   async open(): Promise<number | null> {
     const { properties, topic, transactionalId } = this.#options;
-    await this.#producer.initTransactions();
+    await this.#watch.during(this.#producer.initTransactions());
     // A checkpoint's number can only be stored for a topic that exists. The first record would create the topic, but a checkpoint may come before it.
     await this.#producer.partitionsFor(topic);
     await using admin = new Admin(adminOptionsFromProperties(settingsFor("admin", properties).settings).options);
@@ -75,14 +85,24 @@ export class KafkaWriter implements SinkTransaction {
   }
 
   async partitionCount(topic: string): Promise<number> {
-    return (await this.#producer.partitionsFor(topic)).length;
+    return (await this.#watch.during(this.#producer.partitionsFor(topic), [topic])).length;
   }
 
-  send(record: ProducerRecord, bytes: number): void {
+  send(record: ProducerRecord, bytes = bytesOf(record)): void {
     if (this.#failure !== null) throw this.#failure;
     this.#records.push(record);
     this.#recordBytes += bytes;
     if (this.#records.length >= listRecordsMax) this.#give();
+  }
+
+  /** Sends records without waiting for further ones. Does not throw: the next call of another method does. */
+  sendNow(records: readonly ProducerRecord[]): void {
+    try {
+      for (const record of records) this.send(record);
+      this.#give();
+    } catch (error) {
+      this.#failure ??= error;
+    }
   }
 
   /** Returns null if the writer takes more records now, otherwise a promise that resolves when it does. */
@@ -135,8 +155,9 @@ export class KafkaWriter implements SinkTransaction {
     this.#waitingBytes += bytes;
     const isTransactional = this.#options.transactionalId !== null;
     const to = isTransactional ? this.#openTransaction() : this.#producer;
-    const sent: Promise<unknown> = to
-      .send(records)
+    const topics = this.#options.topic === "" ? [] : [this.#options.topic];
+    const sent: Promise<unknown> = this.#watch
+      .during(to.send(records), topics)
       .catch((error: unknown) => {
         this.#failure ??= error;
       })

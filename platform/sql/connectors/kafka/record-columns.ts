@@ -1,7 +1,9 @@
 // Finds out which columns of a table are in a record's key, which in its value, and which are metadata of the record, such as its timestamp.
 import { headersAt, type RecordCursor } from "@blumfeld/core/model";
 import type { Format, FormatColumn, FormatTable } from "../../formats/format.ts";
-import type { SqlType } from "../../types/type.ts";
+import { casterOf } from "../../functions/cast/caster.ts";
+import { isNumeric, isSameType, isTimestamp, orNull, type SqlType } from "../../types/index.ts";
+import { timeZone, utc } from "../../values/time-zone.ts";
 import type { Value } from "../../values/value.ts";
 import type { ConnectedTable, MetadataColumn } from "../connector.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
@@ -24,6 +26,8 @@ export interface RecordMetadata extends MetadataColumn {
 /** The metadata of Kafka records that a table can have as columns, by the keys that METADATA FROM takes. */
 export const recordMetadata: ReadonlyMap<string, RecordMetadata> = new Map([
   ["topic", { type: text, isReadOnly: true, read: (_cursor, { topic }) => topic }],
+  // Flink does not have this one. The cursor's bytes are only valid until its next record.
+  ["key", { type: bytes, isReadOnly: true, read: ({ key }) => (key === null ? null : Buffer.from(key)) }],
   ["partition", { type: { kind: "INT", ...required }, isReadOnly: true, read: (_cursor, place) => place.partition }],
   [
     "headers",
@@ -64,6 +68,13 @@ export const recordMetadata: ReadonlyMap<string, RecordMetadata> = new Map([
     },
   ],
 ]);
+
+/** Converts between the type of metadata and that of its column, like CAST. A timestamp as a number is milliseconds. */
+export function metadataCaster(from: SqlType, to: SqlType, zoneName: string): (value: Value) => Value {
+  const isSame = isSameType(orNull(from), orNull(to)) || ([from, to].some(isTimestamp) && [from, to].some(isNumeric));
+  const cast = isSame ? null : casterOf(from, to, timeZone(zoneName) ?? utc);
+  return cast === null ? (value) => value : (value) => (value === null ? null : (cast(value) ?? null));
+}
 
 /**
  * The key of a metadata column begins with this prefix if it means metadata of the value's format, such as `value.database`. The prefix is needed only if Kafka

@@ -8,11 +8,11 @@ import type { Format, RowReader } from "../../formats/format.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost } from "../connector.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
-import { columnPlaces, formatTable, type Place, type RecordMetadata } from "./record-columns.ts";
+import { columnPlaces, formatTable, metadataCaster, type Place, type RecordMetadata } from "./record-columns.ts";
 
 type Part =
   | { readonly from: "key" | "value"; readonly at: number }
-  | { readonly from: "record"; readonly metadata: RecordMetadata };
+  | { readonly from: "record"; readonly metadata: RecordMetadata; readonly cast: (value: Value) => Value };
 
 /** Decodes the records of a batch, and sends them to the job. */
 export interface BatchReader {
@@ -52,7 +52,9 @@ export class RecordReader implements BatchReader {
       // In an `upsert-kafka` table, the record of a deleted row has a key but no value. So a column that is in both is read from the key.
       if (inKey >= 0 && (inValue < 0 || options.isUpsert)) return { from: "key", at: fromKey.push(inKey) - 1 };
       if (inValue >= 0) return { from: "value", at: fromValue.push(inValue) - 1 };
-      return { from: "record", metadata: places.inRecord[column]! };
+      const metadata = places.inRecord[column]!;
+      const cast = metadataCaster(metadata.type, table.columns[column]!.type, host.timeZone);
+      return { from: "record", metadata, cast };
     });
     const rest = {
       topic: options.topics[0] ?? null,
@@ -159,7 +161,7 @@ export class RecordReader implements BatchReader {
 
   #row(cursor: RecordCursor, place: Place, key: Row, value: Row): Row {
     return this.#parts.map((part): Value => {
-      if (part.from === "record") return part.metadata.read(cursor, place);
+      if (part.from === "record") return part.cast(part.metadata.read(cursor, place));
       return (part.from === "key" ? key : value)[part.at] ?? null;
     });
   }
