@@ -6,6 +6,7 @@ import type { ObjectName } from "../syntax/statements.ts";
 import { quotedName } from "../types/text.ts";
 import type { SqlType } from "../types/type.ts";
 import type { CatalogTable, CatalogView, ObjectPath, TableLookup } from "./table.ts";
+import type { TablesOfTopic } from "./topic-tables.ts";
 
 export interface CatalogFunction {
   /** The Java class of a function, or the file and the export of a function in TypeScript or JavaScript: './functions.mjs#discount'. */
@@ -77,8 +78,8 @@ export class Catalogs implements TableLookup {
   readonly topics = {
     names: [] as readonly string[],
     tables: new Map<string, CatalogTable>(),
-    /** The topics with changes of a table. For each statement, `tables` gets one of their two tables. */
-    ofChanges: new Map<string, { readonly rows: CatalogTable; readonly records: CatalogTable }>(),
+    /** What is known of each topic. For each statement, `tables` gets the form of its table that the statement needs. */
+    found: new Map<string, TablesOfTopic>(),
   };
   currentCatalog = defaultCatalogName;
   currentDatabase = defaultDatabaseName;

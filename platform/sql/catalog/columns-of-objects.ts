@@ -1,66 +1,210 @@
 // Finds the columns of a table in JSON objects, for records that have no schema.
-import { arrayType, bigintType, booleanType, doubleType, rowType, stringType } from "../types/make.ts";
-import type { SqlType } from "../types/type.ts";
+import { readTimestamp } from "../formats/base/times.ts";
+import { isSameType } from "../types/index.ts";
+import {
+  arrayType,
+  bigintType,
+  booleanType,
+  decimalType,
+  doubleType,
+  rowType,
+  stringType,
+  timestampLtzType,
+  timestampType,
+} from "../types/make.ts";
+import type { Field, SqlType } from "../types/type.ts";
 
 /** How many levels of nested objects and arrays are searched for the types of columns. */
 const depthMax = 10;
+const digitsMax = 38;
 
-/**
- * The columns that fit all of these JSON objects, in the order in which they first occur. Null if one of the texts is no JSON object, or if none has a field.
- */
-export function columnsOfObjects(texts: readonly string[]): { name: string; type: SqlType }[] | null {
-  let found: SqlType | null = null;
-  for (const text of texts) {
+/** JSON.parse rounds long numbers, so they are turned into strings that begin with this mark first. */
+const numberMark = "\uFDD0";
+const longNumber = /\d[\d.]{15}/;
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const plainLongNumber = /^-?(?=[\d.]{16})(0|[1-9]\d*)(\.\d+)?$/;
+const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d+))?(.*)$/;
+const [localMs, zonedMs] = [timestampType(3), timestampLtzType(3)];
+
+/** How far times have come out of order, in sequences that each have an order of their own, such as partitions. */
+export class Lateness {
+  msMax = 0;
+  readonly #latest = new Map<number, number>();
+
+  add(ms: number, sequence: number): void {
+    const latest = this.#latest.get(sequence) ?? ms;
+    this.msMax = Math.max(this.msMax, latest - ms);
+    this.#latest.set(sequence, Math.max(latest, ms));
+  }
+}
+
+type Kind = "boolean" | "number" | "localTime" | "zonedTime" | "text" | "array" | "object";
+
+/** What is known of the values in one place of the objects. */
+class Shape {
+  /** Null: all values were null. Values of different kinds are text. */
+  kind: Kind | null = null;
+  readonly fields = new Map<string, Shape>();
+  element: Shape | null = null;
+  readonly lateness = new Lateness();
+  /** For numbers: the most digits before the point. For numbers and times: the most digits after it. */
+  #wholeDigits = 1;
+  #scale = 0;
+  #fitsBigint = true;
+  #fitsDouble = true;
+  /** The number of digits after the point and the offset that all times have. False: they differ. */
+  #timeForm: string | false | null = null;
+
+  add(value: unknown, depth: number, sequence: number, fieldsMax: number): void {
+    if (value === null || depth > depthMax || this.kind === "text") return;
+    if (typeof value === "boolean") this.#note("boolean");
+    else if (typeof value === "number") this.#addNumber(value);
+    else if (typeof value === "string") this.#addString(value, sequence);
+    else if (Array.isArray(value)) {
+      this.#note("array");
+      this.element ??= new Shape();
+      for (const each of value) this.element.add(each, depth + 1, sequence, fieldsMax);
+    } else {
+      this.#note("object");
+      for (const [name, each] of Object.entries(value as object)) {
+        if (!this.fields.has(name) && this.fields.size < fieldsMax) this.fields.set(name, new Shape());
+        this.fields.get(name)?.add(each, depth + 1, sequence, fieldsMax);
+      }
+    }
+  }
+
+  #note(kind: Kind): void {
+    this.kind = this.kind === null || this.kind === kind ? kind : "text";
+  }
+
+  #addNumber(value: number): void {
+    this.#note("number");
+    const size = Math.abs(value);
+    while (this.#wholeDigits <= digitsMax && size >= 10 ** this.#wholeDigits) this.#wholeDigits++;
+    if (Number.isSafeInteger(value)) return;
+    this.#fitsBigint = false;
+    const [digits, exponent = "0"] = String(size).split("e");
+    this.#scale = Math.max(this.#scale, (digits!.split(".")[1]?.length ?? 0) - Number(exponent));
+  }
+
+  #addLongNumber(text: string): void {
+    const [whole = "", written = ""] = text.replace("-", "").split(".");
+    const fraction = written.replace(/0+$/, "");
+    const number = Number(text);
+    const digits = `${whole}${fraction}`.replace(/^0+/, "");
+    // A fraction that a program has printed from a DOUBLE has the digits of that DOUBLE, however many they are.
+    const isDouble =
+      fraction === ""
+        ? Number.isSafeInteger(number)
+        : [number.toExponential(), number.toExponential(Math.min(digits.length - 1, 100))].some(
+            (each) => each.replace(/e.*|\D/g, "") === digits,
+          );
+    if (isDouble) {
+      this.#addNumber(number);
+      return;
+    }
+    this.#note("number");
+    const integer = BigInt(text.split(".")[0]!);
+    this.#fitsDouble = false;
+    this.#fitsBigint &&= written === "" && BigInt.asIntN(64, integer) === integer;
+    this.#wholeDigits = Math.max(this.#wholeDigits, whole.length);
+    this.#scale = Math.max(this.#scale, fraction.length);
+  }
+
+  #addString(text: string, sequence: number): void {
+    if (text.startsWith(numberMark) && plainLongNumber.test(text.slice(1))) {
+      this.#addLongNumber(text.slice(1));
+      return;
+    }
+    const [, fraction = "", zone] = isoTime.exec(text) ?? [];
+    const ms = zone === undefined ? undefined : readTimestamp(text, zone === "" ? localMs : zonedMs, "ISO-8601");
+    this.#note(ms === undefined ? "text" : zone === "" ? "localTime" : "zonedTime");
+    if (ms === undefined) return;
+    const form = `${fraction.length}${zone}`;
+    this.#timeForm = this.#timeForm === null || this.#timeForm === form ? form : false;
+    this.#scale = Math.max(this.#scale, fraction.length);
+    this.lateness.add(ms as number, sequence);
+  }
+
+  /** Whether all times in these values have the same order as their texts. */
+  get sortsAsText(): boolean {
+    return this.#timeForm !== false && [...this.fields.values()].every((each) => each.sortsAsText);
+  }
+
+  /** The type that holds all values exactly. STRING if there is no other, or if the values do not show their type. */
+  type(hasTimes: boolean): SqlType {
+    switch (this.kind) {
+      case "boolean":
+        return booleanType;
+      case "number":
+        if (this.#fitsBigint) return bigintType;
+        if (this.#fitsDouble) return doubleType;
+        return this.#wholeDigits + this.#scale <= digitsMax ? decimalType(digitsMax, this.#scale) : stringType;
+      case "localTime":
+      case "zonedTime": {
+        const precision = Math.max(3, Math.ceil(this.#scale / 3) * 3);
+        return !hasTimes ? stringType : (this.kind === "localTime" ? timestampType : timestampLtzType)(precision);
+      }
+      case "array":
+        return arrayType(this.element!.type(hasTimes));
+      case "object":
+        return this.fields.size === 0
+          ? stringType
+          : rowType([...this.fields].map(([name, shape]) => ({ name, type: shape.type(hasTimes) })));
+      default:
+        return stringType;
+    }
+  }
+}
+
+/** A column that has ISO 8601 times, by itself or in its fields or elements. */
+export interface TimeColumn {
+  /** Its type with timestamps in place of these strings. */
+  readonly type: SqlType;
+  readonly sortsAsText: boolean;
+  readonly latenessMs: number;
+}
+
+/** Collects the fields of JSON objects, in the order in which they first occur. */
+export class ObjectColumns {
+  readonly #shape = new Shape();
+
+  /**
+   * Returns false if the text is no JSON object. `sequence` numbers the partition, or the part of it, that the text is
+   * from. An object that has `fieldsMax` fields gets no further ones.
+   */
+  add(text: string, sequence = 0, fieldsMax = Number.POSITIVE_INFINITY): boolean {
+    if (!/^\s*\{/.test(text)) return false;
+    const marked = (token: string): string => (plainLongNumber.test(token) ? `"${numberMark}${token}"` : token);
     let value: unknown;
     try {
-      value = JSON.parse(text);
+      value = JSON.parse(longNumber.test(text) ? text.replace(stringOrNumber, marked) : text);
     } catch {
-      return null;
+      return false;
     }
-    const type = typeOf(value, 0);
-    if (type?.kind !== "ROW") return null;
-    found = joined(found, type);
+    this.#shape.add(value, 0, sequence, fieldsMax);
+    return true;
   }
-  if (found?.kind !== "ROW" || found.fields.length === 0) return null;
-  return found.fields.map(({ name, type }) => ({ name, type: settled(type) }));
-}
 
-/** The type of a JSON value. Null if the value does not tell its type: it is null, or nested too deeply. */
-function typeOf(value: unknown, depth: number): SqlType | null {
-  if (value === null || depth > depthMax) return null;
-  if (typeof value === "boolean") return booleanType;
-  if (typeof value === "number") return Number.isSafeInteger(value) ? bigintType : doubleType;
-  if (Array.isArray(value))
-    return arrayType(
-      value.reduce<SqlType | null>((type, each) => joined(type, typeOf(each, depth + 1)), null) ?? unknown,
-    );
-  if (typeof value !== "object") return stringType;
-  return rowType(Object.entries(value).map(([name, each]) => ({ name, type: typeOf(each, depth + 1) ?? unknown })));
-}
-
-/** The type of a field or an element while no record has shown it, for example because the value was always null. */
-const unknown: SqlType = { kind: "NULL", nullable: true };
-
-/** The type that can hold the values of both types: DOUBLE for BIGINT and DOUBLE, and text for types that have nothing in common. */
-function joined(a: SqlType | null, b: SqlType | null): SqlType | null {
-  if (a === null || a.kind === "NULL") return b ?? a;
-  if (b === null || b.kind === "NULL" || (a.kind === b.kind && !("fields" in a) && !("element" in a))) return a;
-  if (a.kind === "ARRAY" && b.kind === "ARRAY") return arrayType(joined(a.element, b.element) ?? unknown);
-  if (a.kind === "ROW" && b.kind === "ROW") {
-    const names = [...new Set([...a.fields, ...b.fields].map(({ name }) => name))];
-    const typeIn = (type: typeof a, name: string) => type.fields.find((field) => field.name === name)?.type ?? null;
-    return rowType(names.map((name) => ({ name, type: joined(typeIn(a, name), typeIn(b, name)) ?? unknown })));
+  /** The columns that fit all objects. Times are strings in them. */
+  get columns(): Field[] {
+    return [...this.#shape.fields].map(([name, shape]) => ({ name, type: shape.type(false) }));
   }
-  const areNumbers = [a, b].every(({ kind }) => kind === "BIGINT" || kind === "DOUBLE");
-  return areNumbers ? doubleType : stringType;
+
+  get times(): Map<string, TimeColumn> {
+    const found = new Map<string, TimeColumn>();
+    for (const [name, shape] of this.#shape.fields) {
+      const type = shape.type(true);
+      if (!isSameType(type, shape.type(false)))
+        found.set(name, { type, sortsAsText: shape.sortsAsText, latenessMs: shape.lateness.msMax });
+    }
+    return found;
+  }
 }
 
-/** If the records do not show the type of a value, for example because it is always null, it becomes STRING. */
-function settled(type: SqlType): SqlType {
-  if (type.kind === "NULL") return stringType;
-  if (type.kind === "ARRAY") return arrayType(settled(type.element));
-  if (type.kind !== "ROW") return type;
-  return type.fields.length === 0
-    ? stringType
-    : rowType(type.fields.map((field) => ({ name: field.name, type: settled(field.type) })));
+/** The columns that fit all of these JSON objects. Null if one of the texts is no JSON object, or if none has a field. */
+export function columnsOfObjects(texts: readonly string[]): Field[] | null {
+  const objects = new ObjectColumns();
+  const columns = texts.every((text) => objects.add(text)) ? objects.columns : [];
+  return columns.length === 0 ? null : columns;
 }

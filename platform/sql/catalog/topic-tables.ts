@@ -1,15 +1,34 @@
-// Makes tables of a cluster's topics, without CREATE TABLE. The columns are those of the records' schema, if it is in a Schema Registry, or else the fields
-// that the newest records have, if these are JSON objects. Otherwise the table has one column with the record's value as text.
-import { Admin, adminOptionsFromProperties, Consumer, consumerOptionsFromProperties } from "@blumfeld/client";
+// Makes tables of a cluster's topics, without CREATE TABLE. The columns are those of the records' schema, if it is in a
+// Schema Registry, or else the fields of the records, if most of them are JSON objects. Otherwise the table has one
+// column with the record's value as text.
+import { isUtf8 } from "node:buffer";
+import {
+  Admin,
+  adminOptionsFromProperties,
+  Consumer,
+  consumerOptionsFromProperties,
+  type Message,
+} from "@blumfeld/client";
 import type { RegistryConnection } from "@blumfeld/registry/client";
-import { type Field, stringType } from "../types/index.ts";
-import { columnsOfObjects } from "./columns-of-objects.ts";
+import type { ConnectorHost } from "../connectors/connector.ts";
+import { ClusterWatch } from "../connectors/kafka/cluster-watch.ts";
+import {
+  bigintType,
+  bytesType,
+  type Field,
+  intType,
+  mapType,
+  type SqlType,
+  stringType,
+  timestampLtzType,
+} from "../types/index.ts";
+import { Lateness, ObjectColumns, type TimeColumn } from "./columns-of-objects.ts";
 import { RegisteredSchemas } from "./registered-schemas.ts";
 import type { CatalogTable } from "./table.ts";
+import { TopicSample } from "./topic-sample.ts";
 
-/** To find the columns of a topic, up to `sampledRecordCount` of the newest records of each partition are read, for at most `sampleMsMax` milliseconds. */
-const sampledRecordCount = 50;
-const sampleMsMax = 5_000;
+/** Older records add no field to an object that has this many. Its keys are probably data, such as ids. */
+const olderFieldsMax = 1000;
 
 /** The columns that a topic's records have, and the options of the format that reads them. */
 export interface TopicFormat {
@@ -29,25 +48,41 @@ export interface TablesOfTopic {
   readonly records: CatalogTable;
   /** The table whose changes the records are. Null if they are not changes. */
   readonly rows: CatalogTable | null;
+  /** Like `records`, with only the columns that the newest records show. */
+  readonly newest: CatalogTable;
+  /** The columns of `records` that have times as strings. */
+  readonly times: ReadonlyMap<string, TimeColumn>;
+  /** The types of the records' metadata, by its keys. */
+  readonly metadata: ReadonlyMap<string, SqlType>;
+  /** How far the records' timestamps are out of order within a partition. */
+  readonly latenessMs: number;
 }
 
 export class TopicTables {
   readonly #properties: Readonly<Record<string, string>>;
   readonly #schemas: RegisteredSchemas;
+  readonly #watch: ClusterWatch;
 
   /**
    * `properties`: the settings of Kafka's clients, such as `bootstrap.servers`. `registry`: the Schema Registry with the schemas of the records; null if the
    * user has named none.
    */
-  constructor(properties: Readonly<Record<string, string>>, registry: RegistryConnection | null) {
+  constructor(
+    properties: Readonly<Record<string, string>>,
+    registry: RegistryConnection | null,
+    host: Pick<ConnectorHost, "timers" | "warn">,
+  ) {
     this.#properties = properties;
     this.#schemas = new RegisteredSchemas(registry);
+    this.#watch = new ClusterWatch(new Map(Object.entries(properties)), host);
   }
 
   /** The names of all topics but Kafka's internal ones, which begin with `__`. */
   async names(): Promise<readonly string[]> {
     await using admin = new Admin(adminOptionsFromProperties(this.#properties).options);
-    return (await admin.listTopics()).map(({ name }) => name).filter((name) => !name.startsWith("__"));
+    return (await this.#watch.during(admin.listTopics()))
+      .map(({ name }) => name)
+      .filter((name) => !name.startsWith("__"));
   }
 
   /** Makes the tables for a topic. Null if there is no such topic. */
@@ -55,10 +90,29 @@ export class TopicTables {
     if (!(await this.names()).includes(topic)) return null;
     const { options } = consumerOptionsFromProperties(this.#properties);
     await using consumer = new Consumer({ ...options, autoCommit: false });
-    const { keys, values } = await sampled(consumer, topic, this.#schemas);
-    const format = (await this.#schemas.formatOf(topic, values, keys)) ?? plainFormat(values);
+    const sample = await TopicSample.open(consumer, topic);
+    const records = (await sample.newest()).filter(({ value }) => value !== null);
+    const [keys, values]: [Buffer[], Buffer[]] = [[], []];
+    const lateness = new Lateness();
+    for (const { headers, key, partition, timestamp, value } of records) {
+      values.push(await this.#schemas.framed(Buffer.from(value as Uint8Array), headers, topic, "value"));
+      if (key !== null) keys.push(await this.#schemas.framed(Buffer.from(key as Uint8Array), headers, topic, "key"));
+      lateness.add(timestamp, -1 - partition);
+    }
+    const registered = await this.#schemas.formatOf(topic, values, keys);
+    const { format, newest, times } =
+      registered === null
+        ? await plainFormats(sample, values, lateness)
+        : { format: registered, newest: registered, times: new Map<string, TimeColumn>() };
     const { rows } = format;
-    return { records: this.#table(topic, format, []), rows: rows ? this.#table(topic, rows, rows.key) : null };
+    return {
+      records: this.#table(topic, format, []),
+      rows: rows ? this.#table(topic, rows, rows.key) : null,
+      newest: this.#table(topic, newest, []),
+      times,
+      metadata: metadataOf(records),
+      latenessMs: lateness.msMax,
+    };
   }
 
   #table(topic: string, format: TopicFormat, key: readonly string[]): CatalogTable {
@@ -85,9 +139,10 @@ export class TopicTables {
   }
 }
 
-function plainFormat(values: readonly Buffer[]): TopicFormat {
-  const columns = columnsOfObjects(values.map((value) => value.toString("utf8")));
-  if (columns === null) return { columns: [{ name: "value", type: stringType }], options: [["format", "raw"]] };
+const rawFormat: TopicFormat = { columns: [{ name: "value", type: stringType }], options: [["format", "raw"]] };
+
+function jsonFormat({ columns }: ObjectColumns): TopicFormat {
+  if (columns.length === 0) return rawFormat;
   return {
     columns,
     options: [
@@ -97,36 +152,35 @@ function plainFormat(values: readonly Buffer[]): TopicFormat {
   };
 }
 
-/** The values of a topic's newest records, and the keys of those that have both. */
-async function sampled(
-  consumer: Consumer,
-  topic: string,
-  schemas: RegisteredSchemas,
-): Promise<{ keys: Buffer[]; values: Buffer[] }> {
-  const keys: Buffer[] = [];
-  const values: Buffer[] = [];
-  const partitions = (await consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition }));
-  const [firsts, ends] = await Promise.all([consumer.beginningOffsets(partitions), consumer.endOffsets(partitions)]);
-  const read = ends.filter(({ offset }, i) => offset > firsts[i]!.offset);
-  if (read.length === 0) return { keys, values };
-  const first = (partition: number) => firsts.find((each) => each.partition === partition)!.offset;
-  consumer.assign(
-    read.map(({ offset, partition }) => ({
-      topic,
-      partition,
-      startAt: { offset: Math.max(first(partition), offset - sampledRecordCount) },
-    })),
-  );
-  const signal = AbortSignal.timeout(sampleMsMax);
-  for await (const batch of consumer.batches({
-    signal,
-    until: read.map(({ offset, partition }) => ({ topic, partition, offset })),
-  })) {
-    for (const { headers, key, value } of batch) {
-      if (value === null) continue;
-      values.push(await schemas.framed(Buffer.from(value as Uint8Array), headers, topic, "value"));
-      if (key !== null) keys.push(await schemas.framed(Buffer.from(key as Uint8Array), headers, topic, "key"));
-    }
-  }
-  return { keys, values };
+/** Finds the columns of records that have no registered schema. Also adds the records' timestamps to `lateness`. */
+async function plainFormats(sample: TopicSample, values: readonly Buffer[], lateness: Lateness) {
+  const objects = new ObjectColumns();
+  // The newest records come first, so their fields do too. Each is a sequence of its own, because it is read again.
+  const others = values.filter((value, at) => !objects.add(value.toString(), -1 - at));
+  const newest = others.length === 0 ? jsonFormat(objects) : rawFormat;
+  let majority = 0;
+  const recordBytes = values.reduce((sum, { length }) => sum + length, 0) / Math.max(1, values.length);
+  await sample.throughout(recordBytes, ({ partition, timestamp, value }) => {
+    if (value === null) return;
+    lateness.add(timestamp, partition);
+    majority += objects.add((value as Buffer).toString(), partition, olderFieldsMax) ? 1 : -1;
+  });
+  const format = majority >= 0 || newest !== rawFormat ? jsonFormat(objects) : rawFormat;
+  return { format, newest, times: format === rawFormat ? new Map<string, TimeColumn>() : objects.times };
+}
+
+/** Keys and the values of headers are strings if those of all these records are text, and otherwise bytes. */
+function metadataOf(records: readonly Message[]): Map<string, SqlType> {
+  const typeOf = (all: readonly unknown[]): SqlType =>
+    (all as (Buffer | null)[]).every((each) => each === null || (isUtf8(each) && !each.includes(0)))
+      ? stringType
+      : bytesType;
+  const headerValues = records.flatMap(({ headers }) => headers.map(({ value }) => value));
+  return new Map([
+    ["key", typeOf(records.map(({ key }) => key))],
+    ["timestamp", timestampLtzType(3)],
+    ["partition", intType],
+    ["offset", bigintType],
+    ["headers", mapType(stringType, typeOf(headerValues))],
+  ]);
 }

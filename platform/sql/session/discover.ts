@@ -1,7 +1,10 @@
 // Before a statement runs, looks for the tables that it names but nobody has created: if the session's cluster has a topic of this name, the topic becomes a
 // table.
+
+import { ColumnUses } from "../catalog/column-uses.ts";
 import type { CatalogTable } from "../catalog/table.ts";
-import type { TopicTables } from "../catalog/topic-tables.ts";
+import { readForm, shownForm, type TopicForm, writtenForm } from "../catalog/topic-forms.ts";
+import type { TablesOfTopic, TopicTables } from "../catalog/topic-tables.ts";
 import type { Statement } from "../syntax/statements.ts";
 import type { QueryNode } from "../syntax/tree.ts";
 import type { Session } from "./session.ts";
@@ -10,39 +13,81 @@ import type { Session } from "./session.ts";
 const recordsSuffix = "$records";
 
 export async function discoverTopics(topics: TopicTables, statement: Statement, session: Session): Promise<void> {
-  const { catalogs, settings } = session.state;
+  const { catalogs } = session.state;
   if (statement.kind === "show" && statement.objects === "tables" && statement.from === null) {
     catalogs.topics.names = await topics.names();
     return;
   }
-  // In batch mode a query must end, so it reads only the records that are there when it starts.
-  const isBatch = settings.get("execution.runtime-mode")?.toLowerCase() === "batch";
-  const bounded = (table: CatalogTable): CatalogTable =>
-    isBatch ? { ...table, options: new Map([...table.options, ["scan.bounded.mode", "latest-offset"]]) } : table;
   for (const name of tableNames(statement)) {
     if (catalogs.find([name]) !== null && !catalogs.topics.tables.has(name)) continue;
     const wantsRecords = name.endsWith(recordsSuffix);
     const found = await topics.tables(wantsRecords ? name.slice(0, -recordsSuffix.length) : name);
-    if (found === null) continue;
-    const records = bounded(found.records);
-    catalogs.topics.tables.set(name, records);
-    if (found.rows === null || wantsRecords) catalogs.topics.ofChanges.delete(name);
-    else catalogs.topics.ofChanges.set(name, { records, rows: bounded(found.rows) });
+    if (found !== null) catalogs.topics.found.set(name, wantsRecords ? { ...found, rows: null } : found);
   }
-  chooseTables(statement, session);
+  if (catalogs.topics.found.size > 0) chooseTables(statement, session);
+}
+
+/** Makes the table with a row for each record of a topic. */
+type Choice = (topic: TablesOfTopic, name: string) => CatalogTable;
+
+/** The forms that need nothing but the records' values, and the others. Each list has the preferred form first. */
+const plainForms: readonly TopicForm[] = [{ times: "onlyUsed" }, { times: "none" }, { times: "none", isNewest: true }];
+const richForms: readonly TopicForm[] = [false, true].flatMap((hasEventTime) =>
+  (["used", "all"] as const).map((times) => ({ times, hasMetadata: true, hasEventTime })),
+);
+
+function choicesFor(statement: Statement, { state }: Session): readonly (readonly Choice[])[] {
+  if (statement.kind === "showCreate") return [[(topic) => shownForm(topic, false)]];
+  if (statement.kind === "describe" || statement.kind === "showColumns") return [[(topic) => shownForm(topic, true)]];
+  const uses = new ColumnUses();
+  const read = new Set<string>();
+  const parts = new Set<Statement | QueryNode>([statement, ...(state.statementSet ?? [])]);
+  for (const part of parts) {
+    uses.add(part);
+    for (const path of namedTables(part, false)) {
+      read.add(path.at(-1)!);
+      const table = state.catalogs.find(path)?.table;
+      if (table?.kind === "view") parts.add(table.query);
+    }
+  }
+  const hasIdleTimeout = state.settings.has("table.exec.source.idle-timeout");
+  const choice =
+    (form: TopicForm, isNarrow: boolean): Choice =>
+    (topic, name) =>
+      isNarrow && !read.has(name) ? writtenForm(topic) : readForm(topic, form, uses, hasIdleTimeout);
+  return [plainForms, richForms].map((forms) =>
+    [true, false].flatMap((isNarrow) => forms.map((form) => choice(form, isNarrow))),
+  );
 }
 
 /**
- * A topic with changes stands for the rows of their table. It stands for its records in a statement that is valid only
- * then, such as one that names `after` and `op`, or one that writes into the topic.
+ * Gives the topics the first form with which the statement is valid. A topic with changes stands for the rows of their
+ * table. It stands for its records in a statement that is valid only then, such as one that names `after` and `op`, or
+ * one that writes into the topic.
  */
 function chooseTables(statement: Statement, session: Session): void {
-  const { ofChanges, tables } = session.state.catalogs.topics;
-  if (ofChanges.size === 0) return;
-  for (const choice of ["rows", "records", "rows"] as const) {
-    for (const [name, both] of ofChanges) tables.set(name, both[choice]);
-    if (session.canPlan(statement)) return;
-  }
+  const { catalogs, settings } = session.state;
+  const { found, tables } = catalogs.topics;
+  // In batch mode a query must end, so it reads only the records that are there when it starts.
+  const isBatch = settings.get("execution.runtime-mode")?.toLowerCase() === "batch";
+  const bounded = (table: CatalogTable): CatalogTable =>
+    isBatch ? { ...table, options: new Map([...table.options, ["scan.bounded.mode", "latest-offset"]]) } : table;
+  /** Returns a text that is the same for the same tables. */
+  const apply = (choice: Choice, wantsRows: boolean): string => {
+    for (const [name, topic] of found) tables.set(name, bounded((wantsRows && topic.rows) || choice(topic, name)));
+    return JSON.stringify([...tables.values()].map(({ columns, watermark }) => [columns, watermark?.column]));
+  };
+  const groups = choicesFor(statement, session);
+  const tried = new Set<string>();
+  for (const choices of groups)
+    for (const wantsRows of [true, false])
+      for (const choice of choices) {
+        const isNew = tried.size < tried.add(apply(choice, wantsRows)).size;
+        if (isNew && session.canPlan(statement)) return;
+      }
+  // The statement fails. With the last form but one, it has all that it names, and no time that it takes for a string.
+  const choices = groups.at(-1)!;
+  apply(choices.at(-2) ?? choices[0]!, true);
 }
 
 /** The names in a statement that may be tables of the current database: those without a catalog and a database. */
@@ -50,7 +95,7 @@ const tableNames = (statement: Statement): Set<string> =>
   new Set(namedTables(statement).flatMap((path) => (path.length === 1 ? path : [])));
 
 /** The names in a statement that may be tables: those in FROM, the target of INSERT, and what DESCRIBE, SHOW COLUMNS or SHOW CREATE TABLE is about. */
-export function namedTables(statement: Statement): readonly (readonly string[])[] {
+export function namedTables(statement: Statement | QueryNode, hasTargets = true): readonly (readonly string[])[] {
   const names: (readonly string[])[] = [];
   const add = (path: unknown) => {
     if (Array.isArray(path)) names.push(path as string[]);
@@ -62,7 +107,7 @@ export function namedTables(statement: Statement): readonly (readonly string[])[
       const path = part.path as readonly string[];
       if (path.length > 1 || !hidden.has(path[0]!)) add(path);
     }
-    if ("target" in part) add((part.target as { path?: unknown }).path);
+    if (hasTargets && "target" in part) add((part.target as { path?: unknown }).path);
     const inner = new Set(hidden);
     if ("body" in part && "with" in part) {
       for (const { name, query } of (part as QueryNode).with) {
@@ -73,6 +118,7 @@ export function namedTables(statement: Statement): readonly (readonly string[])[
     for (const [name, child] of Object.entries(part)) if (name !== "with") visit(child, inner);
   };
   visit(statement, new Set());
+  if (!("kind" in statement)) return names;
   if (statement.kind === "showColumns") add(statement.table.path);
   if ((statement.kind === "describe" || statement.kind === "showCreate") && statement.object === "table")
     add(statement.name.path);

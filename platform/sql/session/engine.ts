@@ -116,8 +116,12 @@ export class SqlEngine {
       now: () => clock.wallMs(),
       random: () => random.uint32() / 2 ** 32,
     });
-    const { registry } = this.#options;
-    const topics = cluster === undefined ? null : new TopicTables(cluster, registry ?? null);
+    const { logger, onWarning, registry, timers } = this.#options;
+    const warn = (message: string): void => {
+      logger.warn({}, message);
+      onWarning?.(message);
+    };
+    const topics = cluster === undefined ? null : new TopicTables(cluster, registry ?? null, { timers, warn });
     const discover =
       topics === null
         ? {}

@@ -62,12 +62,22 @@ export function readTimestamp(text: string, type: SqlType, style: TimestampStyle
   const precision = "precision" in type ? type.precision : 3;
   const isLocal = type.kind === "TIMESTAMP_LTZ";
   const end = isLocal ? text.length - 1 : text.length;
-  if (isLocal && text.charCodeAt(end) !== 0x5a) return undefined;
+  if (isLocal && text.charCodeAt(end) !== 0x5a) return style === "SQL" ? undefined : readWithOffset(text, precision);
   if (text.charCodeAt(10) !== (style === "SQL" ? 0x20 : 0x54)) return undefined;
   const days = daysIn(text);
   const time = timeIn(text, 11, end);
   if (time === undefined || Number.isNaN(days)) return undefined;
   return timestampOf(days * dayMs + time.ms, time.nanos, precision);
+}
+
+/** Reads an ISO 8601 timestamp that ends with an offset from UTC, such as `+02:00`, `+0200` or `-05`. */
+function readWithOffset(text: string, precision: number): Value | undefined {
+  const found = /([+-])([01]\d)(?::?([0-5]\d))?$/.exec(text);
+  const time = found === null || text[10] !== "T" ? undefined : timeIn(text, 11, found.index);
+  const days = daysIn(text);
+  if (time === undefined || Number.isNaN(days)) return undefined;
+  const offsetMs = (Number(found![2]) * 60 + Number(found![3] ?? 0)) * (found![1] === "-" ? -60_000 : 60_000);
+  return timestampOf(days * dayMs + time.ms - offsetMs, time.nanos, precision);
 }
 
 const padded = (number: number, length = 2): string => String(number).padStart(length, "0");

@@ -1,4 +1,5 @@
 // Resolves the FROM clause: tables, views, subqueries, functions, and their joins.
+import { type CatalogTable, hidesMetadataOption } from "../../catalog/table.ts";
 import { type Place, SqlError } from "../../errors.ts";
 import type { QueryNode, TableNode } from "../../syntax/tree.ts";
 import type { LogicalNode } from "../logical/node.ts";
@@ -49,7 +50,8 @@ function resolveNamed(path: readonly string[], at: Place, environment: Environme
   const { context } = environment;
   const found = context.tables.find(path);
   if (found === null) throw new SqlError("validate", `there is no table or view ${path.join(".")}`, at);
-  if (found.table.kind === "table") return visibleAs(readTable(found.path, found.table, context, at), found.path);
+  if (found.table.kind === "table")
+    return withHidden(visibleAs(readTable(found.path, found.table, context, at), found.path), found.table);
   const node = resolveOnce(found.table.query, {
     ...environment,
     withQueries: new Map(),
@@ -66,6 +68,11 @@ function resolveNamed(path: readonly string[], at: Place, environment: Environme
     ),
     found.path,
   );
+}
+
+function withHidden(from: From, { columns, options }: CatalogTable): From {
+  if (options.get(hidesMetadataOption)?.toLowerCase() !== "true") return from;
+  return { ...from, visible: from.visible.map((each, at) => ({ ...each, isHidden: "metadata" in columns[at]! })) };
 }
 
 function resolveOnce(query: QueryNode, environment: Environment): LogicalNode {

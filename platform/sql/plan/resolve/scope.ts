@@ -17,6 +17,8 @@ export interface VisibleColumn {
    * it only with the name of its table, as in `t.a`.
    */
   readonly isShared: boolean;
+  /** Whether `*` leaves this column out, although a query can name it. Default: false. */
+  readonly isHidden?: boolean;
 }
 
 /** The columns of a FROM clause, and those of the queries around it. */
@@ -52,10 +54,10 @@ export class Columns {
 
   /** The columns that `t.*` or `*` stands for. */
   all(path: readonly string[], at: Place): readonly VisibleColumn[] {
-    if (path.length === 0) return this.visible.filter(({ isShared }) => !isShared);
+    if (path.length === 0) return this.visible.filter(({ isHidden, isShared }) => !isShared && !isHidden);
     const found = this.visible.filter(({ table }) => table !== null && endsWith(table, path));
     if (found.length === 0) throw new SqlError("validate", `no table is named ${path.join(".")} here`, at);
-    return found;
+    return found.filter(({ isHidden }) => !isHidden);
   }
 
   #find(path: readonly string[], at: Place): TypedExpression | null {

@@ -1,0 +1,62 @@
+// Finds out from the syntax of a statement which columns it names, and which of them it uses as times.
+import type { ExpressionNode, SortNode } from "../syntax/tree.ts";
+
+const timeFunctions = new Set([
+  ...["DATE_FORMAT", "EXTRACT", "FLOOR", "CEIL", "CEILING", "TIMESTAMPADD", "TIMESTAMPDIFF", "TYPEOF", "+", "-"],
+  ...["YEAR", "QUARTER", "MONTH", "WEEK", "DAYOFYEAR", "DAYOFMONTH", "DAYOFWEEK", "HOUR", "MINUTE", "SECOND"],
+]);
+const windowFunctions = /^(TUMBLE|HOP|SESSION)(_|$)/;
+const comparisons = /^([<>]=?|=|<>|(NOT )?BETWEEN.*)$/;
+/** Functions that mean the same for a string and a time. */
+const neutralFunctions = /^(COUNT|IS (NOT )?NULL|FIRST_VALUE|LAST_VALUE|LAG|LEAD)$/;
+
+/** Each set has all parts of the names: `a`, `b` and `c` for `a.b.c`. */
+export class ColumnUses {
+  readonly named = new Set<string>();
+  /** In a function of times, a CAST to a time, or a comparison with something that is not a string. */
+  readonly asTime = new Set<string>();
+  /** In any other function or CAST, or in a comparison with a string. */
+  readonly asText = new Set<string>();
+  /** In ORDER BY, MIN, MAX, or a comparison with another column. */
+  readonly ordered = new Set<string>();
+  /** As the time of a window. */
+  readonly windowed = new Set<string>();
+
+  /** `part`: a statement, or any part of one. */
+  add(part: unknown): void {
+    if (typeof part !== "object" || part === null || part instanceof Uint8Array) return;
+    if ("isDescending" in part) note(this.ordered, (part as SortNode).value);
+    if ("kind" in part) this.#addNode(part as ExpressionNode);
+    for (const child of Object.values(part)) this.add(child);
+  }
+
+  #addNode(node: ExpressionNode): void {
+    if (node.kind === "name") note(this.named, node);
+    else if (node.kind === "cast") note(/^(DATE|TIME)/.test(node.type.kind) ? this.asTime : this.asText, node.value);
+    else if (node.kind === "descriptor")
+      for (const name of node.columns.flat()) for (const set of [this.named, this.asTime, this.windowed]) set.add(name);
+    else if (node.kind === "call")
+      for (const set of this.#setsFor(node.path.at(-1)!.toUpperCase(), node.args))
+        for (const arg of node.args) note(set, arg);
+  }
+
+  #setsFor(name: string, args: readonly ExpressionNode[]): readonly Set<string>[] {
+    if (windowFunctions.test(name)) return [this.asTime, this.windowed];
+    if (timeFunctions.has(name)) return [this.asTime];
+    if (name === "MIN" || name === "MAX") return [this.ordered];
+    if (neutralFunctions.test(name)) return [];
+    if (!comparisons.test(name) || args.some(({ kind }) => kind === "string")) return [this.asText];
+    if (args.every(({ kind }) => kind === "name")) return name === "=" || name === "<>" ? [] : [this.ordered];
+    return args.some(isTime) ? [this.asTime] : [];
+  }
+}
+
+function isTime(node: ExpressionNode): boolean {
+  if (node.kind === "cast") return /^(DATE|TIME)/.test(node.type.kind);
+  if (node.kind !== "call") return node.kind === "dateTime";
+  return /^([+-]|NOW|(CURRENT_|LOCAL|TO_)(DATE|TIMESTAMP).*|TIMESTAMPADD|FLOOR|CEIL)$/i.test(node.path.at(-1)!);
+}
+
+function note(set: Set<string>, node: ExpressionNode): void {
+  if (node.kind === "name") for (const part of node.path) set.add(part);
+}

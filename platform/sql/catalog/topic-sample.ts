@@ -1,0 +1,78 @@
+// Reads the records from which the columns of a topic without CREATE TABLE are found.
+import type { Consumer, Message } from "@blumfeld/client";
+
+/** How many of the newest records of each partition are read first. */
+const newestCount = 50;
+/** A topic within both bounds is read whole. Of a larger one, this much is read, in evenly spaced slices. */
+const recordsMax = 250_000;
+const bytesMax = 64 * 2 ** 20;
+const sliceCount = 8;
+/** How long the newest records, and then all others, are waited for. */
+const [newestMsMax, olderMsMax] = [5_000, 20_000];
+
+/** The records of a partition from the offset `from` to before the offset `until`. */
+interface Range {
+  readonly partition: number;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Chooses at most about `count` records of the ranges. The ranges in each list of the result can be read together. */
+export function slicesOf(ranges: readonly Range[], count: number): Range[][] {
+  const share = count / ranges.reduce((sum, { from, until }) => sum + until - from, 0);
+  if (share >= 1) return [[...ranges]];
+  return Array.from({ length: sliceCount }, (_, slice) =>
+    ranges.map(({ from, partition, until }) => {
+      const length = Math.ceil(((until - from) * share) / sliceCount);
+      const start = from + Math.floor(((until - from - length) * slice) / (sliceCount - 1));
+      return { partition, from: start, until: start + length };
+    }),
+  );
+}
+
+export class TopicSample {
+  readonly #consumer: Consumer;
+  readonly #topic: string;
+  readonly #ranges: readonly Range[];
+
+  private constructor(consumer: Consumer, topic: string, ranges: readonly Range[]) {
+    this.#consumer = consumer;
+    this.#topic = topic;
+    this.#ranges = ranges;
+  }
+
+  static async open(consumer: Consumer, topic: string): Promise<TopicSample> {
+    const partitions = (await consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition }));
+    const [firsts, ends] = await Promise.all([consumer.beginningOffsets(partitions), consumer.endOffsets(partitions)]);
+    const first = new Map(firsts.map(({ offset, partition }) => [partition, offset]));
+    const ranges = ends.map(({ offset, partition }) => ({ partition, from: first.get(partition)!, until: offset }));
+    return new TopicSample(
+      consumer,
+      topic,
+      ranges.filter(({ from, until }) => until > from),
+    );
+  }
+
+  async newest(): Promise<Message[]> {
+    const found: Message[] = [];
+    const ranges = this.#ranges.map((range) => ({ ...range, from: Math.max(range.from, range.until - newestCount) }));
+    await this.#read(ranges, AbortSignal.timeout(newestMsMax), (message) => found.push(message));
+    return found;
+  }
+
+  /** Reads records from all over the topic, each partition in its order. `recordBytes`: the expected size of one. */
+  async throughout(recordBytes: number, take: (message: Message) => void): Promise<void> {
+    const signal = AbortSignal.timeout(olderMsMax);
+    for (const ranges of slicesOf(this.#ranges, Math.min(recordsMax, bytesMax / Math.max(1, recordBytes))))
+      await this.#read(ranges, signal, take);
+  }
+
+  async #read(ranges: readonly Range[], signal: AbortSignal, take: (message: Message) => void): Promise<void> {
+    if (ranges.length === 0 || signal.aborted) return;
+    const topic = this.#topic;
+    this.#consumer.assign([]);
+    this.#consumer.assign(ranges.map(({ from, partition }) => ({ topic, partition, startAt: { offset: from } })));
+    const until = ranges.map(({ partition, until: offset }) => ({ topic, partition, offset }));
+    for await (const batch of this.#consumer.batches({ signal, until })) for (const message of batch) take(message);
+  }
+}

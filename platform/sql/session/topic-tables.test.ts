@@ -1,0 +1,226 @@
+// Tests topics that are read and written without CREATE TABLE, and the options of Kafka tables, with a real broker.
+import { createServer } from "node:net";
+import { Admin, Producer, type ProducerRecord } from "@blumfeld/client";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { startSubject } from "../../../testing/suites/client/subject.ts";
+import { finalRows } from "../../../testing/support/sql-change-topics.ts";
+import { slicesOf } from "../catalog/topic-sample.ts";
+import { type Execution, SqlEngine } from "./index.ts";
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+let broker: Awaited<ReturnType<typeof startSubject>>;
+let engine: SqlEngine;
+let producer: Producer;
+let admin: Admin;
+const warnings: string[] = [];
+
+beforeAll(async () => {
+  broker = await startSubject({});
+  const cluster = { "bootstrap.servers": broker.bootstrap };
+  engine = new SqlEngine({ cluster, onWarning: (message) => warnings.push(message) });
+  producer = new Producer({ bootstrapServers: broker.bootstrap });
+  admin = new Admin({ bootstrapServers: broker.bootstrap });
+});
+
+afterAll(async () => {
+  await Promise.all([engine.close(), producer.close(), admin.close()]);
+  await broker.close();
+});
+
+async function fill(topic: string, records: readonly (string | Omit<ProducerRecord, "topic">)[], partitions = 1) {
+  await admin.createTopics([{ name: topic, partitions }]);
+  await producer.send(
+    records.map((each) => ({ topic, partition: 0, ...(typeof each === "string" ? { value: each } : each) })),
+  );
+}
+
+/** Runs statements in a new session, and returns the execution of the last one. */
+async function start(settings: Readonly<Record<string, string>>, ...statements: readonly string[]) {
+  const common = { "table.local-time-zone": "UTC", "restart-strategy.type": "none" };
+  const runner = engine.openRunner(new Map(Object.entries({ ...common, ...settings })));
+  for (const statement of statements.slice(0, -1)) await runner.execute(statement);
+  return runner.execute(statements.at(-1)!);
+}
+
+const batch = async (...statements: readonly string[]): Promise<string[]> =>
+  finalRows(await start({ "execution.runtime-mode": "batch", "table.dml-sync": "true" }, ...statements));
+
+const described = async (topic: string): Promise<string[]> =>
+  (await batch(`DESCRIBE ${topic}`)).map((line) => line.split(" | ").slice(0, 2).join(" "));
+
+async function firstRows(execution: Execution, count: number): Promise<unknown[]> {
+  const rows: unknown[] = [];
+  while (rows.length < count) rows.push(...(await execution.take(100, 1000))!.map(({ row }) => row));
+  return rows;
+}
+
+const kafka = (connector = "kafka"): string =>
+  `'connector' = '${connector}', 'properties.bootstrap.servers' = '${broker.bootstrap}'`;
+
+const valuesOf = (topic: string): Promise<string[]> =>
+  batch(
+    `CREATE TABLE v (v STRING) WITH (${kafka()}, 'topic' = '${topic}', 'format' = 'raw',
+      'scan.startup.mode' = 'earliest-offset', 'scan.bounded.mode' = 'latest-offset')`,
+    "SELECT v FROM v",
+  );
+
+describe("the columns of a topic", () => {
+  test("keep all digits of numbers", async () => {
+    await fill("digits", [
+      '{"id":1234567890123456789,"u":18446744073709551615,"m":0.5,"f":0.10000000000000001,"p":90071992547409.93,"s":"12345678901234567890"}',
+      '{"id":-1234567890123456790,"u":1,"m":9007199254740993,"f":1e300,"p":1,"w":1234567890123456789012345678901234567890}',
+    ]);
+    expect(await batch("SELECT * FROM digits")).toEqual([
+      "-1234567890123456790 | 1 | 9007199254740993.0 | 1.0E300 | 1.00 | NULL | 1234567890123456789012345678901234567890",
+      "1234567890123456789 | 18446744073709551615 | 0.5 | 0.1 | 90071992547409.93 | 12345678901234567890 | NULL",
+    ]);
+  });
+
+  test("come from older records too, which change nothing for INSERT", async () => {
+    await fill("sales", ['{"coupon":"x","total":12.5}', ...Array<string>(60).fill('{"total":10}')]);
+    expect(await batch("SELECT SUM(total), MAX(coupon) FROM sales")).toEqual(["612.5 | x"]);
+    await batch("INSERT INTO sales VALUES (0.25)");
+    await batch("INSERT INTO sales (coupon, total) VALUES ('y', 1)");
+    expect(await valuesOf("sales")).toEqual(expect.arrayContaining(['{"total":0.25}', '{"total":1.0,"coupon":"y"}']));
+  });
+
+  test("outlast a record that is no JSON, which is counted", async () => {
+    await fill("mixed", ['{"id":1}', "hello", '{"id":2}']);
+    expect(await batch("SELECT SUM(id) FROM mixed")).toEqual(["3"]);
+    const { status } = engine.jobs.all().find((job) => job.status.statement.includes("mixed"))!;
+    expect(status.dropped).toMatchObject([{ count: 1 }]);
+    expect(await batch("SELECT COUNT(`value`) FROM mixed")).toEqual(["3"]);
+  });
+
+  test("of a large topic come from slices that include its first and last records", () => {
+    const slices = slicesOf([{ partition: 0, from: 100, until: 8100 }], 80).flat();
+    expect([slices[0], slices.at(-1)]).toMatchObject([
+      { from: 100, until: 110 },
+      { from: 8090, until: 8100 },
+    ]);
+  });
+});
+
+describe("metadata and times", () => {
+  const noon = Date.UTC(2026, 2, 1, 12);
+  const times = ["12:00:10Z", "14:00:50.000001+02:00", "12:01:05Z", "12:00:20Z", "07:05:00-0500"];
+
+  beforeAll(() =>
+    fill(
+      "events",
+      times.map((time, at) => ({
+        key: `k${at}`,
+        value: JSON.stringify({ ts: `2026-03-01T${time}`, offset: 100 + at }),
+        timestamp: noon + at * 40_000,
+        headers: { trace: `t${at}` },
+      })),
+      2,
+    ),
+  );
+
+  test("are columns, but a field keeps its name, and * has only the fields", async () => {
+    expect(await described("events")).toEqual([
+      "headers MAP<STRING, STRING>",
+      "key STRING",
+      "offset BIGINT",
+      "partition INT",
+      "record_offset BIGINT",
+      "timestamp TIMESTAMP_LTZ(3)",
+      "ts TIMESTAMP_LTZ(6)",
+    ]);
+    const columns = "*, `key`, `timestamp`, `partition`, headers['trace'], record_key";
+    expect(await batch(`SELECT ${columns} FROM events e WHERE e.record_offset = 2`)).toEqual([
+      "2026-03-01T12:01:05Z | 102 | k2 | 2026-03-01 12:01:20.000 | 0 | t2 | k2",
+    ]);
+    const view = "CREATE VIEW keyed AS SELECT `key` AS k FROM events";
+    expect(await batch(view, "DESCRIBE events", "SELECT * FROM events", "SELECT MAX(k) FROM keyed")).toEqual(["k4"]);
+  });
+
+  test("do not take a name from another table", async () => {
+    expect(await batch("SELECT DISTINCT `key` FROM events, (VALUES ('own')) AS t(`key`)")).toEqual(["own"]);
+  });
+
+  test.each([
+    ["SUBSTRING(ts, 11, 3) FROM events WHERE ts = '2026-03-01T12:00:10Z'", "T12"],
+    ["COUNT(*) FROM events WHERE ts LIKE '%Z'", "3"],
+    ["COUNT(*) FROM events WHERE ts BETWEEN TIMESTAMP '2026-03-01 12:00:15' AND TIMESTAMP '2026-03-01 12:01:00'", "2"],
+    ["COUNT(*) FROM events WHERE HOUR(ts) = 12 AND ts > '2026-03-01 12:01:00'", "2"],
+    ["MAX(ts) FROM events", "2026-03-01 12:05:00.000000"],
+    ["ts + INTERVAL '1' HOUR FROM events WHERE `offset` = 101", "2026-03-01 13:00:50.000001"],
+  ])("SELECT %s", async (query, expected) => {
+    expect(await batch(`SELECT ${query}`)).toEqual([expected]);
+  });
+
+  test.each([
+    ["ts", [3, 1, 1]],
+    ["record_timestamp", [2, 1, 2]],
+  ])("events per minute by %s are one statement, although a partition is empty", async (column, counts) => {
+    const query = `SELECT MINUTE(window_start), COUNT(*) FROM TUMBLE(TABLE events, DESCRIPTOR(${column}), INTERVAL '1' MINUTE)
+      GROUP BY window_start, window_end`;
+    expect((await batch(query)).map((row) => Number(row.split(" | ")[1]))).toEqual(counts);
+    const running = await start({ "table.exec.source.idle-timeout": "50 ms" }, query);
+    expect(await firstRows(running, 2)).toEqual(counts.slice(0, 2).map((count, minute) => [minute, count]));
+    await running.close();
+  });
+});
+
+describe("a Kafka table", () => {
+  test("writes each row to the topic that it names, if that is one of the table's", async () => {
+    const table = `CREATE TABLE t (v STRING, topic STRING METADATA)
+      WITH (${kafka()}, 'topic' = 'east;west', 'format' = 'raw', 'sink.semantic' = 'at-least-once')`;
+    await batch(table, "INSERT INTO t VALUES ('a', 'east'), ('b', 'west'), ('c', 'east')");
+    expect([await valuesOf("east"), await valuesOf("west")]).toEqual([["a", "c"], ["b"]]);
+    await expect(batch(table, "INSERT INTO t VALUES ('d', 'north')")).rejects.toThrow("one of east, west");
+    await expect(batch(table.replace("METADATA", "METADATA VIRTUAL"), "INSERT INTO t VALUES ('d')")).rejects.toThrow(
+      "METADATA FROM 'topic'",
+    );
+  });
+
+  test("with a buffer writes only the last change of each key", async () => {
+    await start(
+      { "table.dml-sync": "true" },
+      `CREATE TABLE t (k STRING, n BIGINT, PRIMARY KEY (k) NOT ENFORCED) WITH (${kafka("upsert-kafka")}, 'topic' = 'last',
+        'key.format' = 'raw', 'value.format' = 'csv', 'sink.buffer-flush.max-rows' = '9', 'sink.buffer-flush.interval' = '1 h')`,
+      "INSERT INTO t SELECT k, COUNT(*) FROM (VALUES ('x'), ('y'), ('x'), ('x')) AS v(k) GROUP BY k",
+    );
+    expect(await valuesOf("last")).toEqual(["x,3", "y,1"]);
+  });
+
+  test("reads a partition that 'specific-offsets' leaves out, and converts metadata to its column's type", async () => {
+    await fill("listed", ["a", "b", { partition: 1, value: "c", timestamp: 1500 }], 2);
+    const table = `CREATE TABLE t (v STRING, ts TIMESTAMP(6) METADATA FROM 'timestamp') WITH (${kafka()},
+      'topic' = 'listed', 'format' = 'raw', 'scan.bounded.mode' = 'latest-offset',
+      'scan.startup.mode' = 'specific-offsets', 'scan.startup.specific-offsets' = 'partition:0,offset:1')`;
+    expect(await batch(table, "SELECT v FROM t")).toEqual(["b", "c"]);
+    expect(await batch(table, "SELECT ts FROM t WHERE v = 'c'")).toEqual(["1970-01-01 00:00:01.500000"]);
+  });
+
+  test("finds a new partition within its interval, and does not wait for it beyond its idle timeout", async () => {
+    await fill("growing", [{ value: "a", timestamp: 1000 }]);
+    const table = `CREATE TABLE t (v STRING, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts)
+      WITH (${kafka()}, 'topic' = 'growing', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset',
+        'scan.topic-partition-discovery.interval' = '50 ms', 'scan.watermark.idle-timeout' = '50 ms')`;
+    const running = await start({}, table, "SELECT v FROM t ORDER BY ts");
+    await expect.poll(() => engine.jobs.find(running.jobId!)!.status.sources[0]?.rows, { timeout: 100_000 }).toBe(1);
+    await admin.createPartitions([{ name: "growing", count: 3 }]);
+    await using fresh = new Producer({ bootstrapServers: broker.bootstrap });
+    await fresh.send([2000, 3000].map((timestamp) => ({ topic: "growing", partition: 1, value: "b", timestamp })));
+    expect((await firstRows(running, 2)).slice(0, 2)).toEqual([["a"], ["b"]]);
+    await running.close();
+  });
+
+  test("says which cluster does not answer", async () => {
+    await using silent = createServer((socket) => socket.destroy());
+    await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
+    const address = `127.0.0.1:${(silent.address() as { port: number }).port}`;
+    const running = await start(
+      {},
+      `CREATE TABLE t (v STRING) WITH ('connector' = 'kafka', 'properties.bootstrap.servers' = '${address}',
+        'topic' = 't', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset')`,
+      "SELECT v FROM t",
+    );
+    await expect.poll(() => warnings.join(), { timeout: 100_000 }).toContain(`Kafka at ${address} does not answer`);
+    await running.close();
+  });
+});
