@@ -4,10 +4,20 @@ import type { Timers } from "./timers.ts";
 /** How many times the clock looks for new records while it waits for `idleMs`. */
 const looksPerWait = 4;
 
+export interface IdleOptions {
+  /** How long no record must come before the wall clock moves the time. */
+  readonly waitMs: number;
+  readonly timers: Timers;
+  /** Whether the task has got all records that its topics have. */
+  readonly isCaughtUp: () => boolean;
+}
+
 export class IdleClock {
   /** The highest time of all records so far; -1 before the first record. */
   #time = -1;
   #isNew = false;
+  /** Whether the time is from before a restart. The input then counts as idle only when nothing is left to fetch. */
+  #isResumed = false;
   /** The wall clock's time at which this object last noticed a new record. */
   #noticedAt = 0;
 
@@ -15,18 +25,25 @@ export class IdleClock {
    * When no record has come for `idleMs`, calls `advance` again and again until the next record comes. `advance` gets the highest time of the records so far,
    * plus the wall-clock time since the last record.
    */
-  constructor(timers: Timers, idleMs: number, advance: (time: number) => void) {
+  constructor({ isCaughtUp, timers, waitMs: idleMs }: IdleOptions, advance: (time: number) => void) {
     timers.schedule(0, Math.ceil(idleMs / looksPerWait), (now) => {
-      if (this.#isNew) {
+      if (this.#isNew || (this.#isResumed && !isCaughtUp())) {
         this.#isNew = false;
         this.#noticedAt = now;
       } else if (this.#time >= 0 && now - this.#noticedAt >= idleMs) advance(this.#time + now - this.#noticedAt);
     });
   }
 
+  /** Goes on from the highest time of the records before a restart. */
+  resume(time: number): void {
+    this.onRecord(time);
+    this.#isResumed = true;
+  }
+
   /** Tells the clock that a record with this time has come. */
   onRecord(time: number): void {
     this.#isNew = true;
+    this.#isResumed = false;
     if (time > this.#time) this.#time = time;
   }
 }

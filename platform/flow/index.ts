@@ -1,5 +1,7 @@
 // The stream engine under Kafka Streams' DSL and SQL: pure and synchronous. docs/design/streams.md tells how its parts fit.
 export { type ChangelogMode, connectGraph, type GraphNode, type NodeOutput } from "./graph.ts";
+export type { IdleOptions } from "./idle-clock.ts";
+export type { KeptTime } from "./kept-time.ts";
 export { type DropReason, type Headers, interruption, noHeaders, Operator, type OperatorHost } from "./operator.ts";
 export { type AggregateOptions, AggregateRecords, type AggregateStep, AggregateTable } from "./operators/aggregate.ts";
 export {
@@ -45,8 +47,8 @@ export {
 } from "./operators/table.ts";
 export { JoinedView, JoinTableSide, MergeTableSides, type TableJoinSide } from "./operators/table-join.ts";
 export { AggregateTimeWindows } from "./operators/time-windows.ts";
-export type { FinalResults, SentTime, WindowedAggregateOptions } from "./operators/windowed-aggregate.ts";
+export type { FinalResults, WindowedAggregateOptions } from "./operators/windowed-aggregate.ts";
 export { TableOperator, type TableOptions } from "./table-operator.ts";
-export type { ChangeListener, TableState, TableView, WriteOutcome } from "./table-state.ts";
+export type { ChangeListener, TableState, TableView, ViewKind, WriteOutcome } from "./table-state.ts";
 export { type Timer, type TimerCallback, Timers } from "./timers.ts";
 export type { FixedWindows, SessionState, Window, Windowed, WindowRow, WindowState } from "./windows.ts";

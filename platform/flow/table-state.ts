@@ -19,7 +19,15 @@ export interface TableView {
   readonly time: number;
 }
 
+/**
+ * A cache lets a table's store be ahead of the changes that the table has sent. An operator that both reads the table and
+ * gets its changes needs one of these views. "sent": the rows as the changes so far have left them. "promised": the
+ * latest rows, and a row that was read will be sent as it is, before the next change replaces it.
+ */
+export type ViewKind = "sent" | "promised";
+
 export interface TableState extends TableView {
+  view(kind: ViewKind): TableView;
   /** Writes the value of a key. Null deletes the row. */
   put(key: unknown, value: unknown, time: number): WriteOutcome;
   /**

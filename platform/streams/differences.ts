@@ -42,9 +42,11 @@ export interface Differences {
    */
   readonly slidingWindowsAreSentOnce: boolean;
   /**
-   * If true: when a row of a windowed or suppressed table changes, an aggregate over the table's rows subtracts exactly the value that it had added for this
-   * row. If false, it subtracts something else in three cases, as Kafka Streams does:
+   * If true: when a row of a table changes, an aggregate over the table's rows subtracts exactly the value that it had added for this
+   * row. If false, it subtracts something else in these cases, as Kafka Streams does:
    *
+   * - for a new aggregate, its initial value
+   * - after a join of tables whose sides change together, a row that the join never sent
    * - for a new sliding window, the value of another window
    * - for a session whose records all have the same time, nothing
    * - after `suppress`, a value that was never sent
@@ -52,6 +54,16 @@ export interface Differences {
    * Default: true.
    */
   readonly replacedValuesAreExact: boolean;
+  /**
+   * Windows, joins of streams, `suppress` and timers by stream time go on after a restart with the time that they had
+   * reached. In Kafka Streams they begin without a time, so a late record can open a closed window again. Default: true.
+   */
+  readonly timesSurviveRestarts: boolean;
+  /**
+   * When its tables are at rest, a join of tables has exactly the rows that they give. Kafka Streams may keep a row that is
+   * gone, if rows change again before the join has seen their last change. Default: true.
+   */
+  readonly joinsDeleteRowsThatAreGone: boolean;
   /**
    * True: a cogroup may have several inputs whose keys were changed and whose groups have no name. Each of these inputs gets a repartition topic of its own.
    * Kafka Streams refuses a cogroup with more than one such input. Default: true.
@@ -112,6 +124,8 @@ const defaults: Differences = {
   closedWindowsHaveNoHeaders: true,
   slidingWindowsAreSentOnce: true,
   replacedValuesAreExact: true,
+  timesSurviveRestarts: true,
+  joinsDeleteRowsThatAreGone: true,
   cogroupsNameTheirInputs: true,
   mergedTopicsKeepResults: true,
   windowsLeaveOutNull: false,

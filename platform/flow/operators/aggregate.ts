@@ -14,15 +14,19 @@ export interface AggregateOptions {
   readonly state: TableState;
   /** Whether the old aggregate is sent with each change. */
   readonly sendsOld: boolean;
+  /** Whether the first change of a key has the initial value as its old value, as in Kafka Streams. Default: it has none. */
+  readonly replacesInitial?: boolean;
 }
 
 /** The base class of the operators that aggregate by key. The time of a result is the highest time of all records in it. */
 export abstract class Aggregate extends TableOperator {
   protected override readonly state: TableState;
+  protected readonly replacesInitial: boolean;
 
   constructor(options: AggregateOptions) {
     super(options);
     this.state = options.state;
+    this.replacesInitial = options.sendsOld && options.replacesInitial === true;
   }
 
   /**
@@ -55,8 +59,8 @@ export class AggregateRecords extends Aggregate {
     const old = this.state.get(key);
     if (old === null) {
       const aggregate = this.#add(key, value, this.#initialize());
-      // As in Kafka Streams, the first change of a key is sent with the initial value as its old value.
-      return this.change(key, aggregate, this.sendsOld ? this.#initialize() : null, time, headers, true);
+
+      return this.change(key, aggregate, this.replacesInitial ? this.#initialize() : null, time, headers, true);
     }
     const resultTime = Math.max(time, this.state.time);
     const aggregate = this.#add(key, value, old);

@@ -1,4 +1,5 @@
 // Joins a stream with a table: looks up one row of the table for each record. When the table changes, no result is sent.
+import type { KeptTime } from "../kept-time.ts";
 import { type Headers, Operator } from "../operator.ts";
 import type { TableView } from "../table-state.ts";
 import type { RecordFunction } from "./stream.ts";
@@ -38,6 +39,8 @@ export class LookUp extends Operator {
 
 /** Records that wait for late changes of the table, in the order of their times. */
 export interface WaitingRecords {
+  /** Reads the records that wait from before a restart. Returns their highest time, or -1. */
+  resume(): number;
   add(key: unknown, value: unknown, time: number): void;
   /** Removes the records with this time or an earlier one, and passes each of them to `callback`. */
   release(time: number, callback: (key: unknown, value: unknown, time: number, headers: Headers) => void): void;
@@ -47,8 +50,8 @@ export interface DelayedLookUpOptions extends LookUpOptions {
   readonly waiting: WaitingRecords;
   /** How long a record waits for changes of the table that come late. */
   readonly graceMs: number;
-  /** The stream time to begin with: the highest time of the records that still wait from before a restart, or -1. */
-  readonly streamTime: number;
+  /** The highest time of the records so far. */
+  readonly streamTime: KeptTime;
   /**
    * Whether records without a key are accepted. They are joined immediately, without waiting for late changes of the table. If this is false, the operator
    * throws.
@@ -71,7 +74,7 @@ export class LookUpAfterGrace extends LookUp {
 
   /** Reads the highest time of the waiting records. The constructor cannot do this, because the store with these records is restored later. */
   override begin(): void {
-    this.#streamTime = Math.max(this.#streamTime, this.#options.streamTime);
+    this.#streamTime = Math.max(this.#options.waiting.resume(), this.#options.streamTime.get());
   }
 
   protected override join(key: unknown, value: unknown, time: number, headers: Headers, tableKey: unknown): void {
@@ -84,6 +87,7 @@ export class LookUpAfterGrace extends LookUp {
     else {
       waiting.add(key, value, time);
       this.#streamTime = Math.max(this.#streamTime, time);
+      this.#options.streamTime.set(this.#streamTime);
     }
     waiting.release(this.#streamTime - graceMs, (waitingKey, ...record) =>
       super.join(waitingKey, ...record, this.#options.keyOf(waitingKey, record[0])),

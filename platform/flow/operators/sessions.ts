@@ -43,6 +43,11 @@ export class AggregateSessions extends WindowedAggregate<SessionState> {
     this.#merge = merge;
   }
 
+  override begin(): void {
+    super.begin();
+    this.#closedBefore = this.closeTime;
+  }
+
   protected override aggregate(key: unknown, value: unknown, time: number): void {
     const sessions = [...this.state.around(key, this.#endMin(time), time + this.#gapMs)];
     let start = time;

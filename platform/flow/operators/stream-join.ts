@@ -1,4 +1,5 @@
 // Joins of two streams: records with the same key match if their times are close enough. Both sides keep their records for as long as a match can come.
+import type { KeptTime } from "../kept-time.ts";
 import { type Headers, noHeaders, Operator } from "../operator.ts";
 
 /** The stored records of one side of a join, by key and time. */
@@ -30,9 +31,9 @@ export class KeepForJoin extends Operator {
 /** Records that have no match yet. They are from the same side and have the same key and time. */
 export interface UnmatchedRecords {
   readonly isLeft: boolean;
-  readonly key: unknown;
   readonly time: number;
-  readonly values: readonly unknown[];
+  /** Decodes the key and the values. */
+  read(): { readonly key: unknown; readonly values: readonly unknown[] };
 }
 
 /** Where the records of a left or outer join wait as long as a match can still come. */
@@ -40,8 +41,8 @@ export interface UnmatchedStore {
   add(isLeft: boolean, key: unknown, time: number, value: unknown): void;
   /** Removes all waiting records of this side of the join that have this key and this time. */
   remove(isLeft: boolean, key: unknown, time: number): void;
-  /** Returns all waiting records in the order of their times. Of those with the same time, the records of the right side come first. */
-  all(): Iterable<UnmatchedRecords>;
+  /** Returns the waiting records from this time on, in the order of their times. Of those with the same time, the records of the right side come first. */
+  from(time: number): Iterable<UnmatchedRecords>;
 }
 
 export interface StreamJoinOptions {
@@ -53,6 +54,9 @@ export interface StreamJoinOptions {
   readonly graceMs: number;
   /** Where records wait for a match. Null: records without a match are left out. */
   readonly unmatched: UnmatchedStore | null;
+  /** Where the fields of `StreamJoin` with these names are kept for a restart. */
+  readonly streamTime: KeptTime;
+  readonly oldestWaiting: KeptTime;
   readonly sendsUnmatchedLeft: boolean;
   readonly sendsUnmatchedRight: boolean;
   /** Whether a late record without a match also waits until the grace period is over. If false, it is sent without a match at once. */
@@ -68,13 +72,29 @@ export class StreamJoin {
   streamTime = -1;
   /**
    * Usually the time of the oldest record that waits for a match. `#release` looks at the waiting records only if a record with this time can no longer find a
-   * match. It then sets this field to the time of the last record that it has looked at, as Kafka Streams does. Null after a start: the time is then read from
+   * match. It then sets this field to the time of the last record that it has looked at, as Kafka Streams does. Null if it is not known: the time is then read from
    * the store.
    */
   oldestWaiting: number | null = null;
+  /**
+   * For each side, a time before which none of its records waits. A search begins there, because a store on disk would
+   * otherwise step over all entries that were ever deleted.
+   */
+  readonly noneBefore = { left: 0, right: 0 };
 
   constructor(options: StreamJoinOptions) {
     this.options = options;
+  }
+
+  resume(): void {
+    const { oldestWaiting, streamTime } = this.options;
+    this.streamTime = streamTime.get();
+    if (oldestWaiting.get() >= 0) this.oldestWaiting = oldestWaiting.get();
+  }
+
+  setOldestWaiting(time: number): void {
+    this.oldestWaiting = time;
+    this.options.oldestWaiting.set(Number.isFinite(time) ? time : -1);
   }
 
   /** To match a record of this side, a record of the other side may be at most this much newer. `isLeft`: whether this side is the left one. */
@@ -108,10 +128,17 @@ export class JoinStreamSide extends Operator {
     this.#sendsUnmatched = isLeft ? shared.options.sendsUnmatchedLeft : shared.options.sendsUnmatchedRight;
   }
 
+  override begin(): void {
+    this.#shared.resume();
+  }
+
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
     const shared = this.#shared;
     const isLeft = this.#isLeft;
-    shared.streamTime = Math.max(shared.streamTime, time);
+    if (time > shared.streamTime) {
+      shared.streamTime = time;
+      shared.options.streamTime.set(time);
+    }
     if (value === null) return this.drop("nullValue");
     if (key === null) {
       if (this.#sendsUnmatched) this.forward(key, shared.joined(isLeft, value, null, key), time, headers);
@@ -144,7 +171,9 @@ export class JoinStreamSide extends Operator {
     const { lateRecordsWait } = shared.options;
     const last = lateRecordsWait ? shared.lastMatchTime(isLeft, time) : Math.max(0, time + shared.aheadMs(isLeft));
     if (last < shared.streamTime) return this.forward(key, shared.joined(isLeft, value, null, key), time, headers);
-    shared.oldestWaiting = Math.min(this.#oldestWaiting(), time);
+    shared.setOldestWaiting(Math.min(this.#oldestWaiting(), time));
+    const side = isLeft ? "left" : "right";
+    shared.noneBefore[side] = Math.min(shared.noneBefore[side], time);
     shared.options.unmatched!.add(isLeft, key, time, value);
   }
 
@@ -154,7 +183,7 @@ export class JoinStreamSide extends Operator {
     // Find the time of the oldest waiting record, which is the first one in the store. If no record waits, the time stays Infinity. Store the result, so that
     // the next call need not read the store again.
     shared.oldestWaiting = Number.POSITIVE_INFINITY;
-    for (const { time } of shared.options.unmatched!.all()) {
+    for (const { time } of shared.options.unmatched!.from(0)) {
       shared.oldestWaiting = time;
       break;
     }
@@ -167,21 +196,53 @@ export class JoinStreamSide extends Operator {
     const { releasesWithoutHeaders, unmatched } = shared.options;
     if (unmatched === null || shared.lastMatchTime(this.#isLeft, this.#oldestWaiting()) >= shared.streamTime) return;
     const sentHeaders = releasesWithoutHeaders ? noHeaders : headers;
-    shared.oldestWaiting = Number.POSITIVE_INFINITY;
-    const isWaiting = { left: false, right: false };
-    for (const { isLeft, key, time, values } of unmatched.all()) {
-      shared.oldestWaiting = time;
+    const { noneBefore } = shared;
+    /** For each side, the time of its first record that has to go on waiting. */
+    const first = { left: Number.POSITIVE_INFINITY, right: Number.POSITIVE_INFINITY };
+    const bothWait = () => Math.max(first.left, first.right) < Number.POSITIVE_INFINITY;
+    let last = Number.POSITIVE_INFINITY;
+    for (const { isLeft, read, time } of this.#candidates(unmatched, first)) {
+      last = time;
       // The records come in the order of their times. Once a record of each side has to wait for a match, all later records have to wait too, so the loop can
-      // end. But Kafka Streams first stores the time of the next record in `oldestWaiting`, so this loop does the same. If `values` has several records, the
+      // end. But Kafka Streams first stores the time of the next record in `oldestWaiting`, so this loop does the same. If an entry has several values, the
       // next record is one of them and has the same time.
-      if (isWaiting.left && isWaiting.right) break;
+      if (bothWait()) break;
       if (shared.lastMatchTime(isLeft, time) >= shared.streamTime) {
-        isWaiting[isLeft ? "left" : "right"] = true;
-        if (isWaiting.left && isWaiting.right && values.length > 1) break;
+        const side = isLeft ? "left" : "right";
+        first[side] = Math.min(first[side], time);
+        if (bothWait() && read().values.length > 1) break;
         continue;
       }
+      const { key, values } = read();
       for (const value of values) this.forward(key, shared.joined(isLeft, value, null, key), time, sentHeaders);
       unmatched.remove(isLeft, key, time);
     }
+    Object.assign(noneBefore, first);
+    shared.setOldestWaiting(last);
+  }
+
+  /**
+   * The waiting records in the order of their times. If one side waits longer than the other, its records lie between the
+   * first that goes on waiting and the other side's first. None of them is due, so they are left out.
+   */
+  *#candidates(unmatched: UnmatchedStore, first: Readonly<Record<Side, number>>): Iterable<UnmatchedRecords> {
+    const { left, right } = this.#shared.noneBefore;
+    const [later, laterTime] = left < right ? (["right", right] as const) : (["left", left] as const);
+    const earlier = later === "left" ? "right" : "left";
+    let mayJump = Number.isFinite(laterTime);
+    for (const records of unmatched.from(Math.min(left, right))) {
+      if (mayJump && Number.isFinite(first[earlier]) && records.time < laterTime) {
+        for (const each of unmatched.from(laterTime)) {
+          mayJump = false;
+          yield each;
+        }
+        if (!mayJump) return;
+        // Nothing follows the gap. The caller needs the time of the last record, which lies in it.
+        mayJump = false;
+      }
+      yield records;
+    }
   }
 }
+
+type Side = "left" | "right";

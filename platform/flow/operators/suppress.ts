@@ -1,7 +1,8 @@
 // Delays the changes of a table, so that only the last change of each key is sent: when the key's window has closed, or after a fixed time.
-import { IdleClock } from "../idle-clock.ts";
+
+import { IdleClock, type IdleOptions } from "../idle-clock.ts";
+import type { KeptTime } from "../kept-time.ts";
 import { type Headers, Operator } from "../operator.ts";
-import type { Timers } from "../timers.ts";
 
 /** The changes that wait: at most one for each key, in the order of their times and then of their keys. */
 export interface ChangeBuffer {
@@ -27,7 +28,11 @@ export interface SuppressOptions {
   /** What happens if more changes wait than `countMax` and `bytesMax` allow: "emit" sends the first ones early, "fail" makes the operator throw. */
   readonly whenFull: "emit" | "fail";
   /** Closes windows by the wall clock if no change comes for `waitMs`. Null: a window closes only when a later change comes. */
-  readonly idle: { readonly waitMs: number; readonly timers: Timers } | null;
+  readonly idle: IdleOptions | null;
+  /** The highest time of the changes so far. */
+  readonly streamTime: KeptTime;
+  /** The time up to which the wall clock has closed windows. */
+  readonly closedByClock: KeptTime;
 }
 
 export class Suppress extends Operator {
@@ -44,10 +49,18 @@ export class Suppress extends Operator {
     const { idle, waitMs } = options;
     this.#idleClock =
       idle &&
-      new IdleClock(idle.timers, idle.waitMs, (time) => {
-        this.#closedByClock = time - waitMs;
+      new IdleClock(idle, (time) => {
+        this.#closedByClock = Math.max(this.#closedByClock, time - waitMs);
+        options.closedByClock.set(Math.max(-1, this.#closedByClock));
         this.#releaseUntil(time - waitMs);
       });
+  }
+
+  override begin(): void {
+    const { closedByClock, streamTime } = this.#options;
+    this.#time = streamTime.get();
+    if (this.#time >= 0) this.#idleClock?.resume(this.#time);
+    if (closedByClock.get() >= 0) this.#closedByClock = closedByClock.get();
   }
 
   override onChange(key: unknown, value: unknown, old: unknown, time: number, headers: Headers): void {
@@ -55,7 +68,10 @@ export class Suppress extends Operator {
     const bufferTime = endOf === null ? time : endOf(key);
     if (bufferTime <= this.#closedByClock) return this.drop("late");
     this.#idleClock?.onRecord(time);
-    this.#time = Math.max(this.#time, time);
+    if (time > this.#time) {
+      this.#time = time;
+      this.#options.streamTime.set(time);
+    }
     buffer.put(bufferTime, key, value, old, time, headers);
     this.#releaseUntil(this.#time - waitMs);
     if (this.#isFull()) this.#makeRoom();

@@ -11,6 +11,11 @@ export interface TableJoinSide {
    */
   readonly join: (own: unknown, other: unknown, key: unknown) => unknown;
   readonly other: TableView;
+  /**
+   * Whether the other side may have had a row whose deletion it has not sent yet. That deletion will find no row on this
+   * side if this one was deleted too, so this side must delete the result.
+   */
+  readonly mayHaveHadOther: (key: unknown) => boolean;
   /** Whether the result has only keys that have a row in this side's table. */
   readonly needsOwn: boolean;
   /** Whether there is a result only for keys that have a row on the other side. */
@@ -39,8 +44,12 @@ export class JoinTableSide extends Operator {
     if (!isLatest) return this.drop("outdated");
     const { needsOther, other, sendsOld } = this.#side;
     const otherValue = other.get(key);
-    // There was no result before, and there is none now, so nothing is sent.
-    if (otherValue === null && (needsOther || (value === null && old === null))) return;
+    // Usually there was no result before, and there is none now, so nothing is sent.
+    if (otherValue === null && (needsOther || (value === null && old === null))) {
+      if (value === null && needsOther && this.#side.mayHaveHadOther(key))
+        this.forwardChange(key, null, null, time, headers, true);
+      return;
+    }
     const resultTime = otherValue === null ? time : Math.max(time, other.time);
     const oldResult = sendsOld ? this.#join(old, otherValue, key) : null;
     this.forwardChange(key, this.#join(value, otherValue, key), oldResult, resultTime, headers, true);

@@ -2,23 +2,19 @@
 //
 // The time of such an operator is the highest time of the records that it has accepted. A window closes when this time passes the window's end plus the grace
 // period. From then on no record can change the window.
-import { IdleClock } from "../idle-clock.ts";
+
+import { IdleClock, type IdleOptions } from "../idle-clock.ts";
+import type { KeptTime } from "../kept-time.ts";
 import { type Headers, interruption, noHeaders } from "../operator.ts";
 import type { TableState } from "../table-state.ts";
-import type { Timers } from "../timers.ts";
-import type { Windowed, WindowRow } from "../windows.ts";
-import { Aggregate, type AggregateStep } from "./aggregate.ts";
 
-/** Where the operator keeps the time up to which it has sent closed windows. It must survive a restart, or windows are sent twice. */
-export interface SentTime {
-  /** The time up to which closed windows were sent; -1 before the first one. */
-  get(): number;
-  set(time: number): void;
-}
+import type { Windowed, WindowRow } from "../windows.ts";
+import { Aggregate, type AggregateOptions, type AggregateStep } from "./aggregate.ts";
 
 /** The options of an operator that sends each window only once, when the window has closed. */
 export interface FinalResults {
-  readonly sentTime: SentTime;
+  /** The time up to which closed windows were sent. Without it, windows would be sent again after a restart. */
+  readonly sentTime: KeptTime;
   /**
    * True: when a record closes windows, they are sent before the record is added, so none is missing. False, as in Kafka Streams: they are sent after the
    * record was added, when the state may have dropped some of them.
@@ -27,12 +23,13 @@ export interface FinalResults {
   /** Whether results have the headers of the record that closed their window. */
   readonly hasHeaders: boolean;
   /** Closes windows by the wall clock if no record comes for `waitMs`. Null: a window closes only when a later record comes. */
-  readonly idle: { readonly waitMs: number; readonly timers: Timers } | null;
+  readonly idle: IdleOptions | null;
 }
 
-export interface WindowedAggregateOptions<State extends TableState> {
+export interface WindowedAggregateOptions<State extends TableState> extends AggregateOptions {
   readonly state: State;
-  readonly sendsOld: boolean;
+  /** The highest time of the records that the operator has accepted. */
+  readonly streamTime: KeptTime;
   readonly initialize: () => unknown;
   readonly add: AggregateStep;
   /** Whether records with a null value are aggregated. If not, they are dropped. */
@@ -53,6 +50,8 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
   protected readonly isFinal: boolean;
   readonly #closesAfterMs: number;
   readonly #takesNull: boolean;
+  readonly #keptTime: KeptTime;
+  #streamTime = -1;
   readonly #final: FinalResults | null;
   readonly #idleClock: IdleClock | null;
   /**
@@ -70,24 +69,32 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
     this.add = add;
     this.#closesAfterMs = closesAfterMs;
     this.#takesNull = takesNull;
+    this.#keptTime = options.streamTime;
     this.#effects = options.isInterruptible ? [] : null;
     this.#final = finalResults;
     this.isFinal = finalResults?.isComplete ?? false;
     const idle = finalResults?.idle ?? null;
-    this.#idleClock =
-      idle && new IdleClock(idle.timers, idle.waitMs, (time) => this.#closeBefore(time - closesAfterMs, noHeaders));
+    this.#idleClock = idle && new IdleClock(idle, (time) => this.#closeBefore(time - closesAfterMs, noHeaders));
   }
 
-  /** Windows that were sent before a restart stay closed. */
+  /** Windows that were closed before a restart stay closed. */
   override begin(): void {
     const sentTime = this.isFinal ? this.#final!.sentTime.get() : -1;
     if (sentTime >= 0) this.closeTime = sentTime;
+    this.#streamTime = this.#keptTime.get();
+    if (this.#streamTime < 0) return;
+    this.closeTime = Math.max(this.closeTime, this.#streamTime - this.#closesAfterMs);
+    this.#idleClock?.resume(this.#streamTime);
   }
 
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
     if (key === null) return this.drop("nullKey");
     if (value === null && !this.#takesNull) return this.drop("nullValue");
     this.#idleClock?.onRecord(time);
+    if (time > this.#streamTime) {
+      this.#streamTime = time;
+      this.#keptTime.set(time);
+    }
     const closeTime = time - this.#closesAfterMs;
     if (this.isFinal) this.#closeBefore(closeTime, headers);
     else if (closeTime > this.closeTime) this.closeTime = closeTime;
@@ -141,8 +148,8 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
   ): void {
     if (aggregate === null) {
       const first = this.add(key.key, value, this.initialize());
-      // As in Kafka Streams, the first change of a window is sent with the initial value as its old value.
-      return this.update(key, first, this.sendsOld ? this.initialize() : null, time, headers);
+
+      return this.update(key, first, this.replacesInitial ? this.initialize() : null, time, headers);
     }
     const result = this.add(key.key, value, aggregate);
     this.update(key, result, this.sentOld(key, aggregate), Math.max(time, aggregateTime), headers);

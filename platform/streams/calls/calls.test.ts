@@ -220,7 +220,7 @@ test.each<[string, Parameters<typeof driverOf>[0]]>([
             process: (record) => send(record.withValue(Promise.resolve(1)) as never),
           };
         })
-        .to("out", anything),
+        .to("out", { value: anything.value }),
   ],
   [
     "the function of groupBy in KSTREAM-KEY-SELECT-0000000005 returned undefined",

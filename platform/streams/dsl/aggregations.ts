@@ -23,6 +23,7 @@ import type { Serdes } from "../plan/streams.ts";
 import { AggregatedTable, type TableNode } from "../plan/tables.ts";
 import { type WindowClosing, WindowedTable } from "../plan/windowed-tables.ts";
 import type { TaskContext } from "../task/context.ts";
+import { idleOptions, keptTime } from "../task/kept-times.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 import type { EmitStrategy } from "./emit-strategy.ts";
 import type { Materialized, WindowedMaterialized } from "./options.ts";
@@ -61,7 +62,8 @@ export interface Aggregation {
   /** The options that the aggregate has. */
   readonly options: readonly OptionName[];
   store(plan: Plan, prefix: string, options: Materialized<never, never>, inherited: Serdes): StoreDefinition;
-  table(name: string, parent: PlanNode, store: StoreDefinition, steps: Steps): TableNode;
+  /** `input`: the number of the input in a cogroup. Default: 0. */
+  table(name: string, parent: PlanNode, store: StoreDefinition, steps: Steps, input?: number): TableNode;
   /** Returns the serde for the keys of the resulting table. `inner`: the serde of the records' keys. */
   keySerde(inner: Serde<unknown> | null): Serde<unknown> | null;
 }
@@ -98,11 +100,11 @@ export function byTimeWindows(
       windowSizeMs: sizeMs,
       retentionMs: retentionOf(options, neededMs, extraMs),
     }),
-    table(name, parent, store, steps) {
+    table(name, parent, store, steps, input = 0) {
       const closing = { closesAfterMs: graceMs, hasEnd: isSliding };
       return new WindowedTable(name, parent, store, closing, (context, sendsOld, calls) => {
         const options: WindowedAggregateOptions<WindowState> = {
-          ...commonOptions(context, store, strategy, differences),
+          ...commonOptions(context, store, strategy, input),
           ...awaited(steps, calls),
           isInterruptible: steps !== countSteps,
           state: context.tableState(store.name) as WindowState,
@@ -140,13 +142,13 @@ export function bySessions(
       kind: "session",
       retentionMs: retentionOf(options, neededMs, extraMs),
     }),
-    table: (name, parent, store, steps) =>
+    table: (name, parent, store, steps, input = 0) =>
       new WindowedTable(name, parent, store, closing, (context, sendsOld, calls) => {
         return new AggregateSessions(
           sessionOptions,
           steps === countSteps ? merge : calls.of(merge, "the sessionMerger", "value"),
           {
-            ...commonOptions(context, store, strategy, differences),
+            ...commonOptions(context, store, strategy, input),
             ...awaited(steps, calls),
             isInterruptible: steps !== countSteps,
             state: context.tableState(store.name) as SessionState,
@@ -188,20 +190,14 @@ function retentionOf(options: Materialized<never, never>, neededMs: number, extr
   );
 }
 
-function commonOptions(
-  { sentTimes, wallClockTimers }: TaskContext,
-  { name }: StoreDefinition,
-  { final }: EmitStrategy,
-  { closedWindowsHaveNoHeaders, everyClosedWindowIsSent }: Differences,
-): { readonly finalResults: FinalResults | null } {
-  if (final === null) return { finalResults: null };
-  const { closeWhenIdleMs } = final;
-  return {
-    finalResults: {
-      sentTime: { get: () => sentTimes.get(name) ?? -1, set: (time) => sentTimes.set(name, time) },
-      isComplete: everyClosedWindowIsSent,
-      hasHeaders: !closedWindowsHaveNoHeaders,
-      idle: closeWhenIdleMs === undefined ? null : { waitMs: closeWhenIdleMs, timers: wallClockTimers },
-    },
+function commonOptions(task: TaskContext, { name }: StoreDefinition, { final }: EmitStrategy, input: number) {
+  const { differences, sentTimes } = task;
+  const finalResults: FinalResults | null = final && {
+    sentTime: { get: () => sentTimes.get(name) ?? -1, set: (time) => sentTimes.set(name, time) },
+    isComplete: differences.everyClosedWindowIsSent,
+    hasHeaders: !differences.closedWindowsHaveNoHeaders,
+    idle: idleOptions(task, final.closeWhenIdleMs),
   };
+  const streamTime = keptTime(task, `${name} ${input}`);
+  return { finalResults, streamTime, replacesInitial: !differences.replacedValuesAreExact };
 }

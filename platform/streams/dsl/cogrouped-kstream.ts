@@ -73,7 +73,7 @@ export class CogroupedKStream<K, R> {
     const partName = partNames(plan, options.name);
     const tables = this.#inputs.map(({ add }, index) => {
       const own = partName(`-cogroup-agg-${index}`, prefix);
-      return plan.add(aggregation.table(own, parents[index]!, store, { initialize, add }));
+      return plan.add(aggregation.table(own, parents[index]!, store, { initialize, add }, index));
     });
     const node = plan.add(new MergedTable(partName("-cogroup-merge", "COGROUPKSTREAM-MERGE-"), tables));
     const serdes = { key: aggregation.keySerde(store.key), value: store.value };

@@ -206,6 +206,9 @@ export class KStream<out K, out V> {
   }
 
   /** Writes the records to a topic. With a function, each record goes to the topic that it returns. The topics must exist. */
+  to(topic: string | TypedTopic<K, V>, options?: Produced<K, V>): void;
+  to(topic: TopicNameExtractor<K, V>, options?: Produced<K, V>): void;
+  to<Topic extends string | TypedTopic<K, V> | TopicNameExtractor<K, V>>(topic: Topic, options?: Produced<K, V>): void;
   to(topic: string | TypedTopic<K, V> | TopicNameExtractor<K, V>, options: Produced<K, V> = {}): void {
     checkOptions("to", options, [...withSerdes, "partitioner"]);
     const name = this.plan.nameOr(options.name, "KSTREAM-SINK-");

@@ -8,6 +8,11 @@ import type { StoreType } from "../stores/options.ts";
 import type { StreamPartitioner, TimestampExtractor } from "../topology/extractors.ts";
 import type { OffsetReset } from "../topology/offset-reset.ts";
 
+/** The same function, compared as a method is. A stream with narrower types then fits where one with wider types is wanted. */
+type Bivariant<Call extends (...args: never[]) => unknown> = {
+  call(...args: Parameters<Call>): ReturnType<Call>;
+}["call"];
+
 export interface Named {
   /** The name of the operation's processor. Default: a name with a number, which changes if an operation is added before this one. */
   readonly name?: string;
@@ -29,7 +34,7 @@ export interface Consumed<K, V> extends Named, WithSerdes<K, V> {
 /** How a topic is written. */
 export interface Produced<K, V> extends Named, WithSerdes<K, V> {
   /** Chooses the partition of each record. Default: the key's hash, as in Kafka's producers. */
-  readonly partitioner?: StreamPartitioner<K, V>;
+  readonly partitioner?: Bivariant<StreamPartitioner<K, V>>;
 }
 
 /** How records are grouped. The name is also that of the repartition topic, if one is needed. */
@@ -40,7 +45,7 @@ export interface Repartitioned<K, V> extends Named, WithSerdes<K, V> {
   /** The number of the topic's partitions. Default: that of the topics from which the stream comes. */
   readonly partitions?: number;
   /** Chooses the partition of each record. Default: the key's hash. Records with equal keys must come to one partition if they are joined or aggregated. */
-  readonly partitioner?: StreamPartitioner<K, V>;
+  readonly partitioner?: Bivariant<StreamPartitioner<K, V>>;
 }
 
 /** How a table is stored. */

@@ -10,6 +10,7 @@ import { type Serdes, StreamProcessor } from "../plan/streams.ts";
 import type { TableReader } from "../plan/table-reader.ts";
 import type { TableNode } from "../plan/tables.ts";
 import type { TaskContext } from "../task/context.ts";
+import { keptTime } from "../task/kept-times.ts";
 import { StoredWaitingRecords } from "../task/waiting-records.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 import type { JoinWindows } from "./join-windows.ts";
@@ -161,11 +162,7 @@ export function joinTable(
         table: reader.open(context),
         waiting,
         graceMs: gracePeriodMs,
-        // A getter, because the highest time is not known yet: the store with the waiting records is restored later. The operator reads this property only
-        // after that, when it begins.
-        get streamTime() {
-          return waiting.highestTime();
-        },
+        streamTime: keptTime(context, bufferName),
         acceptsNullKeys: plan.differences.joinsWithGraceAcceptNullKeys,
       });
       return awaitingResults(context, joiner, operator);

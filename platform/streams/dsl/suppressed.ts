@@ -8,6 +8,7 @@ import type { Serdes } from "../plan/streams.ts";
 import type { TableNode } from "../plan/tables.ts";
 import { closingOf, SuppressedTable } from "../plan/windowed-tables.ts";
 import type { TaskContext } from "../task/context.ts";
+import { idleOptions, keptTime } from "../task/kept-times.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 import { checkedFinal, type FinalOptions } from "./emit-strategy.ts";
 import type { Named } from "./options.ts";
@@ -81,13 +82,15 @@ export function suppressedTable<K>(plan: Plan, table: TableNode, serdes: Serdes,
   const closing = endOf === null ? null : closingOf(table);
   // The end of a sliding window is still part of it, so the window closes one millisecond later.
   const lastMs = closing?.hasEnd && plan.differences.slidingWindowsAreSentOnce ? 1 : 0;
-  const optionsOf = ({ wallClockTimers }: TaskContext) => ({
+  const optionsOf = (task: TaskContext) => ({
     endOf: endOf as ((key: unknown) => number) | null,
     waitMs: closing === null ? waitMs : closing.closesAfterMs + lastMs,
     countMax: recordsMax ?? Number.POSITIVE_INFINITY,
     bytesMax: bytesMax ?? Number.POSITIVE_INFINITY,
     whenFull,
-    idle: closeWhenIdleMs === undefined ? null : { waitMs: closeWhenIdleMs, timers: wallClockTimers },
+    idle: idleOptions(task, closeWhenIdleMs),
+    streamTime: keptTime(task, store.name),
+    closedByClock: keptTime(task, `${store.name} closed`),
   });
   return plan.add(new SuppressedTable(own, table, store, optionsOf, plan.differences.replacedValuesAreExact));
 }

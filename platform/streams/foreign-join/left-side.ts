@@ -64,6 +64,19 @@ export class SendSubscriptions extends Operator {
     }
   }
 
+  /** Asks again for the match of a row, with an answer even if there is none. */
+  override onRecord(key: unknown, row: unknown, time: number, headers: Headers): void {
+    const { foreignKeyOf, partition, serdes } = this.#options;
+    const foreignKey = row === null ? null : foreignKeyOf(row, key);
+    const subscription: Subscription = {
+      instruction: "PROPAGATE_NULL_IF_NO_FK_VAL_AVAILABLE",
+      hash: row === null ? null : murmur3(serdes.value.write(row)),
+      primaryKey: serdes.primaryKey.write(key),
+      partition,
+    };
+    this.forward(foreignKey, subscription, time, headers);
+  }
+
   #isSame(one: unknown, other: unknown): boolean {
     const { foreignKey } = this.#options;
     return one !== null && foreignKey.write(one).equals(foreignKey.write(other));
@@ -76,6 +89,11 @@ export interface ResolveOptions {
   readonly table: TableView;
   readonly join: (left: unknown, right: unknown, key: unknown) => unknown;
   readonly isLeftJoin: boolean;
+  /**
+   * The operator that sends the subscriptions. An inner join gets no answer for a new subscription without a match. So if
+   * it ignores an outdated answer that would have deleted the result, it must ask again. Null: it does not ask.
+   */
+  readonly subscriber: Operator | null;
 }
 
 /**
@@ -96,7 +114,11 @@ export class ResolveAnswers extends Operator {
     const row = table.get(key);
     const rowHash = row === null ? null : murmur3(serdes.value.write(row));
     const isWanted = hash === null || rowHash === null ? hash === rowHash : hash.equals(rowHash);
-    if (!isWanted) return;
+    if (!isWanted) {
+      const { subscriber } = this.#options;
+      if (value === null && subscriber !== null) this.forwardTo(subscriber, key, row, time, headers);
+      return;
+    }
     const isJoined = value !== null || (isLeftJoin && row !== null);
     const result = isJoined ? join(row, value === null ? null : rightValue.read(value), key) : null;
     this.forward(key, result, time, headers);

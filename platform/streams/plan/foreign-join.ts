@@ -56,6 +56,8 @@ export class ForeignJoin extends PlanNode {
   readonly #plan: ForeignJoinPlan;
   readonly #leftReader: TableReader;
   readonly #rightReader: TableReader;
+  /** For each task of the left table, the operator that sends its subscriptions. */
+  readonly #subscribers = new WeakMap<TaskContext, Operator>();
 
   constructor(left: TableNode, right: TableNode, plan: ForeignJoinPlan) {
     super(plan.names.resolver, [left, right], false);
@@ -120,7 +122,11 @@ export class ForeignJoin extends PlanNode {
       });
     };
 
-    add(names.registration, leftParent, [], (context) => this.#subscribe(context));
+    add(names.registration, leftParent, [], (context) => {
+      const subscriber = this.#subscribe(context);
+      this.#subscribers.set(context, subscriber);
+      return subscriber;
+    });
     addTopic(names.registrationTopic, names.registrationSink, names.registrationSource, [names.registration], {
       key: right.key,
       value: subscriptions,
@@ -129,7 +135,7 @@ export class ForeignJoin extends PlanNode {
       return new ReceiveSubscriptions(this.#storeOf(context), this.#serdesOf(context).foreignKey);
     });
     add(names.answer, names.receive, this.#rightReader.stores, (context) => {
-      return new AnswerSubscriptions(this.#rightReader.open(context), this.#answerSerdes(context));
+      return new AnswerSubscriptions(this.#rightReader.open(context, viewKind(context)), this.#answerSerdes(context));
     });
     add(names.answerChanges, rightParent, [names.store], (context) => {
       const { foreignKey } = this.#serdesOf(context);
@@ -164,8 +170,17 @@ export class ForeignJoin extends PlanNode {
   #resolve(context: TaskContext): Operator {
     const { isLeftJoin, join } = this.#plan;
     const { leftValue: value, primaryKey, rightValue } = this.#serdesOf(context);
-    const table = this.#leftReader.open(context);
-    const resolver = new ResolveAnswers({ serdes: { primaryKey, value }, rightValue, table, join, isLeftJoin });
+    const table = this.#leftReader.open(context, viewKind(context));
+    const asksAgain = !isLeftJoin && context.differences.joinsDeleteRowsThatAreGone;
+    const subscriber = asksAgain ? this.#subscribers.get(context)! : null;
+    const resolver = new ResolveAnswers({
+      serdes: { primaryKey, value },
+      rightValue,
+      table,
+      join,
+      isLeftJoin,
+      subscriber,
+    });
     return awaitingResults(context, joiner, resolver);
   }
 
@@ -195,6 +210,8 @@ export class ForeignJoin extends PlanNode {
     };
   }
 }
+
+const viewKind = ({ differences }: TaskContext) => (differences.joinsDeleteRowsThatAreGone ? "promised" : undefined);
 
 /** A row of the other table is in one partition, so its subscriptions must go to this partition only. */
 function onlyPartition(chosen: ReturnType<StreamPartitioner<unknown, null>>): number | null {

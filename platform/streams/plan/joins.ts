@@ -10,12 +10,14 @@ import {
   PassThrough,
   StreamJoin,
   type StreamJoinOptions,
+  type TableJoinSide,
   type UnmatchedStore,
 } from "@blumfeld/flow";
 import { awaitingInput, awaitingResults } from "../calls/awaiting.ts";
 import { storeTheTable, synchronous } from "../calls/promises.ts";
 import { StoreSerde } from "../stores/formats.ts";
 import type { TaskContext } from "../task/context.ts";
+import { keptTime } from "../task/kept-times.ts";
 import { StoredUnmatchedRecords } from "../task/unmatched-store.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
@@ -39,7 +41,7 @@ export interface StreamJoinPlan {
   readonly right: JoinSideNames & { readonly store: StoreDefinition };
   /** The store in which records wait for a match. Null in an inner join. */
   readonly unmatched: StoreDefinition | null;
-  readonly options: Omit<StreamJoinOptions, "unmatched">;
+  readonly options: Omit<StreamJoinOptions, "unmatched" | "streamTime" | "oldestWaiting">;
   /** Whether one store serves both sides if the stream is joined with itself. */
   readonly sharesStore: boolean;
 }
@@ -96,7 +98,13 @@ export class StreamJoinNode extends PlanNode {
   }
 
   #optionsFor(context: TaskContext): StreamJoinOptions {
-    const { left, options, right, unmatched } = this.#plan;
+    const { left, right, unmatched } = this.#plan;
+    const streamTime = keptTime(context, left.store.name);
+    const options = {
+      ...this.#plan.options,
+      streamTime,
+      oldestWaiting: keptTime(context, `${left.store.name} oldest`),
+    };
     if (unmatched === null) return { ...options, unmatched };
     const { name } = unmatched;
     const topic = context.changelogTopic(name);
@@ -175,7 +183,7 @@ export class JoinedTable extends TableNode {
       create: (context) =>
         new JoinTableSide({
           join,
-          other: rightReader.open(context),
+          ...this.#otherSide(context, rightReader),
           needsOwn: needs.left,
           needsOther: needs.right,
           sendsOld,
@@ -191,7 +199,7 @@ export class JoinedTable extends TableNode {
       create: (context) =>
         new JoinTableSide({
           join: (own, other, key) => join(other, own, key),
-          other: leftReader.open(context),
+          ...this.#otherSide(context, leftReader),
           needsOwn: needs.right,
           needsOther: needs.left,
           sendsOld,
@@ -211,5 +219,19 @@ export class JoinedTable extends TableNode {
           new MergeTableSides({ state: store === null ? null : context.tableState(store.name), sendsOld }),
         ),
     });
+  }
+
+  /** How one side of the join reads the other. */
+  #otherSide(context: TaskContext, reader: TableReader): Pick<TableJoinSide, "other" | "mayHaveHadOther"> {
+    const { joinsDeleteRowsThatAreGone, replacedValuesAreExact } = context.differences;
+    const isExact = this.sendsOld && replacedValuesAreExact;
+    // An old result must be one that was sent, so it must be made of rows whose changes the join has seen.
+    const other = reader.open(context, isExact ? "sent" : joinsDeleteRowsThatAreGone ? "promised" : undefined);
+    if (!joinsDeleteRowsThatAreGone) return { other, mayHaveHadOther: () => false };
+    // If both sides come from one store, a change of it has reached both views before it reaches either side.
+    const [left, right] = this.#readers;
+    if (left.stores.some((store) => right.stores.includes(store))) return { other, mayHaveHadOther: () => true };
+    const sent = reader.open(context, "sent");
+    return { other, mayHaveHadOther: (key) => sent.get(key) !== null };
   }
 }

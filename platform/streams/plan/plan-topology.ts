@@ -12,7 +12,7 @@ export function topologyOf({ differences, nodes, optimizations }: Plan): Topolog
   const merges = optimizations.has("merge.repartition.topics")
     ? mergeRepartitions(graph, mergedTopicsKeepResults)
     : new Set<PlanNode>();
-  const topology = new TopologyDefinition();
+  const topology = new TopologyDefinition(differences);
   for (const node of inOrder(graph)) {
     const parents = Array.from(graph.parentsOf(node), ({ name }) => name);
     node.define(topology, parents);

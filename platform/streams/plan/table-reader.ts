@@ -1,6 +1,6 @@
 // How operations read the rows of a table that another operation makes: from the table's store, or, if the table is not stored, from the tables that it is made
 // of.
-import { JoinedView, type TableView, type ValueFunction } from "@blumfeld/flow";
+import { JoinedView, type TableView, type ValueFunction, type ViewKind } from "@blumfeld/flow";
 import type { TaskContext } from "../task/context.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 
@@ -9,20 +9,24 @@ export interface TableReader {
   readonly stores: readonly string[];
   /** How far back old versions of a row can be read. Null: only the latest version is kept. */
   readonly historyMs: number | null;
-  open(context: TaskContext): TableView;
+  /** Without `kind`, the view has the latest rows. */
+  open(context: TaskContext, kind?: ViewKind): TableView;
 }
 
 export function storeReader(store: StoreDefinition): TableReader {
   return {
     stores: [store.name],
     historyMs: store.kind === "versioned" ? store.historyRetentionMs : null,
-    open: (context) => context.tableState(store.name),
+    open: (context, kind) => {
+      const state = context.tableState(store.name);
+      return kind === undefined ? state : state.view(kind);
+    },
   };
 }
 
 /** Reads a table whose values are a function of another table's values. */
 export function derivedReader(parent: TableReader, derive: ValueFunction<unknown>): TableReader {
-  return { ...parent, open: (context) => new DerivedView(parent.open(context), derive) };
+  return { ...parent, open: (context, kind) => new DerivedView(parent.open(context, kind), derive) };
 }
 
 /** Creates a reader for the result of a join of two tables. Each row is computed from the rows of these tables when it is read. */
@@ -37,7 +41,7 @@ export function joinedReader(
   return {
     stores: [...left.stores, ...right.stores],
     historyMs: null,
-    open: (context) => new JoinedView(left.open(context), right.open(context), ...join),
+    open: (context, kind) => new JoinedView(left.open(context, kind), right.open(context, kind), ...join),
   };
 }
 

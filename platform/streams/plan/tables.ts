@@ -248,7 +248,14 @@ export class AggregatedTable extends TableNode {
       stores: [store.name],
       create: (context: TaskContext) =>
         awaitingAggregate(context, store.name, (calls) =>
-          create({ state: context.tableState(store.name), sendsOld }, calls),
+          create(
+            {
+              state: context.tableState(store.name),
+              sendsOld,
+              replacesInitial: !topology.differences.replacedValuesAreExact,
+            },
+            calls,
+          ),
         ),
     });
   }

@@ -148,7 +148,7 @@ export class SuppressedTable extends TableNode {
     return {
       stores: [name, ...table.stores],
       historyMs: null,
-      open: (context) => new SuppressedView(name, context, table.open(context)),
+      open: (context, kind) => new SuppressedView(name, context, table.open(context, kind && "sent")),
     };
   }
 

@@ -54,5 +54,10 @@ function schedule(
 ): Timer {
   const { streamTimers, wallClockTime, wallClockTimers } = task;
   const [timers, firstAt] = type === "wallClock" ? [wallClockTimers, wallClockTime + intervalMs] : [streamTimers, 0];
-  return timers.schedule(startTime ?? firstAt, intervalMs, (now) => punctuate(now, punctuator));
+  let dueAt = startTime ?? firstAt;
+  // A task that has a stream time before its first record was restarted. The calls up to that time were made.
+  const isResumed = task.differences.timesSurviveRestarts && type !== "wallClock" && task.processedCount === 0;
+  if (isResumed && dueAt <= task.streamTime)
+    dueAt += (Math.floor((task.streamTime - dueAt) / intervalMs) + 1) * intervalMs;
+  return timers.schedule(dueAt, intervalMs, (now) => punctuate(now, punctuator));
 }

@@ -32,7 +32,7 @@ export function transformation(
     reader: (parent): TableReader => ({
       historyMs: parent.historyMs,
       stores: [...parent.stores, ...names],
-      open: (task) => new TransformedView(parent.open(task), () => transformers.get(task)!, task),
+      open: (task, kind) => new TransformedView(parent.open(task, kind), () => transformers.get(task)!, task),
     }),
   };
 }

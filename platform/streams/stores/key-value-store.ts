@@ -75,6 +75,10 @@ export class TaskKeyValueStore<K, V> extends BaseStore<K, K, V> implements KeyVa
     return this.bytes.approximateCount();
   }
 
+  protected changelogKey(key: K): Buffer {
+    return this.keys.write(key);
+  }
+
   restore(records: readonly ChangelogRecord[], nextOffset: number): void {
     const changes = records.map(({ headers, key, timestamp, value }): StateChange => {
       return { key, value: value === null ? null : this.format.fromLog(value, timestamp, headers) };

@@ -114,6 +114,10 @@ export class TaskSessionStore<K, V> extends BaseStore<Windowed<K>, K, V> impleme
     return this.#find([...keys, 0, timeMax], true);
   }
 
+  protected changelogKey({ key, window }: Windowed<K>): Buffer {
+    return encodeSessionKey(this.keys.write(key), window.start, window.end);
+  }
+
   restore(records: readonly ChangelogRecord[], nextOffset: number): void {
     const entries = records.map(({ headers, key, timestamp, value }) => {
       return { entryKey: key, value: value === null ? null : this.format.fromLog(value, timestamp, headers) };

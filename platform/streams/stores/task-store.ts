@@ -24,6 +24,12 @@ const layouts: Readonly<Record<string, number>> = {
   "buffer plain": 10,
 };
 
+/** The methods of `Updates` with these names, for keys that are not encoded. */
+export interface CachedKeys<K, V> {
+  valueBefore(key: K): V | null | undefined;
+  promise(key: K): void;
+}
+
 export abstract class BaseStore<K, Inner, V> implements TaskStore<K, V> {
   readonly name: string;
   readonly isPersistent: boolean;
@@ -80,6 +86,20 @@ export abstract class BaseStore<K, Inner, V> implements TaskStore<K, V> {
   onUpdate(listener: (update: StoreUpdate<K, V>) => void, needsOld?: boolean): boolean {
     return this.updates.onUpdate(listener, needsOld);
   }
+
+  /** The updates that wait in the cache, by the store's keys. Null if the store has no cache. */
+  cachedUpdates(): CachedKeys<K, V> | null {
+    const { updates } = this;
+    if (!updates.isCached) return null;
+    updates.keepsOld = true;
+    return {
+      valueBefore: (key) => updates.valueBefore(this.changelogKey(key)),
+      promise: (key) => updates.promise(this.changelogKey(key)),
+    };
+  }
+
+  /** Encodes a key as the changelog has it. */
+  protected abstract changelogKey(key: K): Buffer;
 
   flush(): void {
     this.updates.flush();

@@ -34,6 +34,12 @@ export class Updates<K, V> {
   #bytes = 0;
   /** Whether the listener gets the old values. If not, the cache only notes whether a key had one. */
   #needsOld = true;
+  /** Whether `valueBefore` is needed. */
+  keepsOld = false;
+  /** Whether one of the waiting updates must be passed on as it is. */
+  #hasPromises = false;
+  /** The lists whose updates are being passed on, the oldest first. */
+  readonly #flushing: WaitingUpdates[] = [];
   #listener: ((update: StoreUpdate<K, V>) => void) | null = null;
 
   constructor(options: UpdatesOptions<K, V>) {
@@ -52,18 +58,33 @@ export class Updates<K, V> {
     return this.isCached;
   }
 
+  /** The key's value as the listener knows it. Undefined if that is the value in the store. Needs `keepsOld`. */
+  valueBefore(key: Buffer): V | null | undefined {
+    for (const list of [...this.#flushing, this.#waiting]) {
+      const stored = list.valueBefore(key);
+      if (stored !== undefined) return stored === null ? null : this.#options.format.read(stored);
+    }
+    return undefined;
+  }
+
+  /** Makes sure that the listener gets the key's present value, even if the key changes again before the next commit. */
+  promise(key: Buffer): void {
+    if (this.#waiting.promise(key)) this.#hasPromises = true;
+  }
+
   /** Takes an update of a key. The key is encoded as in the changelog, and the values are encoded as in the store. */
   add(key: Buffer, newValue: Buffer | null, oldValue: Buffer | null): void {
     const { context } = this.#options;
     if (!this.isCached) return this.#log(key, newValue, null);
     const isLarge = (newValue?.length ?? 0) + (oldValue?.length ?? 0) > largeBytes;
-    if (isLarge || this.#waiting.usedBytes > waitingBytesMax) this.flush();
+    const isPromised = this.#hasPromises && this.#waiting.isPromised(key);
+    if (isLarge || isPromised || this.#waiting.usedBytes > waitingBytesMax) this.flush();
     const waiting = this.#waiting;
     const { count } = waiting;
     const grown = waiting.add(
       key,
       newValue,
-      this.#needsOld || newValue === null ? oldValue : oldValue && noBytes,
+      this.#needsOld || this.keepsOld || newValue === null ? oldValue : oldValue && noBytes,
       context.record(),
     );
     const added = grown + (waiting.count - count) * overheadBytes;
@@ -85,6 +106,8 @@ export class Updates<K, V> {
     // Operators that get the waiting updates may change the store again. So the waiting updates are taken out first, and new ones go to a new list.
     const cache = this.#options.context.cache!;
     this.#waiting = cache.takeList();
+    this.#hasPromises = false;
+    this.#flushing.push(waiting);
     cache.removed(this.#bytes);
     this.#bytes = 0;
     const { format, readKey } = this.#options;
@@ -100,6 +123,7 @@ export class Updates<K, V> {
         record,
       });
     });
+    this.#flushing.pop();
     cache.giveBack(waiting);
   }
 

@@ -47,6 +47,10 @@ export class TaskVersionedStore<K, V> extends BaseStore<K, K, V> implements Vers
     return before;
   }
 
+  protected changelogKey(key: K): Buffer {
+    return this.keys.write(key);
+  }
+
   restore(records: readonly ChangelogRecord[], nextOffset: number): void {
     for (const { key, timestamp, value } of records) this.#versions.put(key, value, timestamp);
     this.bytes.restore([], this.offsetsAt(nextOffset));

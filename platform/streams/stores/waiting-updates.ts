@@ -12,7 +12,7 @@ export interface WaitingUpdate {
 }
 
 /**
- * Each update is stored as ten integers in one array, in this order. They say, among other things, where the update's key and values are in the buffer, how
+ * Each update is stored as eleven integers in one array, in this order. They say, among other things, where the update's key and values are in the buffer, how
  * long these are (-1 for null), and which updates come before and after it.
  */
 const place = {
@@ -26,8 +26,11 @@ const place = {
   source: 7,
   before: 8,
   after: 9,
+  state: 10,
 } as const;
-const placeCount = 10;
+const placeCount = 11;
+/** Whether an update only waits, or its new value was read already, or it has been passed on. */
+const states = { waiting: 0, promised: 1, taken: 2 } as const;
 const updatesMin = 64;
 const noHeaders: StoredHeaders = [];
 
@@ -74,6 +77,32 @@ export class WaitingUpdates {
     return (newValue?.length ?? 0) - lengthBefore;
   }
 
+  /** The value that a key had before its update. Undefined if no update of this key is still to be passed on. */
+  valueBefore(key: Uint8Array): Buffer | null | undefined {
+    const at = this.#placeOf(key);
+    if (at < 0 || this.#numbers[at + place.state] === states.taken) return undefined;
+    const keyEnd = this.#numbers[at + place.keyAt]! + key.length;
+    return copyOf(this.#bytes, keyEnd, this.#numbers[at + place.oldLength]!);
+  }
+
+  /** Notes that the new value of this key was read. Returns whether an update of the key waits. */
+  promise(key: Uint8Array): boolean {
+    const at = this.#placeOf(key);
+    if (at >= 0) this.#numbers[at + place.state] = states.promised;
+    return at >= 0;
+  }
+
+  isPromised(key: Uint8Array): boolean {
+    const at = this.#placeOf(key);
+    return at >= 0 && this.#numbers[at + place.state] === states.promised;
+  }
+
+  /** Where the numbers of the key's update begin. Negative if it has none. */
+  #placeOf(key: Uint8Array): number {
+    if (this.#count === 0) return -1;
+    return (this.#buckets[this.#bucketOf(key, hashBytes(key, 0, key.length))]! - 1) * placeCount;
+  }
+
   /** Passes all updates to `take`, in the order of the last update of each key. Afterwards the list is empty. */
   takeAll(take: (update: WaitingUpdate) => void): void {
     const numbers = this.#numbers;
@@ -83,6 +112,7 @@ export class WaitingUpdates {
       const keyAt = numbers[at + place.keyAt]!;
       const keyEnd = keyAt + numbers[at + place.keyLength]!;
       const { partition, topic } = this.#sources[numbers[at + place.source]!]!;
+      numbers[at + place.state] = states.taken;
       take({
         key: ownBytes(bytes, keyAt, keyEnd),
         newValue: copyOf(bytes, numbers[at + place.newAt]!, numbers[at + place.newLength]!),
@@ -124,6 +154,7 @@ export class WaitingUpdates {
     numbers[at + place.keyLength] = key.length;
     numbers[at + place.oldLength] = oldValue?.length ?? -1;
     numbers[at + place.newRoom] = 0;
+    numbers[at + place.state] = states.waiting;
     return update;
   }
 

@@ -115,6 +115,10 @@ export class TaskWindowStore<K, V> extends BaseStore<Windowed<K>, K, V> implemen
     return this.backwardFetchAll(0, Number.MAX_SAFE_INTEGER);
   }
 
+  protected changelogKey({ key, window }: Windowed<K>): Buffer {
+    return this.#entryKey(this.keys.write(key), window.start);
+  }
+
   restore(records: readonly ChangelogRecord[], nextOffset: number): void {
     const entries = records.map(({ headers, key, timestamp, value }) => {
       if (this.#hasDuplicates) this.#sequence = Math.max(this.#sequence, decodeStoreWindowKey(key).sequence);

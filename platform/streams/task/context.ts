@@ -1,5 +1,7 @@
 // What a task offers to the operators that it creates.
+
 import type { OperatorHost, TableState, TableView, Timers } from "@blumfeld/flow";
+import type { Differences } from "../differences.ts";
 import type { StateStore } from "../stores/api.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { InputRecord } from "./input-queue.ts";
@@ -19,6 +21,11 @@ export interface PendingWork {
 
 export interface TaskContext extends Pick<OperatorHost, "onFailure"> {
   readonly applicationId: string;
+  readonly differences: Differences;
+  /** How many records the task has processed since it was opened. */
+  readonly processedCount: number;
+  /** Whether the task has processed all records that its topics are known to have. */
+  readonly isCaughtUp: boolean;
   /** The task's id: the numbers of its subtopology and its partition, such as `0_3`. */
   readonly taskId: string;
   /** The number of the partition that this task reads in each of its topics. */
@@ -56,7 +63,7 @@ export interface TaskContext extends Pick<OperatorHost, "onFailure"> {
   changelogTopic(storeName: string): string;
   /**
    * The times up to which the aggregates with `EmitStrategy.onWindowClose` have sent closed windows, by the names of their stores. They must survive a restart,
-   * so they are committed with the offsets.
+   * so they are committed with the offsets. `keptTime` adds the times of operators.
    */
   readonly sentTimes: Map<string, number>;
   /** Returns the table whose rows are in this store. The keys of window and session stores are `Windowed`. */

@@ -23,6 +23,10 @@ export class InputQueues {
     return this.#filled.size > 0;
   }
 
+  get isCaughtUp(): boolean {
+    return !this.hasRecords && ![...this.#queues.keys()].some(this.#isBehind);
+  }
+
   /** How many records of all inputs wait to be processed. */
   get waitingTotal(): number {
     let total = 0;

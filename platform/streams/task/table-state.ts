@@ -1,7 +1,9 @@
 // Lets the stream engine's operators use key-value stores as the state of their tables.
-import type { ChangeListener, TableState, WriteOutcome } from "@blumfeld/flow";
+
+import type { ChangeListener, TableState, TableView, ViewKind, WriteOutcome } from "@blumfeld/flow";
 import type { TimestampedKeyValueStore, ValueAndTimestamp, VersionedKeyValueStore } from "../stores/api.ts";
 import type { TaskStore } from "../stores/context.ts";
+import { viewOf } from "./cached-view.ts";
 import type { CurrentRecord } from "./current-record.ts";
 
 type Row = ValueAndTimestamp<unknown>;
@@ -21,6 +23,10 @@ export class TimestampedTableState implements TableState {
     if (row === null) return null;
     this.time = row.timestamp;
     return row.value;
+  }
+
+  view(kind: ViewKind): TableView {
+    return viewOf(this.#store, this, kind);
   }
 
   getAsOf(key: unknown): unknown {
@@ -53,6 +59,10 @@ export class VersionedTableState implements TableState {
 
   get(key: unknown): unknown {
     return this.#valueOf(this.#store.get(key));
+  }
+
+  view(): TableView {
+    return this;
   }
 
   getAsOf(key: unknown, time: number): unknown {

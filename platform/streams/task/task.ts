@@ -21,6 +21,7 @@ import { outcomeOf } from "../calls/calls.ts";
 import { Hold } from "../calls/hold.ts";
 import { isPromise } from "../calls/promises.ts";
 import { withOrigin } from "../calls/undefined-results.ts";
+import type { Differences } from "../differences.ts";
 import { StreamsError } from "../errors.ts";
 import { promiseTimeoutOf } from "../options.ts";
 import type { ChangelogRecord, RecordContext, StoreContext } from "../stores/context.ts";
@@ -111,6 +112,14 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
   /** The open stores, by their names in the topology. */
   get stores(): OpenStores {
     return this.#stores.open;
+  }
+
+  get differences(): Differences {
+    return this.#topology.differences;
+  }
+
+  get isCaughtUp(): boolean {
+    return this.#inputs.isCaughtUp;
   }
 
   get globalStores(): OpenStores {

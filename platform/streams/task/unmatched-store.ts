@@ -1,4 +1,5 @@
 // The store of a left or outer join of streams, in which records wait for a match.
+
 import type { UnmatchedRecords, UnmatchedStore } from "@blumfeld/flow";
 import {
   decodeOuterJoinKey,
@@ -9,6 +10,7 @@ import {
   encodeValueList,
   type JoinSide,
 } from "../codecs/index.ts";
+import { timeOf } from "../codecs/reading.ts";
 import type { KeyValueStore } from "../stores/api.ts";
 import type { StoreSerde } from "../stores/formats.ts";
 
@@ -43,13 +45,17 @@ export class StoredUnmatchedRecords implements UnmatchedStore {
     if (this.#store.get(storeKey) !== null) this.#store.delete(storeKey);
   }
 
-  *all(): Iterable<UnmatchedRecords> {
-    for (const { key: storeKey, value } of this.#store.all()) {
+  *from(time: number): Iterable<UnmatchedRecords> {
+    if (!Number.isFinite(time)) return;
+    for (const { key: storeKey, value } of this.#store.range(timeOf(time), null)) {
       const { key, side, timestamp } = decodeOuterJoinKey(storeKey as Buffer);
-      const values = decodeValueList(value as Buffer).map((each) =>
-        this.#serdes[side].read(decodeOuterJoinValue(each).value),
-      );
-      yield { isLeft: side === "left", key: this.#serdes.key.read(key), time: timestamp, values };
+      const read = () => ({
+        key: this.#serdes.key.read(key),
+        values: decodeValueList(value as Buffer).map((each) =>
+          this.#serdes[side].read(decodeOuterJoinValue(each).value),
+        ),
+      });
+      yield { isLeft: side === "left", time: timestamp, read };
     }
   }
 

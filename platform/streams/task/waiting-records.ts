@@ -1,4 +1,5 @@
 // The store in which the records of a stream wait for late changes of a versioned table.
+
 import type { Headers, WaitingRecords } from "@blumfeld/flow";
 import {
   decodeBufferedValue,
@@ -6,6 +7,7 @@ import {
   encodeBufferedValue,
   encodeBufferKey,
 } from "../codecs/buffered-value.ts";
+import { timeBytes } from "../codecs/reading.ts";
 import type { KeyValueStore } from "../stores/api.ts";
 import { StoreSerde } from "../stores/formats.ts";
 import type { TaskContext } from "./context.ts";
@@ -19,6 +21,8 @@ export class StoredWaitingRecords implements WaitingRecords {
   readonly #keys: StoreSerde<unknown>;
   readonly #values: StoreSerde<unknown>;
   #sequence = 0;
+  /** No record with an earlier time waits. A store on disk would otherwise step over all entries that were ever deleted. */
+  #noneBefore = 0;
 
   /** `own`: the name and the serdes of the store in which the records wait. */
   constructor(context: TaskContext, own: OwnSerdes) {
@@ -31,10 +35,15 @@ export class StoredWaitingRecords implements WaitingRecords {
     this.#values = new StoreSerde(value, name, topic, "value");
   }
 
-  /** The highest time of the records in the store, or -1. */
-  highestTime(): number {
-    for (const { key } of this.#store.reverseAll()) return decodeBufferKey(key as Buffer).time;
-    return -1;
+  resume(): number {
+    let highest = -1;
+    for (const { key } of this.#store.all()) {
+      const { sequence, time } = decodeBufferKey(key as Buffer);
+      highest = time;
+      // Records with the same time and key stay in their order only if the numbering goes on.
+      this.#sequence = Math.max(this.#sequence, sequence);
+    }
+    return highest;
   }
 
   add(key: unknown, value: unknown, time: number): void {
@@ -44,7 +53,7 @@ export class StoredWaitingRecords implements WaitingRecords {
     do {
       this.#sequence = (this.#sequence + 1) & sequenceMask;
       storeKey = encodeBufferKey({ time, key: keyBytes, sequence: this.#sequence });
-      // After a restart the sequence numbers begin again, so the store may already have an entry with this key.
+      // The sequence numbers begin again after 2^31, so the store may already have an entry with this key.
     } while (this.#store.get(storeKey) !== null);
     const buffered = encodeBufferedValue({
       priorValue: null,
@@ -54,11 +63,18 @@ export class StoredWaitingRecords implements WaitingRecords {
       record: { timestamp: time, offset, topic: topic ?? "", partition, headers },
     });
     this.#store.put(storeKey, buffered);
+    this.#noneBefore = Math.min(this.#noneBefore, time);
   }
 
   release(time: number, callback: (key: unknown, value: unknown, time: number, headers: Headers) => void): void {
-    for (const { key: storeKey, value: stored } of this.#store.all()) {
+    if (time < this.#noneBefore) return;
+    const from = encodeBufferKey({ time: this.#noneBefore, key: Buffer.alloc(0), sequence: 0 }).subarray(
+      0,
+      1 + timeBytes,
+    );
+    for (const { key: storeKey, value: stored } of this.#store.range(from, null)) {
       const { key, time: recordTime } = decodeBufferKey(storeKey as Buffer);
+      this.#noneBefore = recordTime;
       if (recordTime > time) return;
       const { newValue, record } = decodeBufferedValue(stored as Buffer);
       this.#context.during(record, () =>
@@ -66,5 +82,6 @@ export class StoredWaitingRecords implements WaitingRecords {
       );
       this.#store.delete(storeKey);
     }
+    this.#noneBefore = Number.POSITIVE_INFINITY;
   }
 }

@@ -1,7 +1,18 @@
 // Lets the stream engine's operators use window and session stores as the state of their windowed tables.
-import type { ChangeListener, SessionState, Windowed, WindowRow, WindowState, WriteOutcome } from "@blumfeld/flow";
+
+import type {
+  ChangeListener,
+  SessionState,
+  TableView,
+  ViewKind,
+  Windowed,
+  WindowRow,
+  WindowState,
+  WriteOutcome,
+} from "@blumfeld/flow";
 import type { SessionStore, TimestampedWindowStore, ValueAndTimestamp } from "../stores/api.ts";
 import type { RecordContext, TaskStore } from "../stores/context.ts";
+import { viewOf } from "./cached-view.ts";
 
 /** Runs an action for an earlier record. During the action, this earlier record counts as the one that is being processed. */
 export type During = (record: RecordContext, action: () => void) => void;
@@ -35,6 +46,10 @@ export class StoredWindows implements WindowState {
   put({ key, window }: Windowed<unknown>, value: unknown, time: number): WriteOutcome {
     this.#store.put(key, value === null ? null : { value, timestamp: time }, window.start);
     return "latest";
+  }
+
+  view(kind: ViewKind): TableView {
+    return viewOf(this.#store, this, kind);
   }
 
   *latestFirst(key: unknown, from: number, to: number): Iterable<WindowRow> {
@@ -78,6 +93,13 @@ export class StoredSessions implements SessionState {
   put(session: Windowed<unknown>, value: unknown): WriteOutcome {
     this.#store.put(session, value);
     return "latest";
+  }
+
+  view(kind: ViewKind): TableView {
+    return viewOf(this.#store, this, kind, (value, key) => ({
+      value,
+      timestamp: (key as Windowed<unknown>).window.end,
+    }));
   }
 
   around(key: unknown, endMin: number, startMax: number): Iterable<WindowRow> {

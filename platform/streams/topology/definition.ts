@@ -1,7 +1,9 @@
 // A topology as a list of nodes: sources, processors with their stores, and sinks. The DSL writes it, a task makes operators of it, and `describe` prints it.
 // Topics and stores have their plain names here; the application's id comes before the names of internal topics when a task starts.
+
 import type { Serde } from "@blumfeld/client";
 import type { ChangelogMode, NodeOutput, Operator } from "@blumfeld/flow";
+import { type Differences, differencesOf } from "../differences.ts";
 import { TopologyError } from "../errors.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { StreamPartitioner, TimestampExtractor, TopicNameExtractor } from "./extractors.ts";
@@ -78,6 +80,12 @@ export class TopologyDefinition {
    * the same task.
    */
   readonly copartitioned: (readonly string[])[] = [];
+
+  readonly differences: Differences;
+
+  constructor(differences = differencesOf()) {
+    this.differences = differences;
+  }
 
   addNode(node: NodeDefinition): void {
     if (this.nodes.has(node.name))
