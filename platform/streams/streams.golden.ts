@@ -1,14 +1,20 @@
+import { MemoryDisk } from "@blumfeld/host/disk";
 import { describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import type { GoldenCase } from "./testing/golden-case.ts";
-import { comparable, runCase } from "./testing/run-case.ts";
+import { comparable, runCase, runCaseWith } from "./testing/run-case.ts";
 import { isBuilt } from "./testing/unbuilt.ts";
 
 describe.each(["cases", "generated", "wire"])("Kafka Streams' %s", (name) => {
   const file = `streams/${name}.jsonl`;
   const cases = goldenObjects<GoldenCase>(file).filter(isBuilt);
 
-  test.skipIf(missingGolden(file)).each(cases)("$name", (each) => {
-    expect(comparable(runCase(each))).toEqual(comparable(each.expect));
+  test.skipIf(missingGolden(file)).each(cases)("$name", async (each) => {
+    const expected = comparable(each.expect);
+    expect(comparable(runCase(each))).toEqual(expected);
+    // `npm run check -- streams-restarts` runs the generated cases on disk too.
+    if (name === "generated" || Object.keys(each.expect.stores ?? {}).length === 0) return;
+    const driver = { stateDirectory: "/state", disk: new MemoryDisk() };
+    expect(comparable(await runCaseWith(each, { driver }, async () => {})), "on disk").toEqual(expected);
   });
 });

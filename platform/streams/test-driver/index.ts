@@ -7,4 +7,9 @@ export type {
   TestRecord,
   TestTopicOptions,
 } from "./test-topics.ts";
-export { TopologyTestDriver, type TopologyTestDriverOptions } from "./topology-test-driver.ts";
+export {
+  type BatchOptions,
+  type RestartOptions,
+  TopologyTestDriver,
+  type TopologyTestDriverOptions,
+} from "./topology-test-driver.ts";

@@ -1,6 +1,9 @@
 // The topics of a topology's test: the test writes typed records to input topics, and reads typed results from output topics.
+
 import type { Serde } from "@blumfeld/client";
 import { type Headers, type KeyValue, noHeaders } from "@blumfeld/flow";
+import { allOf, type Missing, missingToRead } from "./driver-schemas.ts";
+import { withHeaderLookUp } from "./driver-topics.ts";
 
 export interface TestTopicOptions<K, V> {
   readonly key: Serde<K>;
@@ -37,15 +40,18 @@ export interface PipedRecord<K, V> {
   readonly headers?: Headers;
 }
 
+/** `missing` tells what the serdes still have to fetch. `encode` may be called when that is nothing. */
+type Pipe = (missing: () => Missing, encode: () => WrittenRecord) => void;
+
 export class TestInputTopic<K, V> {
   readonly #topic: string;
   readonly #serdes: TestTopicOptions<K, V>;
-  readonly #pipe: (record: WrittenRecord) => void;
+  readonly #pipe: Pipe;
   readonly #advanceMs: number;
   #now: number;
 
   /** @internal */
-  constructor(topic: string, options: TestInputOptions<K, V>, pipe: (record: WrittenRecord) => void) {
+  constructor(topic: string, options: TestInputOptions<K, V>, pipe: Pipe) {
     this.#topic = topic;
     this.#serdes = options;
     this.#pipe = pipe;
@@ -68,8 +74,17 @@ export class TestInputTopic<K, V> {
     const { key: keySerde, value: valueSerde } = this.#serdes;
     const time = timestamp ?? this.#now;
     if (timestamp === undefined) this.#now += this.#advanceMs;
-    const bytes = { key: encode(keySerde, "key", key), value: encode(valueSerde, "value", value) };
-    this.#pipe({ ...bytes, timestamp: time, headers });
+    const missing = <T>(serde: Serde<T>, part: "key" | "value", of: T | null) =>
+      of === null ? null : serde.prepareWrite?.(of, { topic: this.#topic, part });
+    this.#pipe(
+      () => allOf([missing(keySerde, "key", key), missing(valueSerde, "value", value)]),
+      () => ({
+        key: encode(keySerde, "key", key),
+        value: encode(valueSerde, "value", value),
+        timestamp: time,
+        headers,
+      }),
+    );
   }
 
   /** Writes the records one after another. */
@@ -109,8 +124,20 @@ export class TestOutputTopic<K, V> {
     return this.#records().length;
   }
 
+  /** What the serdes still have to fetch for the first `count` records. @internal */
+  missing(count = this.size): Missing {
+    const serdes = this.#serdes as TestTopicOptions<unknown, unknown>;
+    return allOf(
+      this.#records()
+        .slice(0, count)
+        .map((record) => missingToRead(serdes, this.#topic, withHeaderLookUp(record))),
+    );
+  }
+
   /** Takes the next record. Throws if there is none. */
   readRecord(): TestRecord<K, V> {
+    if (this.missing(1) !== null)
+      throw new Error(`the schema for ${this.#topic} is not there yet: await driver.settled() after createOutputTopic`);
     const record = this.#records().shift();
     if (record === undefined) throw new Error(`the topology has written no more records to ${this.#topic}`);
     const { headers, timestamp } = record;

@@ -1,19 +1,23 @@
 // Runs a topology without a broker, for tests. Time is virtual: records bring their own times, and the wall clock moves only by `advanceWallClock`.
-import { MemoryStore } from "@blumfeld/state";
+import type { Disk } from "@blumfeld/core/base";
+import { MemoryStore, openDiskStore } from "@blumfeld/state";
 import { cacheBytesDefault, type StreamsOptions } from "../options.ts";
 import type { StoreBuilder } from "../processors/store-builder.ts";
 import type { StateStore } from "../stores/api.ts";
 import { openedStore } from "../stores/custom-store.ts";
 import { RecordCache } from "../stores/record-cache.ts";
 import type { DroppedRecords } from "../task/dropped-records.ts";
-import type { InputRecord } from "../task/input-queue.ts";
+import { missingSchemaOf } from "../task/fetching-serdes.ts";
 import { globalTaskOptions } from "../task/left-out-records.ts";
 import type { EncodedPart } from "../task/sink-operator.ts";
 import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
 import { UnwrittenRecords } from "../task/unwritten-records.ts";
+import type { TopologyDefinition } from "../topology/definition.ts";
 import { isGlobal, subtopologiesOf } from "../topology/subtopologies.ts";
 import type { Topology } from "../topology/topology.ts";
+import { allOf, DriverSchemas, type Missing } from "./driver-schemas.ts";
+import { append, DriverTopics, withHeaderLookUp } from "./driver-topics.ts";
 import {
   type TestInputOptions,
   TestInputTopic,
@@ -26,7 +30,27 @@ import {
 export interface TopologyTestDriverOptions extends Partial<StreamsOptions> {
   /** The wall clock's time at the start, in milliseconds since 1970. Default: 0. */
   readonly startTime?: number;
+  /** The folder for the stores of the type "disk", which begin empty. Default: all stores are in memory. */
+  readonly stateDirectory?: string;
+  /** The file system of `stateDirectory`. @internal */
+  readonly disk?: Disk;
 }
+
+export interface BatchOptions {
+  /**
+   * Whether what the topology writes to its own topics comes back only at the end, as on a cluster that is slower than the
+   * input. Default: it comes back after each record.
+   */
+  readonly delaysOwnTopics?: boolean;
+}
+
+export interface RestartOptions {
+  /** Whether the files in `stateDirectory` are lost, as when the task moves to another machine. Default: false. */
+  readonly losesFiles?: boolean;
+}
+
+/** Something that the test has asked for. Returns what it has to wait for, or null when it is done. */
+type Step = () => Missing;
 
 /**
  * ```ts
@@ -40,83 +64,128 @@ export interface TopologyTestDriverOptions extends Partial<StreamsOptions> {
  * The whole topology is one task, and each topic has one partition.
  */
 export class TopologyTestDriver {
-  readonly #task: Task;
+  readonly #definition: TopologyDefinition;
+  readonly #streams: StreamsOptions;
+  readonly #files: Pick<TopologyTestDriverOptions, "disk" | "stateDirectory">;
+  #task: Task;
   /** Fills the global tables. Null if there are none. */
   readonly #globalTask: Task | null;
-  readonly #written = new Map<string, WrittenRecord[]>();
-  readonly #offsets = new Map<string, number>();
+  readonly #topics = new DriverTopics();
+  readonly #schemas: DriverSchemas;
+  readonly #outputs = new Set<TestOutputTopic<unknown, unknown>>();
   /** The records that the task has written since the previous record was processed. */
-  #sent: { readonly topic: string; readonly record: WrittenRecord }[] = [];
+  #sent: TopicRecord[] = [];
+  /** The records that the topology has written for itself, and has not got yet. */
+  readonly #returning: TopicRecord[] = [];
+  /** The first step waits for `#missing`, and the others wait for the first. */
+  readonly #steps: Step[] = [];
+  #missing: Missing;
+  /** Whether the task has ended for want of a schema, and must be opened again. */
+  #mustReopen = false;
+  #batch: BatchOptions | null = null;
   /** The records for which the program's partitioner has chosen no partition. */
   readonly #unwritten: UnwrittenRecords;
+  /** What the tasks before a restart have dropped. */
+  readonly #droppedBefore: DroppedRecords[] = [];
   #now: number;
 
-  constructor(topology: Topology, { startTime = 0, ...given }: TopologyTestDriverOptions = {}) {
+  constructor(topology: Topology, { disk, startTime = 0, stateDirectory, ...given }: TopologyTestDriverOptions = {}) {
     const { definition } = topology;
     const streams = { applicationId: "test", ...given };
-    const { cacheBytesMax = cacheBytesDefault } = streams;
+    this.#definition = definition;
+    this.#streams = streams;
+    this.#files = { disk, stateDirectory };
     this.#unwritten = new UnwrittenRecords(streams);
     this.#now = startTime;
-    const options = (taskId: string, globalStores: TaskOptions["globalStores"]): TaskOptions => ({
-      taskId,
-      streams,
-      collector: {
-        send: (topic, key, value, timestamp, headers, partition) => {
-          const chosen = typeof partition === "function" ? partition(1) : partition;
-          const record = { key: bytesOf(key), value: bytesOf(value), timestamp, headers };
-          if (!Array.isArray(chosen)) this.#sent.push({ topic, record });
-          else if (chosen.length === 0) this.#onNoPartition(topic, record);
-          else for (const _ of chosen) this.#sent.push({ topic, record });
-        },
-        log: (topic, record) => {
-          this.#sent.push({ topic, record });
-        },
-      },
-      openBytes: () => new MemoryStore(),
-      cache: cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax),
-      globalStores,
-    });
-    const globalNodes = new Set(subtopologiesOf(definition).filter(isGlobal).flat());
-    const globalOptions = { ...options("-1_-1", new Map()), streams: globalTaskOptions(streams) };
-    this.#globalTask = globalNodes.size === 0 ? null : new Task(definition, globalNodes, globalOptions);
-    const nodes = [...definition.nodes.values()].filter((node) => !globalNodes.has(node));
-    this.#task = new Task(definition, nodes, options("0_0", this.#globalTask?.stores ?? new Map()));
-    this.#globalTask?.begin(startTime);
-    this.#task.begin(startTime);
+    const globalNodes = subtopologiesOf(definition).filter(isGlobal).flat();
+    const globalOptions = { ...this.#optionsOf("-1_-1", new Map(), true), streams: globalTaskOptions(streams) };
+    this.#globalTask = globalNodes.length === 0 ? null : new Task(definition, globalNodes, globalOptions);
+    this.#task = this.#newTask(true);
+    this.#schemas = new DriverSchemas(definition, streams);
+    this.#missing = this.#schemas.missingToWrite(this.#tasks);
+    for (const task of this.#tasks) task.begin(startTime);
   }
 
   /** Creates a topic to which the test writes records. */
   createInputTopic<K, V>(topic: string, options: TestInputOptions<K, V>): TestInputTopic<K, V> {
-    return new TestInputTopic(topic, options, (record) => this.#pipe(topic, record));
+    return new TestInputTopic(topic, options, (missing, encode) => {
+      if (this.#readerOf(topic) === null) throw new Error(`the topology does not read the topic ${topic}`);
+      let record: WrittenRecord | undefined;
+      this.#take(() => {
+        const forWriting = missing();
+        if (forWriting !== null) return forWriting;
+        record ??= encode();
+        return this.#feed({ topic, record });
+      });
+    });
   }
 
   /** Returns a topic from which the test reads what the topology has written there. Each record can be read only once. */
   createOutputTopic<K, V>(topic: string, options: TestTopicOptions<K, V>): TestOutputTopic<K, V> {
-    return new TestOutputTopic(topic, options, () => this.#written.get(topic) ?? []);
+    const output = new TestOutputTopic(topic, options, () => {
+      if (this.#missing !== null && this.#steps.length > 0) throw new Error(waitsForSchema);
+      return this.#topics.unread.get(topic) ?? [];
+    });
+    if (options.key.prepareRead !== undefined || options.value.prepareRead !== undefined) this.#outputs.add(output);
+    return output;
   }
 
   /** The topics to which the topology has written, internal ones included. */
   producedTopicNames(): string[] {
-    return [...this.#written.keys()];
+    return [...this.#topics.unread.keys()];
   }
 
   /** Moves the wall clock on, and runs the timers that become due. */
   advanceWallClock(milliseconds: number): void {
-    this.#now += milliseconds;
-    this.#task.advanceWallClock(this.#now);
-    this.#commit();
-    this.#processAll();
+    this.#take(() => {
+      this.#now += milliseconds;
+      this.#task.advanceWallClock(this.#now);
+      this.#commit();
+      return null;
+    });
   }
 
-  /** Waits for the asynchronous functions that are under way, and processes what follows from their results. */
+  /**
+   * Runs `action` with one commit at its end, instead of one after each record. So the cache combines the changes of a
+   * row, as it does on a cluster.
+   */
+  batch(action: () => void, options: BatchOptions = {}): void {
+    const setBatch = (batch: BatchOptions | null) => () => {
+      this.#batch = batch;
+      if (batch === null) this.#commit();
+      return null;
+    };
+    this.#take(setBatch(options));
+    action();
+    this.#take(setBatch(null));
+  }
+
+  /** Waits for promises of the program's functions and for schemas, and processes what follows from them. */
   async settled(): Promise<void> {
-    while (this.#task.isWaiting) {
-      this.#task.release();
-      if (this.#task.isWaiting) await this.#task.ended();
-      this.#task.release();
-      this.#commit();
-      this.#processAll();
+    while (this.#missing !== null || this.#tasks.some(({ isWaiting }) => isWaiting)) {
+      if (this.#missing !== null) {
+        await this.#missing;
+        if (this.#mustReopen) await this.#reopen(false);
+        this.#missing = null;
+      }
+      this.#release();
+      if (this.#missing === null) await this.#tasks.find(({ isWaiting }) => isWaiting)?.ended();
+      this.#release();
     }
+    await allOf([...this.#outputs].map((output) => output.missing()));
+  }
+
+  /**
+   * Closes the task and opens it again, as a restart of the application does. Stores without files are restored from their
+   * changelogs. Stores that `getStateStore` has returned before are closed.
+   */
+  async restart({ losesFiles = false }: RestartOptions = {}): Promise<void> {
+    await this.settled();
+    this.#commit();
+    this.#take(() => null);
+    await this.settled();
+    this.#droppedBefore.push(...this.#task.droppedRecords());
+    await this.#reopen(losesFiles);
   }
 
   /** The stores, by their names. */
@@ -134,8 +203,8 @@ export class TopologyTestDriver {
   }
 
   droppedRecords(): DroppedRecords[] {
-    const global = this.#globalTask?.droppedRecords() ?? [];
-    return [...global, ...this.#task.droppedRecords(), ...this.#unwritten.list()];
+    const ofTasks = this.#tasks.flatMap((task) => task.droppedRecords());
+    return [...this.#droppedBefore, ...ofTasks, ...this.#unwritten.list()];
   }
 
   /** Closes the program's processors and the stores. */
@@ -147,57 +216,140 @@ export class TopologyTestDriver {
     }
   }
 
+  get #tasks(): readonly Task[] {
+    return this.#globalTask === null ? [this.#task] : [this.#globalTask, this.#task];
+  }
+
+  #newTask(isRebuilt: boolean): Task {
+    const definition = this.#definition;
+    const globalNodes = new Set(subtopologiesOf(definition).filter(isGlobal).flat());
+    const nodes = [...definition.nodes.values()].filter((node) => !globalNodes.has(node));
+    return new Task(definition, nodes, this.#optionsOf("0_0", this.#globalTask?.stores ?? new Map(), isRebuilt));
+  }
+
+  #optionsOf(taskId: string, globalStores: TaskOptions["globalStores"], isRebuilt: boolean): TaskOptions {
+    const { cacheBytesMax = cacheBytesDefault } = this.#streams;
+    const { disk, stateDirectory } = this.#files;
+    return {
+      taskId,
+      streams: this.#streams,
+      collector: {
+        send: (topic, key, value, timestamp, headers, partition) => {
+          const chosen = typeof partition === "function" ? partition(1) : partition;
+          const record = { key: bytesOf(key), value: bytesOf(value), timestamp, headers };
+          if (!Array.isArray(chosen)) this.#sent.push({ topic, record });
+          else if (chosen.length === 0) this.#onNoPartition(topic, record);
+          else for (const _ of chosen) this.#sent.push({ topic, record });
+        },
+        log: (topic, record) => {
+          this.#sent.push({ topic, record });
+          this.#topics.log(topic, record);
+        },
+      },
+      // The folder is not that of an application, whose state must not be deleted.
+      openBytes: (store, type) =>
+        type === "memory" || stateDirectory === undefined
+          ? new MemoryStore()
+          : openDiskStore(`${stateDirectory}/test+driver/${taskId}/${store}`, { disk, isRebuilt }),
+      cache: cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax),
+      globalStores,
+    };
+  }
+
+  async #reopen(isRebuilt: boolean): Promise<void> {
+    await this.#task.close();
+    this.#sent = [];
+    this.#mustReopen = false;
+    this.#task = this.#newTask(isRebuilt);
+    this.#task.setWallClock(this.#now);
+    this.#topics.restore(this.#task);
+    await this.#task.prepare();
+    this.#task.begin(this.#now);
+  }
+
   #onNoPartition(topic: string, record: WrittenRecord): void {
     for (const instead of this.#unwritten.onNoPartition({ ...record, topic }))
       this.#sent.push({ topic: instead.topic, record: { ...record, headers: instead.headers ?? [] } });
   }
 
-  #pipe(topic: string, record: WrittenRecord): void {
-    if (this.#readerOf(topic) === null) throw new Error(`the topology does not read the topic ${topic}`);
-    this.#enqueue(topic, record);
-    this.#processAll();
+  /** Takes a step now, or after those that wait. */
+  #take(step: Step): void {
+    this.#steps.push(step);
+    while (this.#missing === null && this.#steps.length > 0) {
+      const first = this.#steps.shift()!;
+      try {
+        this.#missing = first();
+        if (this.#missing !== null) this.#steps.unshift(first);
+        else this.#missing = this.#processAll();
+      } catch (error) {
+        // On a cluster, too, a task begins again from its last commit if it finds that it lacks a schema.
+        const missing = missingSchemaOf(error);
+        if (missing === null || this.#batch !== null) throw error;
+        this.#missing = missing.fetched;
+        this.#mustReopen = true;
+      }
+      if (this.#missing !== null && this.#steps[0] !== first) this.#steps.unshift(() => null);
+    }
   }
 
-  #enqueue(topic: string, { headers, key, timestamp, value }: WrittenRecord): void {
-    const offset = this.#offsets.get(topic) ?? 0;
-    this.#offsets.set(topic, offset + 1);
-    const header = (name: string) => headers.findLast((each) => each.key === name)?.value;
-    const record: InputRecord = { topic, partition: 0, offset, timestamp, key, value, headers, header };
-    this.#readerOf(topic)!.add(topic, [record]);
+  #release(): void {
+    if (this.#missing !== null) return;
+    const steps = this.#steps.splice(0);
+    this.#take(() => {
+      for (const task of this.#tasks) task.release();
+      this.#commit();
+      return null;
+    });
+    for (const step of steps) this.#take(step);
   }
 
-  #processAll(): void {
-    this.#deliver();
-    while (this.#globalTask?.isReady(this.#now)) this.#globalTask.processNext();
-    while (this.#task.isReady(this.#now)) {
+  /** Gives a record to the task that reads its topic, unless that has to wait for something. */
+  #feed({ record, topic }: TopicRecord): Missing {
+    const missing = this.#schemas.missingToRead(topic, withHeaderLookUp(record));
+    if (missing === null) this.#readerOf(topic)!.add(topic, [this.#topics.addInput(topic, record)]);
+    return missing;
+  }
+
+  #processAll(): Missing {
+    for (;;) {
+      this.#publish();
+      while (this.#batch?.delaysOwnTopics !== true && this.#returning.length > 0) {
+        const missing = this.#feed(this.#returning[0]!);
+        if (missing !== null) return missing;
+        this.#returning.shift();
+      }
+      while (this.#globalTask?.isReady(this.#now)) this.#globalTask.processNext();
+      if (!this.#task.isReady(this.#now)) return null;
       this.#task.processNext();
       this.#commit();
-      this.#deliver();
     }
   }
 
   /** Called after each record, so that a test can read the results of that record immediately. */
   #commit(): void {
-    this.#task.flush();
-    this.#task.commit(new Map());
+    if (this.#batch === null) this.#topics.commit(this.#task, this.#task.flush());
   }
 
   /** Lets the test read the records that the topology has written. If the topology itself reads the topic of such a record, it gets the record too. */
-  #deliver(): void {
-    const sent = this.#sent;
-    this.#sent = [];
-    for (const { record, topic } of sent) {
-      const records = this.#written.get(topic);
-      if (records === undefined) this.#written.set(topic, [record]);
-      else records.push(record);
-      if (this.#readerOf(topic) !== null) this.#enqueue(topic, record);
+  #publish(): void {
+    for (const sent of this.#sent.splice(0)) {
+      append(this.#topics.unread, sent.topic, sent.record);
+      if (this.#readerOf(sent.topic) !== null) this.#returning.push(sent);
     }
   }
 
   #readerOf(topic: string): Task | null {
-    return [this.#globalTask, this.#task].find((task) => task?.reads(topic)) ?? null;
+    return this.#tasks.find((task) => task.reads(topic)) ?? null;
   }
 }
+
+interface TopicRecord {
+  readonly topic: string;
+  readonly record: WrittenRecord;
+}
+
+const waitsForSchema =
+  "the topology waits for a schema: await driver.settled() before you read, or use a registry with a mock:// URL";
 
 function bytesOf(part: EncodedPart): Buffer | null {
   if (part === null || typeof part === "string") return part === null ? null : Buffer.from(part);

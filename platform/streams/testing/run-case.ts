@@ -1,13 +1,15 @@
 // Runs a golden case (a test whose outcome was recorded from Kafka Streams) on the test driver. Returns the outcome in the same form as the recorded one, so
 // that they can be compared.
+
 import { bytes, type Serde } from "@blumfeld/client";
 import type { Headers } from "@blumfeld/flow";
+import type { DifferencesOption } from "../differences.ts";
 import { StreamsError, TopologyError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import { droppedTotal } from "../runtime/metrics.ts";
 import { noTimestamp } from "../stores/context.ts";
 import type { TestRecord } from "../test-driver/test-topics.ts";
-import { TopologyTestDriver } from "../test-driver/topology-test-driver.ts";
+import { TopologyTestDriver, type TopologyTestDriverOptions } from "../test-driver/topology-test-driver.ts";
 import type { GoldenCase, Outcome, Step, Written } from "./golden-case.ts";
 import { isJoinWindow } from "./join-rows.ts";
 import { Language } from "./language/operations.ts";
@@ -49,8 +51,46 @@ function comparableRows(store: string, rows: unknown): unknown {
   return { ...(rows as object), bytes: undefined };
 }
 
-export function runCase({ config = {}, internal = false, steps, topology: operations }: GoldenCase): Outcome {
-  const language = new Language(config);
+/** How a case runs, where that is not how it was recorded. */
+export interface RunOptions {
+  /** Default: "none", for the results of Kafka Streams. */
+  readonly differences?: DifferencesOption;
+  readonly driver?: TopologyTestDriverOptions;
+  /** Whether the steps are one batch, with one commit at its end. */
+  readonly isBatch?: boolean;
+}
+
+export function runCase(given: GoldenCase, options: RunOptions = {}): Outcome {
+  const run = caseRun(given, options);
+  for (;;) {
+    const next = run.next();
+    if (next.done) return next.value;
+  }
+}
+
+/** Like `runCase`, but awaits `afterStep` after each step, and closes the driver. */
+export async function runCaseWith(
+  given: GoldenCase,
+  options: RunOptions,
+  afterStep: (driver: TopologyTestDriver) => Promise<void>,
+): Promise<Outcome> {
+  const run = caseRun(given, options);
+  let driver: TopologyTestDriver | undefined;
+  let next = run.next();
+  for (; !next.done; next = run.next()) {
+    driver = next.value;
+    await afterStep(driver);
+  }
+  await driver?.close();
+  return next.value;
+}
+
+/** Yields before the first step and after each one. */
+function* caseRun(
+  { config = {}, internal = false, steps, topology: operations }: GoldenCase,
+  options: RunOptions,
+): Generator<TopologyTestDriver, Outcome> {
+  const language = new Language(config, options.differences);
   const hasHeaders = config["dsl.store.format"] === "headers";
   const out: Written[] = [];
   const reads: { i: number; rows: unknown }[] = [];
@@ -65,14 +105,24 @@ export function runCase({ config = {}, internal = false, steps, topology: operat
       .replace(/\(extractor class: [^)]*\)/g, "(extractor class: ...)");
     outcome = { describe };
     at = "start";
-    driver = new TopologyTestDriver(topology, optionsOf(config));
+    driver = new TopologyTestDriver(topology, { ...optionsOf(config), ...options.driver });
+    const opened = driver;
     outcome = { describe, out, reads };
-    for (const [index, step] of steps.entries()) {
+    const take = (step: Step, index: number) => {
       at = index;
-      if (step.read === undefined) takeStep(driver, language, step);
-      else reads.push({ i: index, rows: readRows(driver.stores().get(step.read), step, hasHeaders) });
-      out.push(...writtenRecords(driver, language, index, internal));
-    }
+      if (step.read === undefined) takeStep(opened, language, step);
+      else reads.push({ i: index, rows: readRows(opened.stores().get(step.read), step, hasHeaders) });
+      out.push(...writtenRecords(opened, language, index, internal));
+    };
+    yield driver;
+    if (options.isBatch === true) {
+      driver.batch(() => steps.forEach(take));
+      out.push(...writtenRecords(driver, language, steps.length - 1, internal));
+    } else
+      for (const [index, step] of steps.entries()) {
+        take(step, index);
+        yield driver;
+      }
     at = "end";
     const keys = new Set(steps.map(({ k }) => k ?? null));
     const stores = Object.fromEntries(
@@ -81,7 +131,7 @@ export function runCase({ config = {}, internal = false, steps, topology: operat
     return { ...outcome, stores, dropped: droppedTotal(driver.droppedRecords()) };
   } catch (error) {
     if (driver === null) return { ...outcome, error: errorOf(error, at) };
-    out.push(...writtenRecords(driver, language, at as number, internal));
+    out.push(...writtenRecords(driver, language, at as unknown as number, internal));
     return { ...outcome, error: errorOf(error, at), dropped: droppedTotal(driver.droppedRecords()) };
   }
 }

@@ -1,5 +1,6 @@
 // Builds a topology from the operations of a golden case, which is a test case with the results of Kafka Streams. What an operation does depends on what it
 // follows: a stream, a table, a group.
+import type { DifferencesOption } from "../../differences.ts";
 import { StreamsBuilder } from "../../dsl/streams-builder.ts";
 import { Topology } from "../../topology/topology.ts";
 import { type Expression, evaluate, truthOf, variables } from "./expressions.ts";
@@ -50,10 +51,10 @@ export class Language {
   readonly #results = new Map<string, unknown>();
 
   /** `config`: the settings of Kafka Streams with which the expected results were recorded. */
-  constructor(config: Readonly<Record<string, string>> = {}) {
+  constructor(config: Readonly<Record<string, string>> = {}, differences: DifferencesOption = "none") {
     const optimizations = config["topology.optimization"]?.split(",") ?? [];
     this.builder = new StreamsBuilder({
-      differences: "none",
+      differences,
       ensureExplicitNames: config["ensure.explicit.internal.resource.naming"] === "true",
       topologyOptimization: (optimizations.length === 1 ? optimizations[0] : optimizations) as "all",
     });
