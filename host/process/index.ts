@@ -3,6 +3,7 @@ export * from "./child-process.ts";
 export { loadCompiled, storeCompiled } from "./compiled-bundle.ts";
 export { Doorbell, type DoorbellOptions } from "./doorbell.ts";
 export * from "./foreground.ts";
+export { type Heap, systemHeap } from "./heap.ts";
 export { giveBackIdleMemory } from "./idle-memory.ts";
 export { installedFile, pathBesideBundle } from "./installed-file.ts";
 export { optimizeLate } from "./late-optimization.ts";

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { SqlError } from "../../platform/sql/errors.ts";
 import { readJobSettings } from "../../platform/sql/jobs/job-settings.ts";
-import { stateLimitSetting } from "../../platform/sql/jobs/state-limit.ts";
+import { recordsLimitSetting } from "../../platform/sql/jobs/state-limit.ts";
 import { readPlanSettings } from "../../platform/sql/plan/base/settings.ts";
 import { SqlEngine } from "../../platform/sql/session/engine.ts";
 
@@ -38,8 +38,8 @@ export async function sqlSettingLines(): Promise<string[]> {
         waiting.push(withValue(word));
       }
       const otherwise = replacedByProbe(usual, read(withValue(`${probe}`)));
-      // The default of the state's limit depends on the machine's memory.
-      if (otherwise !== undefined && name !== stateLimitSetting) lines.add(`${name} default ${otherwise}`);
+      // The limit of the state's records has no default.
+      if (otherwise !== undefined && name !== recordsLimitSetting) lines.add(`${name} default ${otherwise}`);
     }
   }
   await runJob(names);

@@ -59,6 +59,7 @@ export class KeyedStates {
       ttlMs: 0,
       all: () => this.#all(),
       save: ({ owner: { key }, part, state, touchedAt, value }) => [key, state, part, storable(value), touchedAt],
+      memory: { weigh: ({ owner: { key }, part, value }, scale) => scale.weigh([key, part, value]) },
       load: ([key, state, part, value, touchedAt]) => {
         this.setKey(key);
         return this.#add(state as string, part, value, touchedAt as number);

@@ -77,6 +77,7 @@ export class WindowElements extends ElementOperator {
         contents === undefined ? [] : [storable(contents)],
         trigger ?? null,
       ],
+      memory: { weigh: ({ contents, key, trigger, window }, scale) => scale.weigh([key, window, contents, trigger]) },
       load: ([key, window, contents, trigger]) =>
         this.#keep(new Pane(key, window as TimeWindow, (contents as unknown[])[0], trigger ?? undefined)),
     });

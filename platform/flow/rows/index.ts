@@ -41,9 +41,16 @@ export * from "./sinks/enforce-rows.ts";
 export * from "./sinks/final-rows.ts";
 export * from "./sinks/materialize.ts";
 export * from "./sinks/normalize.ts";
-export { keepStatesOnDisk, restoreStates, sendHeldBack, takeStateChanges } from "./state/operator-states.ts";
+export {
+  keepStatesOnDisk,
+  restoreStates,
+  sendHeldBack,
+  stateChangeBlocks,
+  takeStateChanges,
+} from "./state/operator-states.ts";
+export type { StateGauge } from "./state/state-gauge.ts";
 export * from "./state/state-table.ts";
-export { type ObjectForms, plainOnly, readValue, writeValue } from "./state/value-codec.ts";
+export { LazyList, type ObjectForms, plainOnly, readValue, writeValue } from "./state/value-codec.ts";
 export * from "./windows/session-aggregate.ts";
 export * from "./windows/window-aggregate.ts";
 export * from "./windows/window-table.ts";

@@ -42,9 +42,10 @@ function randomBelow(bound: bigint, host: ConnectorHost): bigint {
 const hexDigits = "0123456789abcdef";
 
 function randomText(length: number, host: ConnectorHost): string {
-  let text = "";
-  for (let at = 0; at < length; at++) text += hexDigits[Math.floor(host.random() * 16)];
-  return text;
+  // A string that grows by `+=` is a chain of pieces in V8, and takes 32 bytes for each character.
+  const bytes = Buffer.allocUnsafe(length);
+  for (let at = 0; at < length; at++) bytes[at] = hexDigits.charCodeAt(Math.floor(host.random() * 16));
+  return bytes.toString("latin1");
 }
 
 const dayMs = 86_400_000;

@@ -88,8 +88,8 @@ function unclaimedOf({ unclaimed }: Claimed, state: StateStore): readonly Stored
   const checkpoints = new Checkpoints(state);
   const positions = [...state.offsets().keys()];
   const hasState = (operator: number): boolean => {
-    // The only checkpoint is still held: its entries are not in the tables yet.
-    if (checkpoints.last === 0 && checkpoints.heldNumber() !== null) return true;
+    // If the only checkpoint is still held, the tables lack entries. If there is none, their entries do not count.
+    if (checkpoints.last === 0) return checkpoints.heldNumber() !== null;
     // The state of an operator consists of numbered tables. Table 0 has only the watermark. An operator that has stored nothing else counts as having no state,
     // so look only at table 1 and higher.
     const { from, to } = keysOf(operator);

@@ -1,20 +1,35 @@
-// The checkpoints of a job in its state store. A checkpoint has what the operators have changed since the checkpoint before, the positions of the sources, and
-// what the sinks need to finish their commits. The store writes all of it or nothing.
+// The checkpoints of a job in its state store. A checkpoint has what the operators have changed since the checkpoint
+// before, the positions of the sources, and what the sinks need to finish their commits. It counts wholly or not at all.
 //
-// If the sinks write in a transaction of another system, that system and the store must agree on which checkpoint is the last. So the changes of a new
-// checkpoint are first only held: they are stored beside the state. Then the transaction is committed together with the checkpoint's number, and only after
-// that the held changes become part of the state. If a failure comes in between, the number in the other system decides whether the held checkpoint counts.
+// The changes come in small blocks, and the process does other work between two of them. So a checkpoint is first only
+// held: its blocks are stored beside the state. Then one write decides that it counts, and the blocks are applied to the
+// state. If the process ends in the middle of that, the next one applies them again.
+//
+// If the sinks write in a transaction of another system, that transaction is committed together with the checkpoint's
+// number while the checkpoint is held. After a failure, the number in the other system decides whether it counts.
+import { joinedChanges } from "@blumfeld/flow/rows";
 import { ChangeList, type StateChange, type StateReader, type StateStore } from "@blumfeld/state";
 import type { StoredParts } from "./state-parts.ts";
 
 /** The first two bytes of all keys that this file uses in the store. Keys of an operator's state begin with the operator's number, which is always lower. */
 export const ownPrefix = 0xffff;
-const kinds = { number: 0, sink: 1, held: 2, heldPositions: 3, source: 4, script: 5, parts: 6 } as const;
+const kinds = { number: 0, sink: 1, held: 2, heldPositions: 3, source: 4, script: 5, parts: 6, counts: 7 } as const;
+
+/** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
+const loggedBytesMax = 4 * 1024 * 1024;
+/** How many held blocks are deleted in one write. */
+const deletedAtOnce = 500;
+
+/** Blocks of a `ChangeList`. */
+export type ChangeBlocks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
+/** Is called between two blocks. Returns a promise if other work of the process should have its turn first. */
+export type Pause = () => Promise<void> | null;
 
 export interface Checkpoint {
   readonly number: number;
   /** What the operators have changed in their state since the checkpoint before. */
-  readonly changes: ChangeList;
+  readonly changes: ChangeBlocks;
   /** How far each source was read, for each of its splits (parts such as Kafka partitions). */
   readonly positions: ReadonlyMap<string, number>;
   /** What each source needs to continue after a restart, besides the positions of its splits. Its method `save` has returned it. */
@@ -31,14 +46,24 @@ function keyOf(kind: number, number = 0): Buffer {
   return key;
 }
 
-const prefixOf = (kind: number): Buffer => keyOf(kind).subarray(0, 3);
+/** Whether this is the key of a held block. Such an entry means nothing without the other entries of its checkpoint. */
+export const isHeldBlock = (key: Buffer): boolean => key.readUInt16BE(0) === ownPrefix && key[2] === kinds.held;
+
+/** The keys of the state of all operators. */
+export const operatorKeys = { to: Buffer.from([ownPrefix >> 8, ownPrefix & 0xff]) };
+
+const countsMark: StateChange = { key: keyOf(kinds.counts), value: Buffer.alloc(1) };
 
 export class Checkpoints {
   readonly #store: StateStore;
+  readonly #pause: Pause;
   #parts: StoredParts | null = null;
+  /** The bytes of the blocks that were written for the present checkpoint. */
+  #writtenBytes = 0;
 
-  constructor(store: StateStore) {
+  constructor(store: StateStore, pause: Pause = () => null) {
     this.#store = store;
+    this.#pause = pause;
   }
 
   /** Which stored state belongs to which operator, source and sink of the job. Null: the state of each is stored under its place in the plan. */
@@ -120,22 +145,29 @@ export class Checkpoints {
     return this.#store.get(keyOf(kind === "sources" ? kinds.source : kinds.sink, number)) !== null;
   }
 
-  save(checkpoint: Checkpoint): void {
-    this.#store.write(this.#allChanges(checkpoint), checkpoint.positions);
+  /** Stores a checkpoint as the last one. */
+  async save(checkpoint: Checkpoint): Promise<void> {
+    const { heldCount, rest } = await this.#stream(checkpoint);
+    if (heldCount === 0) return this.#store.write(rest, checkpoint.positions);
+    this.#store.write([...heldEntries(checkpoint, heldCount, rest), countsMark]);
+    await this.settle(true);
   }
 
   /** Stores a checkpoint that does not take effect yet. `settle` makes it the last checkpoint or deletes it. */
-  hold(checkpoint: Checkpoint): void {
-    const blocks = this.#allChanges(checkpoint).blocks();
-    const held = blocks.map((value, number) => ({ key: keyOf(kinds.held, number), value }));
-    const positions = Buffer.from(JSON.stringify([...checkpoint.positions]));
-    this.#store.write([...held, { key: keyOf(kinds.heldPositions), value: positions }]);
+  async hold(checkpoint: Checkpoint): Promise<void> {
+    const { heldCount, rest } = await this.#stream(checkpoint);
+    this.#store.write(heldEntries(checkpoint, heldCount, rest));
   }
 
-  /** Overwrites the stored checkpoint with this number, whether it is the last one or the held one. Does nothing if it was never stored. */
-  replace(checkpoint: Checkpoint): void {
-    if (this.heldNumber() === checkpoint.number) this.hold(checkpoint);
-    else if (this.last === checkpoint.number) this.save(checkpoint);
+  /**
+   * Adds changes to the stored checkpoint with this number, whether it is the last one or the held one. Does nothing if
+   * it was never stored. This is not atomic, so it is only for a store that ends with the process.
+   */
+  async amend(number: number, changes: ChangeBlocks): Promise<void> {
+    const isHeld = this.heldNumber() === number;
+    if (!isHeld && this.last !== number) return;
+    let heldCount = await this.#countHeld();
+    for await (const block of changes) await (isHeld ? this.#holdBlock(heldCount++, block) : this.#applyBlock(block));
   }
 
   /** The number of the checkpoint that `hold` has stored, until `settle` makes it the last checkpoint or deletes it; null if there is none. */
@@ -144,24 +176,94 @@ export class Checkpoints {
   }
 
   /**
-   * Decides about the checkpoint that `hold` has stored. `isCommitted`: whether the sinks' transaction for this checkpoint was committed in the other system.
-   * If so, the checkpoint becomes the last one; otherwise it is deleted.
+   * Decides about the checkpoint that `hold` has stored. `isCommitted`: whether the sinks' transaction for it was
+   * committed in the other system. If so, or if it was decided earlier that the checkpoint counts, it becomes the last
+   * one. Otherwise it is deleted.
    */
-  settle(isCommitted: boolean): void {
-    const positions = this.#store.get(keyOf(kinds.heldPositions));
+  async settle(isCommitted: boolean): Promise<void> {
+    const store = this.#store;
+    const positions = store.get(keyOf(kinds.heldPositions));
     if (positions === null) return;
-    const held = [...this.#store.prefix(prefixOf(kinds.held))];
-    const changes = new ChangeList(isCommitted ? held.map(({ value }) => value) : []);
-    for (const { key } of held) changes.push({ key, value: null });
-    changes.push({ key: keyOf(kinds.heldPositions), value: null });
-    if (isCommitted) this.#store.write(changes, new Map(JSON.parse(positions.toString()) as [string, number][]));
-    else this.#store.write(changes);
+    const marks = [kinds.heldPositions, kinds.counts].map((kind) => ({ key: keyOf(kind), value: null }));
+    if (!isCommitted && store.get(countsMark.key) === null) return store.write(marks);
+    let block = store.get(keyOf(kinds.held, 0))!;
+    let count = 1;
+    for (let next = store.get(keyOf(kinds.held, 1)); next !== null; next = store.get(keyOf(kinds.held, ++count))) {
+      if (count === 1) store.write([countsMark]);
+      await this.#applyBlock(block);
+      block = next;
+    }
+    const rest = new ChangeList([block]);
+    for (const mark of marks) rest.push(mark);
+    store.write(rest, new Map(JSON.parse(positions.toString()) as [string, number][]));
+    await this.#deleteHeld(count);
+    // What has bypassed the log would otherwise be lost when the store is closed.
+    if (this.#writtenBytes > loggedBytesMax) await this.flush();
   }
 
-  #allChanges({ changes, number, prepared, saved }: Checkpoint): ChangeList {
+  /**
+   * Call this before a run reads its state. Finishes or deletes the checkpoint that a failure has interrupted.
+   * `committed`: the number of the checkpoint that the sinks' transaction was last committed with, if there is one.
+   */
+  async recover(committed: number | null): Promise<void> {
+    await this.settle(committed === this.heldNumber());
+    await this.#deleteHeld(await this.#countHeld());
+    if (this.last > 0) return;
+    const [leftOver] = this.#store.range(operatorKeys);
+    if (leftOver === undefined) return;
+    this.#store.deleteRange(operatorKeys);
+    this.#store.commit();
+  }
+
+  /**
+   * Writes all blocks of a checkpoint but the last. Returns how many are held, and the changes that are still to be
+   * written. The blocks of the first checkpoint go straight into the state, because `recover` can simply delete it all.
+   */
+  async #stream(checkpoint: Checkpoint): Promise<{ readonly heldCount: number; readonly rest: ChangeList }> {
+    const isFirst = checkpoint.number === 1;
+    this.#writtenBytes = 0;
+    let heldCount = 0;
+    let last: Uint8Array | null = null;
+    for await (const block of checkpoint.changes) {
+      if (last !== null) await (isFirst ? this.#applyBlock(last) : this.#holdBlock(heldCount++, last));
+      last = block;
+    }
+    return { heldCount, rest: this.#withOwnEntries(joinedChanges(last === null ? [] : [last]), checkpoint) };
+  }
+
+  #holdBlock(number: number, block: Uint8Array): Promise<void> | null {
+    return this.#write([{ key: keyOf(kinds.held, number), value: block }], block.length);
+  }
+
+  #applyBlock(block: Uint8Array): Promise<void> | null {
+    return this.#write([...joinedChanges([block])], block.length);
+  }
+
+  #write(changes: readonly StateChange[], bytes: number): Promise<void> | null {
+    this.#writtenBytes += bytes;
+    if (this.#writtenBytes > loggedBytesMax) this.#store.restore(changes, new Map());
+    else this.#store.write(changes);
+    return this.#pause();
+  }
+
+  async #countHeld(): Promise<number> {
+    let count = 0;
+    for (; this.#store.get(keyOf(kinds.held, count)) !== null; count++) await this.#pause();
+    return count;
+  }
+
+  /** Deletes the held blocks from the last to the first, so that those that a failure leaves have no gap. */
+  async #deleteHeld(count: number): Promise<void> {
+    for (let end = count; end > 0; end -= deletedAtOnce) {
+      const length = Math.min(end, deletedAtOnce);
+      this.#store.write(Array.from({ length }, (_, at) => ({ key: keyOf(kinds.held, end - 1 - at), value: null })));
+      await this.#pause();
+    }
+  }
+
+  #withOwnEntries(all: ChangeList, { number, prepared, saved }: Checkpoint): ChangeList {
     const own = Buffer.allocUnsafe(6);
     own.writeUIntBE(number, 0, 6);
-    const all = new ChangeList(changes.blocks());
     all.push({ key: keyOf(kinds.number), value: own });
     for (const [source, value] of saved.entries())
       all.push({ key: keyOf(kinds.source, this.sourceNumber(source)), value });
@@ -169,6 +271,12 @@ export class Checkpoints {
     return all;
   }
 }
+
+/** The entries with which a checkpoint is completely held: the block after those that are held, and the positions. */
+const heldEntries = ({ positions }: Checkpoint, heldCount: number, rest: ChangeList): readonly StateChange[] => [
+  { key: keyOf(kinds.held, heldCount), value: Buffer.concat(rest.blocks()) },
+  { key: keyOf(kinds.heldPositions), value: Buffer.from(JSON.stringify([...positions])) },
+];
 
 /** Reads from a job's state or savepoint which stored state belongs to which operator, source and sink of the job. Null if this was not stored. */
 export function readParts(state: Pick<StateReader, "get">): StoredParts | null {

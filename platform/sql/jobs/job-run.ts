@@ -3,17 +3,16 @@
 import type { Logger, TimerHandle } from "@blumfeld/core/base";
 import {
   divideState,
-  joinedChanges,
   keepStatesOnDisk,
   type ObjectForms,
-  takeShareChanges,
-  takeStateChanges,
+  shareChangeBlocks,
+  stateChangeBlocks,
 } from "@blumfeld/flow/rows";
 import type { StateStore } from "@blumfeld/state";
 import type { Sink, SinkHost } from "../connectors/connector.ts";
 import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
-import { type Checkpoint, Checkpoints } from "./checkpoints.ts";
+import { Checkpoints } from "./checkpoints.ts";
 import { JobSinks } from "./job-sinks.ts";
 import { OtherSubtasks, type OtherSubtasksOptions } from "./other-subtasks.ts";
 import { repeat } from "./repeat.ts";
@@ -30,8 +29,8 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly logger: Logger;
   /** The setting `execution.checkpointing.interval`. 0: the only checkpoint is the one at the end of the job. */
   readonly checkpointIntervalMs: number;
-  /** Whether the store is only in memory. When the job has finished, nothing can then need its state any more. Default: false. */
-  readonly isStoreInMemory?: boolean;
+  /** Whether the store ends with the process. When the job has finished, nothing can then need its state. Default: false. */
+  readonly isStoreTemporary?: boolean;
   /** How the job's other subtasks are started. `plan` is then that of the first subtask. Missing: the job has only one. */
   readonly others?: OtherSubtasksOptions | undefined;
 }
@@ -66,7 +65,7 @@ export class JobRun {
 
   constructor(options: JobRunOptions) {
     this.#options = options;
-    this.#checkpoints = new Checkpoints(options.store);
+    this.#checkpoints = new Checkpoints(options.store, () => this.#own.giveTurn());
     this.#positions = this.#checkpoints.positions();
     this.#sinks = new JobSinks(options.plan.sinks, this.#checkpoints);
     this.#own = new SubtaskRun(options, {
@@ -162,6 +161,7 @@ export class JobRun {
     const { checkpointIntervalMs, timers } = this.#options;
     const { signal } = this.#abort;
     let timer: TimerHandle | null = null;
+    this.#own.memory.watch();
     try {
       const savedOf = await this.#open();
       if (this.#hasCheckpoints) timer = repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn());
@@ -183,6 +183,7 @@ export class JobRun {
       await Promise.all([this.#own.close(), this.#others?.close()]);
       await this.#checkpointing;
       await this.#sinks.close();
+      this.#own.memory.release();
     }
   }
 
@@ -198,10 +199,7 @@ export class JobRun {
       });
     const checkpointEarly = () => (this.#own.undividedTable === undefined ? this.#checkpointInTurn() : null);
     const host = this.#hasCheckpoints ? { checkpointEarly } : {};
-    await unlessAborted(
-      this.#sinks.open((sink, number) => openSink(sink, number, host)),
-      signal,
-    );
+    await this.#sinks.open((sink, number) => openSink(sink, number, host), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
     if (this.#own.memory.isOnDisk) keepStatesOnDisk(plan.operators, store, forms, this.#checkpoints.operatorNumber);
     this.#own.openSources(plan.sources.keys());
@@ -294,10 +292,10 @@ export class JobRun {
 
   /**
    * Stores a checkpoint of all subtasks, and commits the sinks' rows. The first subtask must be paused. `isLast`: whether the job ends after it.
-   * A store in memory is dropped then. So the last checkpoint leaves out the first subtask's state, unless it fails and a restart needs that state.
+   * A temporary store is dropped then. So the last checkpoint leaves out the first subtask's state, unless it fails and a restart needs that state.
    */
   async #store(isLast: boolean): Promise<void> {
-    const { clock, isStoreInMemory } = this.#options;
+    const { clock, isStoreTemporary } = this.#options;
     const own = this.#own;
     const startedMs = clock.monotonicMs();
     await (this.#others?.drain((watermarks) => own.drain(watermarks)) ?? own.drain());
@@ -308,22 +306,19 @@ export class JobRun {
     const sources = [...own.sources.values()].map(({ source }) => source);
     const saved = sources.map((source) => source.save?.() ?? null);
     const number = this.#checkpoints.last + 1;
-    const checkpointWith = (ownBlocks: readonly Uint8Array[]): Checkpoint => {
-      const changes = joinedChanges([...ownBlocks, ...snapshots.flatMap(({ blocks }) => blocks)]);
-      return { number, changes, positions: this.#positions, saved, prepared };
-    };
-    const leavesOutState = isLast && isStoreInMemory === true && !own.memory.isOnDisk;
+    const leavesOutState = isLast && isStoreTemporary === true && !own.memory.isOnDisk;
+    const changes = this.#changes(leavesOutState ? [] : this.#ownChanges());
     try {
-      await this.#sinks.commit(checkpointWith(leavesOutState ? [] : this.#takeOwnChanges()));
+      await this.#sinks.commit({ number, changes, positions: this.#positions, saved, prepared });
       for (const source of sources) await source.saved?.();
       await this.#others?.onStored();
     } catch (error) {
-      if (leavesOutState) this.#checkpoints.replace(checkpointWith(this.#takeOwnChanges()));
+      if (leavesOutState) await this.#checkpoints.amend(number, this.#ownChanges());
       throw error;
     }
     if (own.memory.isOnDisk) {
       own.memory.dropUnused();
-      own.checkState();
+      own.memory.check();
     }
     this.#progress = {
       checkpoint: number,
@@ -332,11 +327,20 @@ export class JobRun {
     };
   }
 
+  /** The changes of all subtasks. Fails if the run ends before the last one. */
+  async *#changes(own: Iterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    for (const block of own) {
+      yield block;
+      this.#abort.signal.throwIfAborted();
+    }
+    if (this.#others !== null) yield* this.#others.changes();
+  }
+
   /** What the operators of the first subtask have changed since the last call, as the blocks of a `ChangeList`. */
-  #takeOwnChanges(): readonly Uint8Array[] {
+  #ownChanges(): Iterable<Uint8Array> {
     const { forms, plan } = this.#options;
     const { operatorNumber } = this.#checkpoints;
-    if (this.#others === null) return takeStateChanges(plan.operators, forms, operatorNumber).blocks();
-    return takeShareChanges(dividedOperators(plan, forms), operatorNumber).blocks();
+    if (this.#others === null) return stateChangeBlocks(plan.operators, forms, operatorNumber);
+    return shareChangeBlocks(dividedOperators(plan, forms), operatorNumber);
   }
 }

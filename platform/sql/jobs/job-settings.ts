@@ -1,9 +1,10 @@
 // The settings of an SQL session that change how its jobs run, with Flink's names.
 import { temporaryDirectory } from "@blumfeld/host/process";
+import { sizeBytes } from "../connectors/table-options.ts";
 import { durationMs } from "../duration.ts";
 import { SqlError } from "../errors.ts";
 import { folderOf } from "./savepoint.ts";
-import { stateLimitSetting, stateRecordsMax } from "./state-limit.ts";
+import { bytesLimitSetting, recordsLimitSetting } from "./state-limit.ts";
 
 /**
  * Whether the last checkpoint of a job is kept when the job has ended: `never`, only if the job has failed (`afterFailure`), or also if it was cancelled
@@ -32,9 +33,11 @@ export interface JobSettings {
   readonly failureRate?: { readonly failuresMax: number; readonly intervalMs: number } | null;
   /** How many records of its state the job may have in memory. It fails if it has more. */
   readonly stateRecordsMax: number;
+  /** How many bytes these records may take. Default: as many as the heap has. */
+  readonly stateBytesMax?: number | undefined;
   /** Whether the job's state may be larger than the memory. Records that are not used are then only on disk. Default: false. */
   readonly isStateOnDisk?: boolean;
-  /** The folder for state on disk that need not outlive the process. It is used if the jobs have no folder for their state. */
+  /** The folder for state on disk, and for large checkpoints, that need not outlive the process. It is used if the jobs have no folder for their state. */
   readonly temporaryDirectory?: string;
   /** The folder of a savepoint from which the job begins; null for an empty state. */
   readonly savepoint: string | null;
@@ -67,7 +70,8 @@ export function readJobSettings(settings: ReadonlyMap<string, string>): JobSetti
     checkpointIntervalMs: read.duration("execution.checkpointing.interval", checkpointMsDefault),
     idleTimeoutMs: read.duration("table.exec.source.idle-timeout", 0),
     ...restartSettings(read),
-    stateRecordsMax: read.count(stateLimitSetting, stateRecordsMax()),
+    stateRecordsMax: read.count(recordsLimitSetting, Number.POSITIVE_INFINITY),
+    stateBytesMax: read.size(bytesLimitSetting),
     isStateOnDisk: read.choice(
       read.has("state.backend.type") ? "state.backend.type" : "state.backend",
       backends,
@@ -141,6 +145,11 @@ class SettingReader {
     if (text === undefined) return otherwise;
     const found = Number(text);
     return Number.isInteger(found) && found >= 0 ? found : this.#refuse(name, "a whole number from 0");
+  }
+
+  size(name: string): number | undefined {
+    const text = this.#settings.get(name);
+    return text === undefined ? undefined : (sizeBytes(text) ?? this.#refuse(name, "a size such as '512 mb'"));
   }
 
   /** Reads the first of these settings that is set. As in Flink, -1 means that it is not. */

@@ -1,6 +1,7 @@
 // The sinks of one run of a job, and the transaction that some of them share.
 import type { RowInput } from "@blumfeld/flow/rows";
 import type { Sink, SinkTransaction } from "../connectors/connector.ts";
+import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import type { Checkpoint, Checkpoints } from "./checkpoints.ts";
 import type { PlannedSink } from "./runnable-plan.ts";
@@ -23,9 +24,9 @@ export class JobSinks {
 
   /**
    * Opens the sinks and connects them with the query. If a failure has interrupted the last checkpoint, first finishes this checkpoint, or forgets it if its
-   * transaction was not committed.
+   * transaction was not committed. Rejects when `signal` aborts, but not in the middle of a change of the store.
    */
-  async open(openSink: (sink: PlannedSink, number: number) => Sink): Promise<void> {
+  async open(openSink: (sink: PlannedSink, number: number) => Sink, signal: AbortSignal): Promise<void> {
     for (const [number, planned] of this.#planned.entries()) this.#sinks.push(openSink(planned, number));
     const transactions = new Set(this.#sinks.map(({ transaction }) => transaction).filter((each) => each !== null));
     if (transactions.size > 1)
@@ -34,23 +35,21 @@ export class JobSinks {
         "exactly-once results go to more than one Kafka cluster: use a job for each, or 'sink.delivery-guarantee' = 'at-least-once'",
       );
     [this.#transaction = null] = transactions;
-    if (this.#transaction !== null) await this.#settle(this.#transaction);
-    const opened = await Promise.allSettled(
-      this.#sinks.map((sink, number) => sink.open(this.#checkpoints.prepared(number))),
-    );
+    await (this.#transaction === null ? this.#checkpoints.recover(null) : this.#settle(this.#transaction, signal));
+    const opening = this.#sinks.map((sink, number) => sink.open(this.#checkpoints.prepared(number)));
+    const opened = await unlessAborted(Promise.allSettled(opening), signal);
     for (const result of opened) if (result.status === "rejected") throw result.reason;
     for (const [number, planned] of this.#planned.entries())
       planned.connect(this.#counted(this.#sinks[number]!, number));
   }
 
-  async #settle(transaction: SinkTransaction): Promise<void> {
-    const committed = await transaction.open();
-    const held = this.#checkpoints.heldNumber();
-    if (held !== null) this.#checkpoints.settle(committed === held);
+  async #settle(transaction: SinkTransaction, signal: AbortSignal): Promise<void> {
+    const committed = await unlessAborted(transaction.open(), signal);
+    await this.#checkpoints.recover(committed);
     const { last } = this.#checkpoints;
     // The Kafka cluster still has the checkpoint number of an earlier job with the same name. It is overwritten, because it could be taken for the number of a
     // checkpoint of this job.
-    if (committed !== null && committed !== last) await transaction.commit(last);
+    if (committed !== null && committed !== last) await unlessAborted(transaction.commit(last), signal);
   }
 
   /** Returns null if all sinks take more rows now, otherwise a promise that resolves when they do. */
@@ -76,13 +75,13 @@ export class JobSinks {
   async commit(checkpoint: Checkpoint): Promise<void> {
     const checkpoints = this.#checkpoints;
     if (this.#transaction === null) {
-      checkpoints.save(checkpoint);
+      await checkpoints.save(checkpoint);
       await checkpoints.flush();
     } else {
-      checkpoints.hold(checkpoint);
+      await checkpoints.hold(checkpoint);
       await checkpoints.flush();
       await this.#transaction.commit(checkpoint.number);
-      checkpoints.settle(true);
+      await checkpoints.settle(true);
     }
     await Promise.all(this.#sinks.map((sink) => sink.commit()));
   }

@@ -1,17 +1,21 @@
-// The stored state of one job: in a folder of its own, or only in memory.
+// The stored state of one job: in a folder of its own, or in a temporary store that ends with the process.
 import { dirname } from "node:path";
-import { type Disk, DiskError, type Timers } from "@blumfeld/core/base";
-import { type DiskStoreOptions, MemoryStore, openDiskStore, type StateStore } from "@blumfeld/state";
+import { type Disk, DiskError, type Logger, type Timers } from "@blumfeld/core/base";
+import { type DiskStoreOptions, openDiskStore, type StateStore } from "@blumfeld/state";
 import { Checkpoints } from "./checkpoints.ts";
 import { type Turn, writeSavepoint } from "./savepoint.ts";
+import { SpillingStore } from "./spilling-store.ts";
 import type { TemporaryFolder } from "./temporary-folders.ts";
 
 export interface JobStoreOptions {
   readonly id: string;
   /** The folder with the states of all jobs. Null: the state is lost when the process ends. */
   readonly directory: string | null;
-  /** The new folder for a state that ends with the process. Null: such a state is in memory. */
-  readonly temporaryFolder: TemporaryFolder | null;
+  /** Creates the folder for a state that ends with the process. Null: such a state stays in memory. */
+  readonly createTemporaryFolder: (() => TemporaryFolder) | null;
+  /** Whether the state needs its temporary folder from the start. If false, it gets one when it has become large. */
+  readonly isOnDisk: boolean;
+  readonly logger: Logger;
   readonly disk: Disk;
   readonly timers: Timers;
   /** The memory that the states of all jobs share. */
@@ -20,16 +24,18 @@ export interface JobStoreOptions {
 
 export class JobStore {
   readonly #options: JobStoreOptions;
-  readonly #folder: string | null;
+  #folder: string | null;
+  #temporaryFolder: TemporaryFolder | null = null;
   readonly #turn: Turn;
   /** The copies of the state that are being written. */
   readonly #copies = new Set<Promise<void>>();
   #state: StateStore;
 
   constructor(options: JobStoreOptions) {
-    const { directory, disk, id, temporaryFolder, timers } = options;
+    const { directory, disk, id, isOnDisk, timers } = options;
     this.#options = options;
-    this.#folder = directory === null ? (temporaryFolder?.path ?? null) : `${directory}/${id}`;
+    this.#folder = directory === null ? null : `${directory}/${id}`;
+    if (directory === null && isOnDisk) this.#createTemporaryFolder();
     this.#turn = () => new Promise((resolve) => void timers.nextTurn(resolve));
     if (directory !== null && this.#folder !== null && disk.status(this.#folder) === null) {
       const isFirst = disk.status(directory) === null;
@@ -46,8 +52,9 @@ export class JobStore {
     if (this.#folder !== null) this.#options.disk.makePrivate?.(this.#folder);
   }
 
-  get isInMemory(): boolean {
-    return this.#folder === null;
+  /** Whether the state ends with the process. */
+  get isTemporary(): boolean {
+    return this.#options.directory === null;
   }
 
   get state(): StateStore {
@@ -112,20 +119,42 @@ export class JobStore {
   /** Closes the state, and leaves it for the next process. No other process can use a state in a temporary folder, so that one is deleted. */
   async leave(): Promise<void> {
     await this.close();
-    await this.#options.temporaryFolder?.remove();
+    await this.#temporaryFolder?.remove();
   }
 
   /** Deletes the state, which must be closed. */
   async remove(): Promise<void> {
-    const { disk, temporaryFolder } = this.#options;
-    if (temporaryFolder !== null) await temporaryFolder.remove();
-    else if (this.#folder !== null) await disk.removeLater(this.#folder);
+    if (this.#temporaryFolder !== null) await this.#temporaryFolder.remove();
+    else if (this.#folder !== null) await this.#options.disk.removeLater(this.#folder);
+  }
+
+  #createTemporaryFolder(): void {
+    this.#temporaryFolder = this.#options.createTemporaryFolder?.() ?? null;
+    this.#folder = this.#temporaryFolder?.path ?? null;
   }
 
   #open(): StateStore {
     const { directory, disk, memory } = this.#options;
     return this.#folder === null
-      ? new MemoryStore()
+      ? new SpillingStore(() => this.#spill())
       : openDiskStore(this.#folder, { disk, ...memory, isOnlyCopy: directory !== null });
+  }
+
+  /** Opens the store on disk for a state that has become too large for memory. Null: it has to stay in memory. */
+  #spill(): StateStore | null {
+    const { id, logger } = this.#options;
+    try {
+      this.#createTemporaryFolder();
+      this.makePrivate();
+      return this.#folder === null ? null : this.#open();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#folder = null;
+      logger.warn(
+        { id, err: error },
+        "a job's checkpoints stay in memory: set io.tmp.dirs to a folder that it can write",
+      );
+      return null;
+    }
   }
 }

@@ -6,6 +6,7 @@ import { Checkpoints } from "./checkpoints.ts";
 import { movedHome, withHome } from "./job-home.ts";
 import { JobStore } from "./job-store.ts";
 import { type JobBeginning, type JobsOptions, type NewJob, RunningJob } from "./running-job.ts";
+import { bulkMemtableBytes } from "./savepoint.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
 
 export type { DroppedRows, JobState, JobStatus } from "./job-status.ts";
@@ -20,6 +21,8 @@ export interface StoredJob {
 /** All jobs of the process share this memory for their states on disk: `cacheBytes` for what was read, and `changesBytes` for their newest changes. */
 const cacheBytes = 64 * 1024 * 1024;
 const changesBytes = 64 * 1024 * 1024;
+/** Jobs whose state is in memory read their stores only from one end to the other, and share this smaller cache. */
+const bulkCacheBytes = 1024 * 1024;
 /** How many jobs are still listed after they have ended. */
 const endedJobsMax = 100;
 
@@ -27,7 +30,7 @@ export class Jobs {
   readonly #options: JobsOptions;
   readonly #jobs = new Map<string, RunningJob>();
   readonly #memory = { cache: new BlockCache(cacheBytes), memtableBytes: new MemtableRoom(changesBytes) };
-
+  readonly #bulkMemory = { cache: new BlockCache(bulkCacheBytes), memtableBytes: bulkMemtableBytes };
   readonly #temporaryFolders: TemporaryFolders;
 
   constructor(options: JobsOptions) {
@@ -58,12 +61,11 @@ export class Jobs {
 
   #start(job: NewJob, id: string, isStored: boolean, outlivesFailure: boolean): RunningJob {
     const { directory, disk, logger, timers } = this.#options;
-    const { isStateOnDisk, temporaryDirectory } = job.settings;
-    const temporaryFolder =
-      directory === null && isStateOnDisk === true && temporaryDirectory !== undefined
-        ? this.#temporaryFolders.create(temporaryDirectory)
-        : null;
-    const store = new JobStore({ id, directory, temporaryFolder, disk, timers, memory: this.#memory });
+    const { isStateOnDisk: isOnDisk = false, temporaryDirectory } = job.settings;
+    const createTemporaryFolder =
+      temporaryDirectory === undefined ? null : () => this.#temporaryFolders.create(temporaryDirectory);
+    const memory = isOnDisk ? this.#memory : this.#bulkMemory;
+    const store = new JobStore({ id, directory, createTemporaryFolder, isOnDisk, disk, logger, timers, memory });
     try {
       store.makePrivate();
     } catch (error) {

@@ -17,6 +17,10 @@ const script = [
 ];
 const totalsByCity = "INSERT INTO totals SELECT city, COUNT(*), SUM(total) FROM orders GROUP BY city";
 
+/** Two groups fill a block of a checkpoint. */
+const wideTotals = `INSERT INTO totals SELECT city, COUNT(*), SUM(total) + CHAR_LENGTH(MAX(REPEAT('x', 10000 + id)))
+  FROM orders GROUP BY city`;
+
 /** A simulated process, which runs the job. When `isAlive` is false, its timers are not called any more. */
 class Process implements TimedProcess {
   isAlive = true;
@@ -208,6 +212,8 @@ test.each<readonly [string, Mode]>([
     { isExactlyOnce: true, isParallel: true, settings: ["SET 'parallelism.default' = '3'"] },
   ],
   ["at least once", { isExactlyOnce: false, settings: [] }],
+  ["exactly once with checkpoints of several blocks", { isExactlyOnce: true, settings: [], insert: wideTotals }],
+  ["at least once with checkpoints of several blocks", { isExactlyOnce: false, settings: [], insert: wideTotals }],
 ])("a job that is killed at any step goes on %s", async (_name, mode) => {
   const { isExactlyOnce } = mode;
   const undisturbed = new World(1);

@@ -118,6 +118,15 @@ export class OtherSubtasks {
     return this.#ask({ name: "snapshot" });
   }
 
+  /** What the subtasks' operators have changed, as blocks of a `ChangeList`. Call this after `snapshot`. */
+  async *changes(): AsyncIterable<Uint8Array> {
+    for (;;) {
+      const blocks = (await this.#ask({ name: "changes" })).flat();
+      if (blocks.length === 0) return;
+      yield* blocks;
+    }
+  }
+
   /** Tells the subtasks' sources that the checkpoint is stored. */
   async onStored(): Promise<void> {
     await this.#ask({ name: "stored" });

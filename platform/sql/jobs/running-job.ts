@@ -236,8 +236,9 @@ export class RunningJob {
       const run = this.#startRun(lookUps);
       const end = await run.run().finally(() => Promise.allSettled(lookUps.map((lookUp) => lookUp.close())));
       if (end === "finished") await this.#end("FINISHED");
-    } catch (error) {
+    } catch (thrown) {
       if (this.#ending.signal.aborted) return;
+      const error = keptError(thrown);
       this.#error = error;
       this.#hasProgressed ||= (this.#run?.progress.checkpoint ?? 0) > 0;
       if (this.#isFinal(error)) await this.#end("FAILED");
@@ -337,7 +338,7 @@ export class RunningJob {
       plan: plan.createJob(ofPlan),
       others: this.#otherSubtasks(),
       store: this.#beginning.store.state,
-      isStoreInMemory: this.#beginning.store.isInMemory,
+      isStoreTemporary: this.#beginning.store.isTemporary,
       forms,
       openSource: (source) =>
         source.open?.(host) ?? connectors.of(source.table).source!(source.table, source.columns, host),
@@ -354,6 +355,7 @@ export class RunningJob {
       isBatch: settings.isBatch === true,
       idleTimeoutMs: settings.idleTimeoutMs,
       stateRecordsMax: settings.stateRecordsMax,
+      stateBytesMax: settings.stateBytesMax,
       isStateOnDisk: settings.isStateOnDisk === true,
     });
     this.#run = run;
@@ -369,6 +371,18 @@ export class RunningJob {
     const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);
     return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts };
   }
+}
+
+/** Returns the error that a failed run is remembered by. */
+function keptError(error: unknown): unknown {
+  if (!(error instanceof Error)) return error;
+  // Until its stack has been read, an error holds the objects of its stack frames, and so the whole state of the run.
+  void error.stack;
+  if (!(error instanceof RangeError) || !/^(Map|Set) maximum size exceeded/.test(error.message)) return error;
+  return new SqlError(
+    "plan",
+    "A step of the query has more than 16,777,216 keys in memory, which is the most that Node.js allows. Let it forget old ones with 'table.exec.state.ttl' = '1 d', or keep them on disk with 'state.backend.type' = 'rocksdb'.",
+  );
 }
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -3,12 +3,26 @@ import { fileURLToPath } from "node:url";
 import type { Disk } from "@blumfeld/core/base";
 import { openDiskStore, type StateChange, type StateReader, type StateStore } from "@blumfeld/state";
 import { SqlError } from "../errors.ts";
-import { Checkpoints, ownPrefix, partsChange, readParts, scriptChange } from "./checkpoints.ts";
+import {
+  Checkpoints,
+  isHeldBlock,
+  operatorKeys,
+  ownPrefix,
+  partsChange,
+  readParts,
+  scriptChange,
+} from "./checkpoints.ts";
 import type { Claimed } from "./state-parts.ts";
 
 /** State is copied in parts of about this many entries or bytes. Other work of the process has its turn after each part. */
 const entriesMax = 1000;
-const bytesMax = 1024 * 1024;
+const bytesMax = 32 * 1024;
+
+/**
+ * The size of the memtable of a store that is written in bulk and seldom read. A store sorts and writes a memtable of
+ * this size in about 20 ms.
+ */
+export const bulkMemtableBytes = 4 * 1024 * 1024;
 
 /** Lets other work of the process run between two parts of a long copy. Resolves when the copy can continue, and rejects if it has to stop. */
 export type Turn = () => Promise<void>;
@@ -32,7 +46,7 @@ async function copyState(from: StateReader, to: StateStore, turn: Turn, options:
   for (const entry of from.range()) {
     const number = entry.key.readUInt16BE(0);
     if (leavesOut.has(number)) continue;
-    if (number === ownPrefix) {
+    if (number === ownPrefix && !isHeldBlock(entry.key)) {
       own.push(entry);
       continue;
     }
@@ -56,7 +70,7 @@ export function folderOf(setting: string, text: string): string {
 /** Copies a job's last checkpoint into `folder`, which must be new. `state` must not change meanwhile: pass a snapshot if the job goes on. */
 export async function writeSavepoint(state: StateReader, folder: string, disk: Disk, turn: Turn): Promise<void> {
   disk.makeDirectory(folder);
-  const store = openDiskStore(folder, { disk });
+  const store = openDiskStore(folder, { disk, memtableBytes: bulkMemtableBytes });
   try {
     // The stored script of an SQL job contains passwords if the options of its tables do. A savepoint does not need this script, so it is removed. For a
     // program with data streams, `readParts` returns null. The script of such a program contains no passwords, and is needed to check later that the savepoint
@@ -90,7 +104,7 @@ export async function readSavepoint(
   turn: Turn,
 ): Promise<void> {
   // An earlier process may have ended in the middle of this copy. What it has copied is deleted.
-  state.deleteRange({ to: Buffer.from([ownPrefix >> 8, ownPrefix & 0xff]) });
+  state.deleteRange(operatorKeys);
   const leavesOut = new Set(claimed?.unclaimed.operators.map(({ number }) => number));
   const last = [partsChange(claimed?.parts ?? null), scriptChange(new Checkpoints(state).script)];
   await copyState(savepoint, state, turn, { leavesOut, last });

@@ -1,10 +1,74 @@
-// The most records that a job may keep as its state, which is in memory. Without a limit, one query could end the whole process.
-import { getHeapStatistics } from "node:v8";
+// Keeps the states of jobs from overflowing the heap that they share, which would end the whole process. The heap is
+// measured, so what the rest of the process needs counts too. The estimates of the jobs only decide which one must stop.
+import { type Heap, systemHeap } from "@blumfeld/host/process";
 
-export const stateLimitSetting = "blumfeld.state.records.max";
+export const recordsLimitSetting = "blumfeld.state.records.max";
+export const bytesLimitSetting = "blumfeld.state.bytes.max";
 
-/** Roughly how many bytes of memory one record of the state takes, together with its key. A group with two aggregates takes this much. */
-const recordBytes = 400;
+/** The state of a running job, as the heap sees it. */
+export interface HeapUser {
+  /** The bytes that the state will soon ask for at once. */
+  readonly dueBytes: number;
+  /** Estimates the bytes that the state takes in the heap. */
+  measureHeap(): number;
+  /** Fails the job. */
+  onHeapFull(): void;
+}
 
-/** The default limit: as many records as fit into the memory that Node.js allows for objects. */
-export const stateRecordsMax = (): number => Math.floor(getHeapStatistics().heap_size_limit / recordBytes);
+/**
+ * If this share of the heap is used, its garbage is collected to see what is left. V8 gives up if several of its own
+ * collections in a row leave more than this, and take most of the time.
+ */
+const collectedShare = 0.8;
+/** The heap is full if this share is left. */
+const fullShare = 0.74;
+/** At this share, a job cannot wait for the memory of another one that is ending. */
+const lastShare = 0.9;
+/**
+ * A smaller state is not what has filled the heap, and stopping its job would not help. The share is low, because an
+ * estimate cannot see that a string keeps a longer one alive from which it was cut.
+ */
+const guiltyShareMin = 0.005;
+
+export class SharedHeap {
+  readonly heap: Heap;
+  readonly #users = new Set<HeapUser>();
+  /** The users that were stopped, but still have their memory. */
+  readonly #ending = new Set<HeapUser>();
+
+  constructor(heap: Heap) {
+    this.heap = heap;
+  }
+
+  enter(user: HeapUser): void {
+    this.#users.add(user);
+  }
+
+  /** Call this when nothing needs the user's state any more. */
+  leave(user: HeapUser): void {
+    this.#users.delete(user);
+    this.#ending.delete(user);
+  }
+
+  /** Stops the job with the largest state if the heap is full. `growing` has just added to its state. */
+  check(growing: HeapUser): void {
+    const { heap } = this;
+    const isAbove = (share: number): boolean => {
+      // What is due comes on top of a heap that may be almost full for a moment.
+      const bytesMax = Math.min(share * heap.bytesMax, (share + 1 - lastShare) * heap.bytesMax - growing.dueBytes);
+      return heap.usedBytes() > bytesMax && heap.oldBytes() > bytesMax;
+    };
+    const isWaiting = this.#ending.size > 0;
+    if (this.#ending.has(growing) || !isAbove(isWaiting ? lastShare : collectedShare)) return;
+    const sizes = (isWaiting ? [growing] : [...this.#users]).map((user) => ({ user, bytes: user.measureHeap() }));
+    const [largest] = sizes.sort((one, other) => other.bytes - one.bytes);
+    if (largest === undefined || largest.bytes < guiltyShareMin * heap.bytesMax) return;
+    heap.collect();
+    if (!isAbove(isWaiting ? collectedShare : fullShare)) return;
+    this.#ending.add(largest.user);
+    largest.user.onHeapFull();
+  }
+}
+
+/** All jobs of a thread share its heap, also those of different engines. */
+export const threadHeap = new SharedHeap(systemHeap);

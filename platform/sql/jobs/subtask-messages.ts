@@ -46,20 +46,23 @@ export interface BeginMessage extends RunBeginning {
 }
 
 export interface SubtaskSnapshot {
-  /** What the subtask's operators have changed since the last checkpoint, as the blocks of a `ChangeList`. */
-  readonly blocks: readonly Uint8Array[];
   /** The positions that the subtask has changed in this run. */
   readonly positions: readonly (readonly [split: string, position: number])[];
 }
 
-/** The requests of the first subtask to the others. A checkpoint is `drain` several times, `snapshot`, `stored`, and then the message `resume`. */
+/**
+ * The requests of the first subtask to the others. A checkpoint is `drain` several times, `snapshot`, `changes` until
+ * none are left, `stored`, and then the message `resume`.
+ */
 export type SubtaskRequest =
   | { readonly name: "drain"; readonly watermarks: readonly number[] }
-  | { readonly name: "snapshot" | "stored" | "close" };
+  | { readonly name: "snapshot" | "changes" | "stored" | "close" };
 
 export interface SubtaskAnswers {
   readonly drain: Drained;
   readonly snapshot: SubtaskSnapshot;
+  /** The next blocks of what the subtask's operators have changed since the last checkpoint. Empty: there are no more. */
+  readonly changes: readonly Uint8Array[];
   readonly stored: null;
   readonly close: null;
 }

@@ -8,6 +8,7 @@ import { Gate } from "./gate.ts";
 import { repeat } from "./repeat.ts";
 import type { PlannedSource, RunnablePlan } from "./runnable-plan.ts";
 import { SourceFeed } from "./source-feed.ts";
+import { type SharedHeap, threadHeap } from "./state-limit.ts";
 import { StateMemory } from "./state-memory.ts";
 
 export interface SubtaskSettings {
@@ -20,6 +21,8 @@ export interface SubtaskSettings {
   readonly idleTimeoutMs: number;
   /** How many records of their state the operators may have in memory. The run fails if they have more. Default: any number. */
   readonly stateRecordsMax?: number;
+  /** How many bytes these records may take. Default: as many as the heap has. */
+  readonly stateBytesMax?: number | undefined;
   /** Whether records that were not used lately leave the memory, and are read from the store when they are needed. Default: false. */
   readonly isStateOnDisk?: boolean;
 }
@@ -30,6 +33,8 @@ export interface SubtaskOptions extends SubtaskSettings {
   readonly host: ConnectorHost;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** The heap that the state is in. Default: that of this thread. */
+  readonly heap?: SharedHeap;
 }
 
 /** What a subtask needs from its job. */
@@ -83,14 +88,17 @@ export class SubtaskRun {
   #hasReadAll = false;
 
   constructor(options: SubtaskOptions, owner: SubtaskOwner) {
-    const { isBatch, isStateOnDisk, plan, stateRecordsMax, timers } = options;
+    const { heap = threadHeap, isBatch, isStateOnDisk, plan, stateBytesMax, stateRecordsMax, timers } = options;
     this.#options = options;
     this.#owner = owner;
     // Batch mode has no checkpoints while the query runs. Records leave the memory only after a checkpoint, so in batch mode they all stay in it.
-    this.memory = new StateMemory(plan.operators, isStateOnDisk === true && isBatch !== true, stateRecordsMax);
-    this.memory.watchPatterns(() => {
-      this.checkState();
-      owner.signal.throwIfAborted();
+    this.memory = new StateMemory({
+      operators: plan.operators,
+      isOnDisk: isStateOnDisk === true && isBatch !== true,
+      recordsMax: stateRecordsMax,
+      bytesMax: stateBytesMax,
+      heap,
+      fail: (error) => owner.fail(error),
     });
     plan.divided?.exchanges.connect({
       send: (to, message) => owner.send(to, message),
@@ -177,15 +185,14 @@ export class SubtaskRun {
     }
   }
 
+  /** Returns a promise if the subtask has worked for so long that other work in the process should have its turn. */
+  giveTurn(): Promise<void> | null {
+    return this.#options.clock.monotonicMs() >= this.#sliceEndsMs ? this.#nextSlice() : null;
+  }
+
   /** Ends the sources, as if their tables had no more rows. */
   endSources(): void {
     this.#enough.abort();
-  }
-
-  /** Fails the run if its operators have too many records in memory. */
-  checkState(): void {
-    const excess = this.memory.excess();
-    if (excess !== null) this.#owner.fail(excess);
   }
 
   /** Call this when the run's signal has aborted. Resolves when all sources have ended. */
@@ -195,14 +202,14 @@ export class SubtaskRun {
   }
 
   #startTimers(): void {
-    const { clock, idleTimeoutMs, plan, stateRecordsMax, timers } = this.#options;
+    const { clock, idleTimeoutMs, plan, timers } = this.#options;
     const every = (intervalMs: number, work: () => void) => this.#timers.push(repeat(timers, intervalMs, work));
     every(plan.clockMs ?? clockMsDefault, () => this.#betweenCheckpoints(() => plan.onClock()));
-    if (stateRecordsMax !== undefined)
-      every(clockMsDefault, () => {
-        // If the state is on disk, each checkpoint checks it, after it has moved unused records there. It is checked here only if none can be taken now.
-        if (!this.memory.isOnDisk || this.undividedTable !== undefined) this.checkState();
-      });
+    every(clockMsDefault, () => {
+      this.memory.refresh();
+      // If the state is on disk, each checkpoint checks it, after it has moved unused records there. It is checked here only if none can be taken now.
+      if (!this.memory.isOnDisk || this.undividedTable !== undefined) this.memory.check();
+    });
     for (const { feed, source } of this.sources.values()) {
       const timeoutMs = source.idleTimeoutMs ?? idleTimeoutMs;
       const look = (): void => feed.idleSince(clock.monotonicMs() - timeoutMs, (split) => source.hasBacklog?.(split));
@@ -247,17 +254,22 @@ export class SubtaskRun {
 
   /** Resolves when there is room for more rows. If the query has worked for long, other work in the process has its turn first. */
   async #settled(): Promise<void> {
-    const { clock, plan, timers } = this.#options;
+    const { clock, plan } = this.#options;
     const { signal } = this.#owner;
     signal.throwIfAborted();
     await this.#roomInSinks(this.#owner.sinksRoom?.() ?? null);
     while (plan.divided?.exchanges.hasRoom === false) await this.#acknowledgement();
     if (clock.monotonicMs() >= this.#sliceEndsMs) {
       await this.#freeMemory();
-      await new Promise<void>((resolve) => timers.nextTurn(resolve));
-      this.#sliceEndsMs = clock.monotonicMs() + sliceMs;
+      await this.#nextSlice();
     }
     signal.throwIfAborted();
+  }
+
+  async #nextSlice(): Promise<void> {
+    const { clock, timers } = this.#options;
+    await new Promise<void>((resolve) => timers.nextTurn(resolve));
+    this.#sliceEndsMs = clock.monotonicMs() + sliceMs;
   }
 
   /** If the state is on disk and too much of it is in memory, takes a checkpoint, after which records can leave the memory. */

@@ -1,7 +1,7 @@
 // Runs a subtask that is not the first one of its job, in a thread of its own. It has neither sinks nor a state store: its results, and what it has changed in
 // its state, go to the first subtask.
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
-import { type DividedOperators, type ObjectForms, restoreShare, takeShareChanges } from "@blumfeld/flow/rows";
+import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "@blumfeld/flow/rows";
 import type { Connectors } from "../connectors/index.ts";
 import { JobHost } from "./job-host.ts";
 import { repeat } from "./repeat.ts";
@@ -29,6 +29,8 @@ export interface SubtaskThreadOptions {
 
 /** How often a subtask reports its figures. It also reports them at each checkpoint. */
 const reportMs = 1000;
+/** How many blocks of changes one answer has. */
+const blocksPerAnswer = 16;
 
 /** Runs the subtask that the first message of the first subtask describes. */
 export function serveSubtask(options: SubtaskThreadOptions): void {
@@ -61,6 +63,8 @@ class ThreadSubtask {
   readonly #run: SubtaskRun;
   /** Lets the subtask go on after a checkpoint. Null: it is not paused. */
   #resume: (() => void) | null = null;
+  /** The changes of the present checkpoint that are not sent yet. */
+  #changes: Iterator<Uint8Array> = [].values();
 
   constructor({ clock, forms, link, open, random, timers }: SubtaskThreadOptions, begin: BeginMessage) {
     const { job, operatorNumbers, positions, saved, sourceNumbers, subtask } = begin;
@@ -89,6 +93,7 @@ class ThreadSubtask {
         send: (to, message) => link.send(to, message),
       },
     );
+    this.#run.memory.watch();
     restoreShare(this.#divided, begin.share);
     this.#run.openSources(plan.divided!.sharedSources);
     const reports = repeat(timers, reportMs, () => this.#report());
@@ -129,11 +134,13 @@ class ThreadSubtask {
       case "snapshot": {
         const { operatorNumbers, positions } = this.#begun;
         this.#report();
-        return {
-          blocks: takeShareChanges(this.#divided, (index) => operatorNumbers[index]!).blocks(),
-          positions: [...this.#positions].filter(([split, position]) => position !== positions.get(split)),
-        };
+        this.#changes = shareChangeBlocks(this.#divided, (index) => operatorNumbers[index]!);
+        return { positions: [...this.#positions].filter(([split, position]) => position !== positions.get(split)) };
       }
+      case "changes":
+        return Array.from({ length: blocksPerAnswer }, () => this.#changes.next()).flatMap(({ done, value }) =>
+          done ? [] : [value],
+        );
       case "stored":
         for (const { source } of this.#run.sources.values()) await source.saved?.();
         return null;
@@ -141,6 +148,7 @@ class ThreadSubtask {
         this.#report();
         this.#abort.abort();
         await this.#run.close();
+        this.#run.memory.release();
         return null;
     }
   }

@@ -61,6 +61,21 @@ export class CountedValues implements MapValue {
     return this.#counts.size;
   }
 
+  /** What the estimate of a state's memory has to count. */
+  get privateValues(): readonly unknown[] {
+    return [this.#counts, this.#values];
+  }
+
+  /** Like `keys`, without a list of all of them. */
+  *eachKey(): Iterable<Value> {
+    for (const key of this.#counts.keys()) yield this.#valueOf(key);
+  }
+
+  /** Like `values`, without a list of all of them. */
+  eachCount(): Iterable<Value> {
+    return this.#counts.values();
+  }
+
   /** How often a value occurs. */
   count(value: Value): number {
     return this.#counts.get(this.#keying.keyOf(value)) ?? 0;

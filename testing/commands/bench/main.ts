@@ -32,6 +32,7 @@ import {
   securityMeasures,
   startSecureSubjects,
 } from "./security-measures.ts";
+import { measureSqlCheckpoint, sqlCheckpointFigures } from "./sql/checkpoint-measure.ts";
 import { sqlNames, sqlRows } from "./sql/sql-measures.ts";
 import { measureSqlState, sqlStateFigures } from "./sql/state-measure.ts";
 import { measureStart, startFigures } from "./start-measures.ts";
@@ -59,7 +60,7 @@ const usage = `npm run bench -- [MEASURE…] [options]
                     one of them: cdc-postgresql, cdc-mariadb, cdc-mysql,
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
-                    sql-state: a job with more state than memory,
+                    sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
                     state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
                     streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,
                     streams-restore, streams-threads (two threads beside one)
@@ -276,6 +277,7 @@ async function main(): Promise<void> {
     "sql",
     ...sqlNames.map((name) => `sql-${name}`),
     "sql-state",
+    "sql-checkpoint",
     "streams",
     ...streamsNames.map((name) => `streams-${name}`),
   ];
@@ -336,6 +338,10 @@ async function main(): Promise<void> {
   if (wanted("sql-state")) {
     const keyCount = values.quick ? 500_000 : 10_000_000;
     rows.push(...(await ownRows("sql-state", sqlStateFigures, 1, () => measureSqlState(keyCount))));
+  }
+  if (wanted("sql-checkpoint")) {
+    const measure = (): Promise<number[]> => measureSqlCheckpoint(values.quick ? 500_000 : 1_000_000);
+    rows.push(...(await ownRows("sql-checkpoint", sqlCheckpointFigures, rounds, measure)));
   }
   const ofStreams = wanted("streams") ? streamsNames : streamsNames.filter((name) => wanted(`streams-${name}`));
   if (ofStreams.length > 0) {

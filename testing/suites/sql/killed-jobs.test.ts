@@ -1,7 +1,9 @@
 // Kills the process of an SQL job again and again while it reads and writes topics. Readers of the result must see each order counted exactly once.
+import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { startBroker } from "blumfeld";
@@ -10,13 +12,14 @@ import { Bundles, Restarting } from "../../commands/exactly-once/processes.ts";
 import type { JobPlan } from "../../commands/sql-kills/job-process.ts";
 
 const program = "sql-kills/job-process";
+const fullHeap = "sql-kills/full-heap-process";
 const cityCount = 7;
 const killsMax = 6;
 const ordersInTurn = 20;
 
 let bundles: Bundles;
 beforeAll(async () => {
-  bundles = await Bundles.create([program]);
+  bundles = await Bundles.create([program, fullHeap]);
 }, 60_000);
 afterAll(() => bundles.remove());
 
@@ -30,6 +33,16 @@ const statementsFor = (bootstrap: string, settings: readonly string[]): readonly
     'sink.delivery-guarantee' = 'exactly-once', 'sink.transactional-id-prefix' = 'totals')`,
   "INSERT INTO totals SELECT city, COUNT(*) FROM orders GROUP BY city",
 ];
+
+test("jobs whose states outgrow the heap fail, and another job goes on", { timeout: 180_000 }, async () => {
+  const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=96", bundles.file(fullHeap)]);
+  const failed = {
+    state: "FAILED",
+    restarts: 0,
+    error: expect.stringMatching(/heap of 96 MB.*table\.exec\.state\.ttl/),
+  };
+  expect(JSON.parse(stdout)).toEqual([{ state: "RUNNING", restarts: 0, error: null }, failed, failed]);
+});
 
 test.each([
   ["in memory", []],

@@ -1,5 +1,6 @@
 // The base classes of SQL's operators. An operator gets rows, each with the kind of its change, and watermarks. It passes its results on to the next operator.
 // It is synchronous and never reads a clock itself.
+import { StateGauge } from "../state/state-gauge.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
 import type { Row, RowKind } from "./row.ts";
 
@@ -63,8 +64,29 @@ export abstract class RowOperator implements StateOwner {
     },
   });
 
+  /** The rows that the operator holds outside of its tables. Null: it has none. */
+  #held: { readonly gauge: StateGauge; readonly count: () => number } | null = null;
+
   constructor() {
     this.#savedState.add(this.#saved);
+  }
+
+  /** The gauges of everything that the operator keeps in memory. */
+  get gauges(): readonly StateGauge[] {
+    const ofTables = this.tables.map(({ gauge }) => gauge as StateGauge);
+    return this.#held === null ? ofTables : [...ofTables, this.#held.gauge];
+  }
+
+  get recordsInMemory(): number {
+    let count = this.#held?.count() ?? 0;
+    for (const table of this.tables) count += table.countInMemory;
+    return count;
+  }
+
+  /** Makes the gauge for rows that wait for the end of the input in batch mode, and are in no table. */
+  protected gaugeOfRows(count: () => number): StateGauge {
+    this.#held = { gauge: new StateGauge({ count, weigh: (row, scale) => scale.weigh(row) }), count };
+    return this.#held.gauge;
   }
 
   /** Called now and then with the wall clock's time, so that the operator can do the work that is due at that time. */

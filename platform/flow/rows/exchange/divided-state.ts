@@ -2,7 +2,7 @@
 // into the same tables, with different ids. So a job can be restored with any number of subtasks: each record goes to the one that gets the rows of its key.
 import { ByteReader } from "@blumfeld/core/base";
 import { ChangeList, MemoryStore, type StateReader } from "@blumfeld/state";
-import { restoreStates, takeStateChanges } from "../state/operator-states.ts";
+import { restoreStates, stateChangeBlocks } from "../state/operator-states.ts";
 import type { StateOwner } from "../state/state-table.ts";
 import { idOf, recordKey } from "../state/stored-groups.ts";
 import { type ObjectForms, readValue } from "../state/value-codec.ts";
@@ -72,16 +72,23 @@ export function restoreShare(divided: DividedOperators, { blocks, freeId }: Stat
   useOwnIds(divided, freeId);
 }
 
-/** Like `takeStateChanges`, for what one subtask has to store. */
-export function takeShareChanges(divided: DividedOperators, numberOf: (index: number) => number): ChangeList {
+/** Like `stateChangeBlocks`, for what one subtask has to store. */
+export function shareChangeBlocks(
+  divided: DividedOperators,
+  numberOf: (index: number) => number,
+): Generator<Buffer, void> {
   const { forms, keyed, operators, stateless, subtask } = divided;
   const isFirst = subtask.index === 0;
   const stored = isFirst ? [...operators.keys()].filter((index) => !stateless.includes(index)) : keyed;
   const owners = stored.map((index) => operators[index]!);
-  return takeStateChanges(owners, forms, (at) => numberOf(stored[at]!), isFirst ? watermarkTable : watermarkTable + 1);
+  return stateChangeBlocks(owners, forms, (at) => numberOf(stored[at]!), isFirst ? watermarkTable : watermarkTable + 1);
 }
 
-/** Makes one list of the blocks that `takeShareChanges` has returned in all subtasks. */
+/** Like `shareChangeBlocks`, but returns all changes at once. */
+export const takeShareChanges = (divided: DividedOperators, numberOf: (index: number) => number): ChangeList =>
+  new ChangeList([...shareChangeBlocks(divided, numberOf)]);
+
+/** Makes one list of blocks, which may come from other threads. */
 export const joinedChanges = (blocks: readonly Uint8Array[]): ChangeList => new ChangeList(blocks.map(asBuffer));
 
 function useOwnIds({ keyed, operators, subtask }: DividedOperators, freeId: number): void {

@@ -2,6 +2,8 @@
 // that unpacking them each time would be too slow.
 import { keyOfColumns, keyOfRow, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind } from "../base/row.ts";
+import { mapEntryBytes } from "../state/scale.ts";
+import { recordBytes } from "../state/state-gauge.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
 import { canPack, noPlace, PackedRows, type Place } from "./packed-rows.ts";
 
@@ -96,6 +98,12 @@ export class JoinSide {
       save: (record) => this.#save(record),
       load: ([row, count, matches]) => this.#load(row as Row, count as number, matches as number),
       forget: (entry) => this.#forget(entry as JoinRow),
+      memory: {
+        weigh: (record, scale) =>
+          record instanceof JoinRow ? scale.weigh(record.row) + this.#bucketBytes : this.#packedRowBytes - recordBytes,
+        keyCount: () => Math.max(this.#buckets.size, this.#lastPlaces.size),
+        packedBytes: () => this.#packed?.bytes ?? 0,
+      },
       groups: {
         keyOf: ([row]) => this.keyOf(row as Row)!,
         recordsOf: (key) => this.#buckets.get(key)?.rows ?? noRows,
@@ -162,6 +170,16 @@ export class JoinSide {
   changeMatches(entry: JoinRow, difference: 1 | -1): void {
     entry.matches += difference;
     this.#state.change(entry);
+  }
+
+  /** A row's share of the heap that the buckets take. */
+  get #bucketBytes(): number {
+    return ((this.#isInsertOnly ? 100 : 300) * this.#buckets.size) / Math.max(this.#state.countInMemory, 1);
+  }
+
+  /** A packed row's share of the heap that the keys take. */
+  get #packedRowBytes(): number {
+    return (2 * mapEntryBytes * this.#lastPlaces.size) / Math.max(this.#state.countInMemory, 1);
   }
 
   #save(record: JoinRow | PackedRecord): readonly unknown[] {

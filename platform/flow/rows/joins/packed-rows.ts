@@ -59,6 +59,10 @@ export class PackedRows {
   /** The position of the next value that `#read` returns. */
   #at = 0;
 
+  get bytes(): number {
+    return this.#pages.length * pageBytes;
+  }
+
   /** Adds a row for which `canPack` is true, and returns its place. */
   add({ id, matches, previous, row }: UnpackedRow): Place {
     if (this.#end + rowBytesMax > pageBytes && this.#end + bytesMaxOf(row) > pageBytes) {

@@ -26,6 +26,8 @@ export class BatchOver extends SingleInput {
   readonly #options: BatchOverOptions;
   readonly #keyOf: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, Row[]>();
+  #rowCount = 0;
+  readonly #gauge = this.gaugeOfRows(() => this.#rowCount);
 
   constructor(options: BatchOverOptions) {
     super();
@@ -38,12 +40,15 @@ export class BatchOver extends SingleInput {
     const rows = this.#partitions.get(key);
     if (rows === undefined) this.#partitions.set(key, [row]);
     else rows.push(row);
+    this.#rowCount++;
+    this.#gauge.onAdded(row);
   }
 
   protected override advance(time: number): void {
     if (time === endOfInput) {
       for (const rows of this.#partitions.values()) this.#answer(rows.sort(this.#options.order));
       this.#partitions.clear();
+      this.#rowCount = 0;
     }
     super.advance(time);
   }

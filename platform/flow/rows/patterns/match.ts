@@ -41,6 +41,9 @@ export interface MatchOptions {
  */
 export const attemptCountMax = 1000;
 
+/** The bytes of heap that an attempt needs for each row that it has taken. All attempts share the rows themselves. */
+const takenRowBytes = 56;
+
 /** A match that has begun and is not complete yet, or that could still become longer. */
 interface Attempt {
   readonly step: number;
@@ -104,6 +107,11 @@ export class Match extends SingleInput {
       ttlMs: 0,
       all: () => this.#partitions.values(),
       save: savePartition,
+      memory: {
+        weigh: ({ attempts, takenCount, waiting }, scale) =>
+          scale.weigh(waiting) +
+          takenCount * (takenRowBytes + scale.weigh(attempts[0]?.taken.row) / (attempts.length || 1)),
+      },
       keyOf: ([groupBy]) => this.#keyOfGroup(groupBy as Row),
       load: (values) => {
         const partition = loadPartition(values);
@@ -222,8 +230,10 @@ export class Match extends SingleInput {
 
   #countTaken(partition: Partition): void {
     const count = takenCountOf(partition.attempts) + takenCountOf(partition.complete);
-    this.#state.heldRowCount += count - partition.takenCount;
+    const addedCount = count - partition.takenCount;
+    this.#state.heldRowCount += addedCount;
     partition.takenCount = count;
+    if (addedCount > 0) this.#state.gauge.onChanged(partition, addedCount);
   }
 
   /** Compares the row with these steps of the pattern, in their order. For a step that the row matches, adds a partial match that ends with this row. */

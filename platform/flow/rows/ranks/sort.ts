@@ -177,6 +177,7 @@ class Passed extends StateRecord {
 export class KeepFinalRows extends SingleInput {
   readonly #keyOf: RowFunction<unknown>;
   readonly #rows = new Map<unknown, { readonly row: Row; count: number }>();
+  readonly #gauge = this.gaugeOfRows(() => this.#rows.size);
 
   constructor(keyOf: RowFunction<unknown>) {
     super();
@@ -190,6 +191,7 @@ export class KeepFinalRows extends SingleInput {
     if (known === undefined) this.#rows.set(key, { row, count: difference });
     else if (known.count + difference === 0) this.#rows.delete(key);
     else known.count += difference;
+    if (known === undefined) this.#gauge.onAdded([key, row]);
   }
 
   protected override advance(time: number): void {

@@ -5,6 +5,7 @@ import { endOfInput, SingleInput } from "../base/row-operator.ts";
 
 export class FinalRows extends SingleInput {
   readonly #rows = new Map<RowKey, { readonly row: Row; count: number }>();
+  readonly #gauge = this.gaugeOfRows(() => this.#rows.size);
 
   override onRow(kind: RowKind, row: Row): void {
     const key = keyOfRow(row);
@@ -12,6 +13,7 @@ export class FinalRows extends SingleInput {
     known.count += isRemoval(kind) ? -1 : 1;
     if (known.count === 0) this.#rows.delete(key);
     else this.#rows.set(key, known);
+    if (known.row === row) this.#gauge.onAdded([key, row]);
   }
 
   protected override advance(time: number): void {

@@ -1,43 +1,79 @@
 // Saves the state of a query's operators in a state store, and restores it from there. Each record of an operator is an entry of its own, so a snapshot writes
 // only the records that have changed since the last one.
 import { ByteReader, ByteWriter, MalformedMessage } from "@blumfeld/core/base";
-import { ChangeList, type StateReader } from "@blumfeld/state";
+import { ChangeList, type StateChange, type StateReader } from "@blumfeld/state";
 import type { StateOwner } from "./state-table.ts";
-import { addGroupChanges, GroupReader, groupKeys, idOf, recordKey, recordKeyBytes } from "./stored-groups.ts";
+import { GroupReader, groupEntries, groupKeys, idOf, recordKey, recordKeyBytes } from "./stored-groups.ts";
 import { type ObjectForms, readValue, writeValue } from "./value-codec.ts";
 
 /** The values of records are encoded into buffers of this size. Each new buffer costs more time than encoding a record. */
 const writerBytes = 64 * 1024;
 
+/** A block of changes ends when it has this size. A store writes one in a few milliseconds. */
+const blockBytes = 32 * 1024;
+
+/** Collects changes until they fill a block. */
+class OpenBlock {
+  #changes = new ChangeList();
+  #bytes = 0;
+
+  get isEmpty(): boolean {
+    return this.#bytes === 0;
+  }
+
+  /** Returns whether the block is full now. */
+  add(change: StateChange): boolean {
+    this.#changes.push(change);
+    this.#bytes += change.key.length + (change.value?.length ?? 0);
+    return this.#bytes >= blockBytes;
+  }
+
+  take(): readonly Buffer[] {
+    const blocks = this.#changes.blocks();
+    this.#changes = new ChangeList();
+    this.#bytes = 0;
+    return blocks;
+  }
+}
+
 /**
- * Returns what has changed in the states of the operators since the last call; the first time, everything. The key of each change begins with the number of its
- * operator. `numberOf` gets an operator's index in `operators`, and returns the operator's number. Default: the index is the number. Of each operator, the
- * tables before `firstTable` are left out.
+ * Returns what has changed in the states of the operators since the last call; the first time, everything.
+ * The changes come as small blocks of a `ChangeList`, and each is encoded only when it is asked for. The operators must
+ * not work until the last one is taken.
+ *
+ * The key of each change begins with the number of its operator, which `numberOf` returns for the operator's index.
+ * Of each operator, the tables before `firstTable` are left out.
  */
-export function takeStateChanges(
+export function* stateChangeBlocks(
   operators: readonly StateOwner[],
   forms: ObjectForms,
   numberOf: (index: number) => number = (index) => index,
   firstTable = 0,
-): ChangeList {
+): Generator<Buffer, void> {
   const writer = new ByteWriter(writerBytes);
-  const changes = new ChangeList();
+  const block = new OpenBlock();
   for (const [index, { tables }] of operators.entries()) {
     const number = numberOf(index);
     for (const [table, records] of tables.entries()) {
       if (table < firstTable) continue;
-      records.takeChanges((id, values) => {
+      const pauses = records.takeChanges((id, values) => {
         if (values !== null) writeValue(writer, values, forms);
         const value = values === null ? null : writer.finishContiguous();
-        changes.push({ key: recordKey(number, table, id), value });
+        return block.add({ key: recordKey(number, table, id), value });
       });
-      for (const key of records.takeOutdatedGroups()) changes.push({ key, value: null });
+      for (const _pause of pauses) yield* block.take();
+      for (const key of records.takeOutdatedGroups()) if (block.add({ key, value: null })) yield* block.take();
       const groups = records.takeGroupChanges();
-      if (groups !== null) addGroupChanges(changes, groups, number, table);
+      if (groups !== null)
+        for (const entry of groupEntries(groups, number, table)) if (block.add(entry)) yield* block.take();
     }
   }
-  return changes;
+  if (!block.isEmpty) yield* block.take();
 }
+
+/** Like `stateChangeBlocks`, but returns all changes at once. */
+export const takeStateChanges = (...given: Parameters<typeof stateChangeBlocks>): ChangeList =>
+  new ChangeList([...stateChangeBlocks(...given)]);
 
 /**
  * Makes the operators send the results that they have held back. Call this before `takeStateChanges`, and before the sinks prepare for the checkpoint. One

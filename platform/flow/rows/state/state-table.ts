@@ -9,6 +9,7 @@ import {
   type StoredGroups,
   type StoredRecord,
 } from "./groups-on-disk.ts";
+import { type GaugeOptions, StateGauge } from "./state-gauge.ts";
 
 /** The smallest part of an operator's state that is saved: a snapshot writes all of its values or none. */
 export abstract class StateRecord {
@@ -46,6 +47,8 @@ export interface StateTableOptions<Entry extends StateRecord> {
   forget?(record: Entry): void;
   /** If this is set, the operator must call `use` with a group before it looks for the group's records. If it is not set, all records are always in memory. */
   readonly groups?: RecordGroups<Entry>;
+  /** How the records' memory is estimated. Default: by the values of `save`, which must then be fast and never throw. */
+  readonly memory?: Partial<GaugeOptions<Entry>>;
 }
 
 /** An operator with state. */
@@ -55,8 +58,11 @@ export interface StateOwner {
   readonly tables: StateTable<StateRecord>[];
 }
 
-/** Receives a state record that has changed since the last snapshot. `values` is null if the record was removed. */
-export type ChangeTaker = (id: number, values: readonly unknown[] | null) => void;
+/**
+ * Receives a state record that has changed since the last snapshot. `values` is null if the record was removed. Returns
+ * whether to pause after this record.
+ */
+export type ChangeTaker = (id: number, values: readonly unknown[] | null) => boolean;
 
 /**
  * When the list of changed records reaches this length, removed records are taken out of it. This is repeated whenever the list has doubled its length since.
@@ -67,6 +73,7 @@ const changedMin = 1024;
 const sweptMin = 2000;
 
 export class StateTable<Entry extends StateRecord> {
+  readonly gauge: StateGauge<Entry>;
   readonly #owner: StateOwner;
   readonly #options: StateTableOptions<Entry>;
   /** How many records the state table has. */
@@ -96,6 +103,12 @@ export class StateTable<Entry extends StateRecord> {
   constructor(owner: StateOwner, options: StateTableOptions<Entry>) {
     this.#owner = owner;
     this.#options = options;
+    this.gauge = new StateGauge<Entry>({
+      count: () => this.#count - this.#countOnDisk,
+      weigh: (record, scale) => scale.weigh(options.save(record)),
+      isGone: ({ id }) => id < 0,
+      ...options.memory,
+    });
     owner.tables.push(this as unknown as StateTable<StateRecord>);
   }
 
@@ -178,7 +191,9 @@ export class StateTable<Entry extends StateRecord> {
 
   /** Frees the memory of groups that were not used lately. All changes must have been stored before. */
   dropUnused(): void {
-    this.#countOnDisk += this.#disk?.dropUnused() ?? 0;
+    if (this.#disk === null) return;
+    this.#countOnDisk += this.#disk.dropUnused();
+    this.gauge.forgetSamples();
   }
 
   add(record: Entry): void {
@@ -189,11 +204,13 @@ export class StateTable<Entry extends StateRecord> {
     record.changedFor = this.#snapshot;
     if (this.#snapshot > 0) this.#note(record);
     this.#disk?.onMember(this.#options.save(record));
+    this.gauge.onAdded(record);
   }
 
   /** Called after the operator has changed a record, so that the next snapshot writes it. */
   change(record: Entry): void {
     if (this.hasTimeToLive) record.writtenAt = this.#owner.host.now();
+    this.gauge.onChanged(record);
     if (record.changedFor === this.#snapshot) return;
     record.changedFor = this.#snapshot;
     this.#note(record);
@@ -267,12 +284,15 @@ export class StateTable<Entry extends StateRecord> {
     return { size: { count: this.#count, nextId: this.#nextId }, groups: this.#disk.takeChanges() };
   }
 
-  /** Calls `take` with each record that was changed since the last call; the first time, with all records. */
-  takeChanges(take: ChangeTaker): void {
+  /**
+   * Calls `take` with each record that was changed since the last call; the first time, with all records. Yields when
+   * `take` asks for a pause. The operator must not work until the generator has ended.
+   */
+  *takeChanges(take: ChangeTaker): Generator<void, void> {
     const changed = this.#snapshot === 0 ? this.#options.all() : this.#changed;
-    for (const id of this.#removedIds) take(id, null);
+    for (const id of this.#removedIds) if (take(id, null)) yield;
     for (const record of changed)
-      if (record.id >= 0) take(record.id, [record.writtenAt, ...this.#options.save(record)]);
+      if (record.id >= 0 && take(record.id, [record.writtenAt, ...this.#options.save(record)])) yield;
     this.#changed = [];
     this.#changedMax = changedMin;
     this.#removedIds = [];
@@ -282,9 +302,9 @@ export class StateTable<Entry extends StateRecord> {
 
   /** Loads a saved record. Must be called in the order of the ids. */
   restore(stored: StoredRecord): void {
-    this.#load(stored);
     this.#count++;
     this.#countOnDisk++;
+    this.#load(stored);
     this.#snapshot = 1;
     this.#nextId = stored.id + 1;
     this.#firstNewId = this.#nextId;
@@ -301,6 +321,7 @@ export class StateTable<Entry extends StateRecord> {
     record.id = id;
     record.writtenAt = writtenAt as number;
     record.changedFor = 0;
+    this.gauge.onAdded(record);
   }
 
   /**

@@ -2,7 +2,7 @@
 // group with the ids of its records.
 import { createHash } from "node:crypto";
 import { ByteReader, ByteWriter } from "@blumfeld/core/base";
-import type { ChangeList, StateReader } from "@blumfeld/state";
+import type { StateChange, StateReader } from "@blumfeld/state";
 import type { RowKey } from "../base/keys.ts";
 import type { GroupChanges, StoredGroups, StoredRecord, TableSize } from "./groups-on-disk.ts";
 import { type ObjectForms, plainOnly, readValue, writeValue } from "./value-codec.ts";
@@ -57,14 +57,14 @@ function writeIds(writer: ByteWriter, ids: readonly number[]): Buffer {
 export const groupKeys = (store: Pick<StateReader, "prefix">, operator: number, table: number): readonly Buffer[] =>
   Array.from(store.prefix(sizeKey(operator, table)), ({ key }) => Buffer.from(key));
 
-/** Adds to `changes` the store's entries that say which records each group has. */
-export function addGroupChanges(changes: ChangeList, groups: GroupChanges, operator: number, table: number): void {
+/** The store's entries that say which records each changed group has. */
+export function* groupEntries(groups: GroupChanges, operator: number, table: number): Iterable<StateChange> {
   const prefix = sizeKey(operator, table);
   const writer = new ByteWriter();
   for (const [group, ids] of groups.groups)
-    changes.push({ key: groupKey(writer, prefix, group), value: ids.length === 0 ? null : writeIds(writer, ids) });
+    yield { key: groupKey(writer, prefix, group), value: ids.length === 0 ? null : writeIds(writer, ids) };
   const { count, nextId } = groups.size;
-  changes.push({ key: prefix, value: writeIds(writer, [count, nextId]) });
+  yield { key: prefix, value: writeIds(writer, [count, nextId]) };
 }
 
 export class GroupReader implements StoredGroups {

@@ -16,6 +16,17 @@ export const plainOnly: ObjectForms = {
   },
 };
 
+/** Is encoded as a list, but its elements need not all be in memory at once. */
+export class LazyList {
+  readonly length: number;
+  readonly elements: Iterable<unknown>;
+
+  constructor(length: number, elements: Iterable<unknown>) {
+    this.length = length;
+    this.elements = elements;
+  }
+}
+
 const tags = {
   null: 0,
   false: 1,
@@ -66,6 +77,10 @@ export function writeValue(writer: ByteWriter, value: unknown, forms: ObjectForm
       writeValue(writer, key, forms);
       writeValue(writer, each, forms);
     }
+  } else if (value instanceof LazyList) {
+    writer.int8(tags.list);
+    writer.unsignedVarint(value.length);
+    for (const element of value.elements) writeValue(writer, element, forms);
   } else writeObject(writer, value as object, forms);
 }
 

@@ -1,6 +1,7 @@
 // How values that JavaScript has as objects are stored in snapshots: VARIANT, bitmaps and MAP, and the Dates and Sets that programs keep in the state of data
 // streams.
-import type { ObjectForms } from "@blumfeld/flow/rows";
+import { LazyList, type ObjectForms } from "@blumfeld/flow/rows";
+import { CountedValues } from "../../values/counted-values.ts";
 import { Bitmap, parseVariant, Variant } from "../../values/index.ts";
 import type { MapValue } from "../../values/value.ts";
 
@@ -13,6 +14,10 @@ export const valueForms: ObjectForms = {
     if (value instanceof Bitmap) return { form: forms.bitmap, content: value.toBytes() };
     if (value instanceof Date) return { form: forms.date, content: value.getTime() };
     if (value instanceof Set) return { form: forms.set, content: [...value] };
+    if (value instanceof CountedValues) {
+      const content = [value.eachKey(), value.eachCount()].map((items) => new LazyList(value.size, items));
+      return { form: forms.map, content };
+    }
     // A MAP has only the properties `keys` and `values`. Any other object comes from the user's program. For such an object, return null: it is then stored
     // with all its properties.
     if (!("keys" in value && "values" in value) || Object.keys(value).length > 2) return null;

@@ -1,0 +1,51 @@
+// How full the heap of this thread is. V8 ends the whole process if the heap overflows.
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { mebibyte } from "@blumfeld/core/base";
+
+export interface Heap {
+  /** How many bytes of lasting objects fit into the heap. */
+  readonly bytesMax: number;
+  /** The bytes of all objects, garbage included. Takes about a microsecond. */
+  usedBytes(): number;
+  /** Like `usedBytes`, but without the young objects, most of which are garbage. Takes ten times as long. */
+  oldBytes(): number;
+  /** Collects all garbage. The thread stands still meanwhile, for about a second per gigabyte. */
+  collect(): void;
+}
+
+/** V8's limit includes the room for young objects, which V8 does not report. By default that is less than this share. */
+const youngShareMax = 0.05;
+
+/** The value of `--max-old-space-size` among Node's options, in bytes; null if it is not among them. */
+export function oldSpaceBytesIn(options: string): number | null {
+  const last = [...options.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1);
+  return last === undefined || Number(last[1]) === 0 ? null : Number(last[1]) * mebibyte;
+}
+
+let bytesMax: number | undefined;
+let collect: (() => void) | undefined;
+
+export const systemHeap: Heap = {
+  get bytesMax() {
+    if (bytesMax !== undefined) return bytesMax;
+    const limit = getHeapStatistics().heap_size_limit;
+    const given = oldSpaceBytesIn([process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" "));
+    bytesMax = given !== null && given < limit ? given : Math.min(limit * (1 - youngShareMax), limit - 48 * mebibyte);
+    return bytesMax;
+  },
+  usedBytes: () => getHeapStatistics().used_heap_size,
+  oldBytes: () =>
+    getHeapSpaceStatistics().reduce(
+      (sum, space) => sum + (space.space_name === "new_space" ? 0 : space.space_used_size),
+      0,
+    ),
+  collect() {
+    if (collect === undefined) {
+      // Only contexts that are created after this flag is set have the function `gc`.
+      setFlagsFromString("--expose-gc");
+      collect = runInNewContext("gc") as () => void;
+    }
+    collect();
+  },
+};
