@@ -1,6 +1,5 @@
 // `blum sql`: runs SQL statements, or opens a prompt for them.
-import { readFileSync } from "node:fs";
-import { parseScript, splitScript } from "@blumfeld/sql/syntax";
+import { placedStatements, type Statement } from "@blumfeld/sql/syntax";
 import { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
@@ -16,9 +15,10 @@ import { createJobsCommand } from "../sql/jobs-command.ts";
 import { counted } from "../sql/result-text.ts";
 import type { ShowOptions } from "../sql/result-views.ts";
 import { runStatement, warn, warnOfDropped } from "../sql/run-statements.ts";
+import { readScript, statementsOf } from "../sql/script.ts";
 import type { ShellSession } from "../sql/shell-session.ts";
 import { openShell } from "../sql/sql-shell.ts";
-import { statementFailure } from "../sql/statement-failure.ts";
+import { type Script, statementFailure } from "../sql/statement-failure.ts";
 
 const examples = `
 Examples:
@@ -63,17 +63,22 @@ export function createSqlCommand(io: CliIo): Command {
 async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): Promise<void> {
   if (statements !== undefined && flags.file !== undefined)
     throw new CliFailure("statements and --file exclude each other", null, exitCode.usage);
-  const script = flags.file === undefined ? statements : await readScript(io, flags.file);
+  const given = statements === undefined ? undefined : { file: null, text: statements };
+  const script = flags.file === undefined ? given : await readScript(io, flags.file);
   const gateway = flags.detach === true ? gatewayOf(io, flags) : flags.gateway;
-  if (flags.gateway === undefined && script !== undefined) checkScript(script);
+  const parsed = flags.gateway === undefined && script !== undefined ? statementsOf(script) : [];
+  const isAnswer = given !== undefined && !parsed.some(isInsert);
   const session =
     gateway === undefined
-      ? await openHere(io, flags, statements)
+      ? await openHere(io, flags, isAnswer)
       : await openGatewaySession(gateway, parsePairs("--set", flags.set), serviceFetch(io, flags, gateway));
   const options = { json: flags.json === true, now: Date.now, screenSize };
   try {
-    if (script !== undefined) await runScript(io, session, script, options);
-    else if (io.isTerminal) await runPrompt(io, session, options);
+    if (script !== undefined) {
+      // A signal is the usual end of a streaming job, but it leaves the result of a batch job incomplete.
+      if (!(await runScript(io, session, script, options)) && session.isBatch?.() === true)
+        throw new CliFailure("stopped before the end, so the result is incomplete", null, exitCode.interrupted);
+    } else if (io.isTerminal) await runPrompt(io, session, options);
     else
       throw new CliFailure(
         "there is no terminal for a prompt",
@@ -103,9 +108,8 @@ async function runPrompt(io: CliIo, session: ShellSession, options: ShowOptions)
  * Opens the session in which `blum sql` runs statements. A query on the command line ends with the rows that exist now. A query in a script or at the prompt
  * goes on with new rows, as on a Flink cluster.
  */
-async function openHere(io: CliIo, flags: SqlFlags, statements: string | undefined): Promise<ShellSession> {
+async function openHere(io: CliIo, flags: SqlFlags, isAnswer: boolean): Promise<ShellSession> {
   const { openLocalSession } = await import("../sql/local-session.ts");
-  const isAnswer = statements !== undefined && !/\binsert\b/i.test(statements);
   const settings = new Map(
     Object.entries({ ...(isAnswer && { "execution.runtime-mode": "batch" }), ...parsePairs("--set", flags.set) }),
   );
@@ -113,33 +117,27 @@ async function openHere(io: CliIo, flags: SqlFlags, statements: string | undefin
   return openLocalSession(io, { settings, cluster, registry: namedRegistry(io, flags) });
 }
 
-/** Parses the whole script before its first statement runs, so that a mistake in a later statement is reported in time. */
-function checkScript(script: string): void {
-  try {
-    parseScript(script);
-  } catch (error) {
-    throw statementFailure(script, error);
-  }
-}
+/** Whether a statement is an INSERT, or is about one. */
+const isInsert = (statement: Statement): boolean =>
+  statement.kind === "explain" ? isInsert(statement.statement) : ["insert", "statementSet"].includes(statement.kind);
 
-async function readScript(io: CliIo, path: string): Promise<string> {
-  if (path !== "-") return readFileSync(path, "utf8");
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of io.input ?? process.stdin) chunks.push(chunk);
-  return Buffer.concat(chunks).toString("utf8");
-}
-
-async function runScript(io: CliIo, session: ShellSession, script: string, options: ShowOptions): Promise<void> {
+/** Returns whether the script has run to its end, and was not stopped by a signal. */
+async function runScript(io: CliIo, session: ShellSession, script: Script, options: ShowOptions): Promise<boolean> {
   const stop = new AbortController();
   const forget = io.onStopSignal(() => stop.abort());
+  const statements = placedStatements(script.text);
   try {
-    for (const { text } of splitScript(script)) {
-      if (stop.signal.aborted || /^(quit|exit)$/i.test(text)) return;
+    for (const { start, text } of statements) {
+      if (stop.signal.aborted || /^(quit|exit)$/i.test(text)) return !stop.signal.aborted;
       await runStatement(io, session, text, options, stop.signal).catch((error: unknown) => {
-        throw statementFailure(text, error);
+        throw statementFailure(text, error, { script, start });
       });
     }
-    await session.finish(stop.signal);
+    await session.finish(stop.signal, (text, error) => {
+      const start = statements.find((each) => each.text === text)?.start;
+      return statementFailure(text, error, start === undefined ? undefined : { script, start });
+    });
+    return !stop.signal.aborted;
   } finally {
     forget();
   }

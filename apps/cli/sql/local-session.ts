@@ -12,7 +12,6 @@ import type { CliIo } from "../base/io.ts";
 import { plainText } from "../base/plain-text.ts";
 import { jobFailure } from "./job-failure.ts";
 import { type ShellSession, type ShownDrop, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
-import { statementFailure } from "./statement-failure.ts";
 
 const kinds: readonly ShownKind[] = ["+I", "-U", "+U", "-D"];
 const pageRowsMax = 1_000;
@@ -93,13 +92,14 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
       }
     },
     /** Waits until all INSERT jobs have ended, or until the signal aborts: the jobs run in this process and would end with it. */
-    async finish(signal) {
+    async finish(signal, failureOf) {
       const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
       for (const job of engine.jobs.all())
         await Promise.race([job.done, stopped]).catch((error: unknown) =>
-          explain(statementFailure(job.status.statement, error)),
+          explain(failureOf(job.status.statement, error)),
         );
     },
+    isBatch: () => runner.settings.get("execution.runtime-mode")?.toLowerCase() === "batch",
     takeDropped: () =>
       engine.jobs
         .all()

@@ -55,8 +55,10 @@ export interface ShownDrop {
 export interface ShellSession {
   /** Runs one statement. The statement ends when its result is complete, or when the caller stops reading the result. */
   run(statement: string): AsyncIterable<ShownPage>;
-  /** Waits for the jobs that run in this process and would end with it, but no longer than until the signal aborts. */
-  finish(signal: AbortSignal): Promise<void>;
+  /** Waits for the jobs that run in this process and would end with it, but no longer than until the signal aborts. If a job fails, rejects with what `failureOf` returns. */
+  finish(signal: AbortSignal, failureOf: (statement: string, error: unknown) => unknown): Promise<void>;
+  /** Whether statements now run in batch mode. Missing: it is not known. */
+  isBatch?(): boolean;
   /** Returns the rows that the jobs in this process have dropped, and the values that they have changed, since the last call. */
   takeDropped(): readonly ShownDrop[];
   /** How many jobs that write into tables run in this process, and would end with it. */

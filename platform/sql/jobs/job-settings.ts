@@ -26,6 +26,8 @@ export interface JobSettings {
   readonly idleTimeoutMs: number;
   /** How many times in a row a failed job is started again before it is given up. */
   readonly restartsMax: number;
+  /** Whether a row that cannot be read or computed ends the job, instead of restarting it. Default: false. */
+  readonly endsAtBadRow?: boolean;
   /** The wait before the first restart. It doubles with each further restart. */
   readonly restartDelayMs: number;
   readonly restartDelayMsMax: number;

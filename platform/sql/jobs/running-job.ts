@@ -268,7 +268,8 @@ export class RunningJob {
     if (error instanceof Error && error.name === "RuleError") return true;
     // The client gets the rows of a SELECT as they come. After a restart it would get those since the last checkpoint again, so the job is not restarted.
     if (this.#results !== null && (this.#run?.written ?? []).some((count) => count > 0)) return true;
-    const { failureRate } = this.#job.settings;
+    const { endsAtBadRow, failureRate } = this.#job.settings;
+    if (endsAtBadRow === true && error instanceof SqlError) return true;
     if (!failureRate) return false;
     const now = this.#options.clock.monotonicMs();
     this.#failuresMs = [...this.#failuresMs.filter((ms) => now - ms < failureRate.intervalMs), now];

@@ -12,6 +12,7 @@ import type { PlanColumn } from "./base/column.ts";
 import { connectedTable } from "./base/connected-table.ts";
 import type { PlanContext } from "./base/context.ts";
 import { createJob, type Job, type JobHost, type PlannedOutput } from "./build/job.ts";
+import { refuseEndlessBatch, withBoundedTopics } from "./endless-batch.ts";
 import { explainPlan } from "./explain.ts";
 import { growingStateWarnings } from "./growing-state.ts";
 import type { LogicalNode } from "./logical/node.ts";
@@ -90,7 +91,8 @@ export function describeQuery(query: QueryNode, context: PlanContext): readonly 
 
 /** Plans a query. @throws SqlError with the place in the query that is wrong, or that cannot be planned. */
 export function planQuery(query: QueryNode, context: PlanContext): QueryPlan {
-  const logical = resolveStatementQuery(query, context);
+  const logical = resolveStatementQuery(query, withBoundedTopics(context));
+  refuseEndlessBatch(logical, context, "query");
   const steps = planSteps(optimize(logical, context), context);
   const { deletes, updates } = steps.changes;
   return {
@@ -105,6 +107,7 @@ export function planInserts(nodes: readonly InsertNode[], context: PlanContext):
   const outputs = nodes.map((node): PlannedOutput => {
     const insert = resolveInsert(node, context);
     checkWatermarks(insert);
+    refuseEndlessBatch(insert.query, context, "insert");
     const step = planSink(insert, planSteps(optimize(insert.query, context), context), context);
     const getsUpdates = !isInsertOnly(step.inputs[0]!.changes);
     return { step, table: { ...connectedTable(insert.path, insert.table, "write"), getsUpdates } };

@@ -165,7 +165,7 @@ export class LocalRunner implements StatementRunner {
   }
 
   #start({ text }: Statement, plan: SessionPlan, { id = null, results = null, script }: JobStart): StartedJob {
-    const settings = readJobSettings(this.settings);
+    const settings = this.#jobSettings(plan, results !== null);
     const name = this.settings.get("pipeline.name") ?? text.replace(/\s+/g, " ").slice(0, 60);
     const timeZone = this.settings.get("table.local-time-zone") ?? "UTC";
     const { around = (same) => same, jobs, resumesByName = false } = this.#options;
@@ -177,6 +177,19 @@ export class LocalRunner implements StatementRunner {
     if (results !== null) return { job: jobs.start(job), warnings };
     if (!resumesByName) return { job: jobs.start({ ...job, script: script() }, id), warnings };
     return { job: jobs.startAgain({ ...job, script: programScript(job.plan) }, idOfName(name)), warnings };
+  }
+
+  /**
+   * Somebody waits for the end of a query, and of a job whose tables have an end. Unless the session sets a restart
+   * strategy, a query therefore ends at its first error, and such a job at its first bad row.
+   */
+  #jobSettings(plan: SessionPlan, isQuery: boolean): JobSettings {
+    const settings = readJobSettings(this.settings);
+    if ([...this.settings.keys()].some((name) => name.startsWith("restart-strategy"))) return settings;
+    if (isQuery) return { ...settings, restartsMax: 0 };
+    const { sources } = plan.createJob(inspectingHost);
+    const { connectors } = this.#options;
+    return { ...settings, endsAtBadRow: sources.every(({ table }) => connectors.of(table).abilities(table).isBounded) };
   }
 
   /** Decides how many subtasks a job gets. The warning says why they are fewer than the settings ask for. */

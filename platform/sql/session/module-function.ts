@@ -1,7 +1,7 @@
 // Loads the functions that users write in TypeScript or JavaScript: './functions.mjs#discount' is what the file exports as `discount`.
 import { createHash } from "node:crypto";
 import { createRequire } from "node:module";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
 import { SqlError } from "../errors.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
@@ -49,8 +49,20 @@ function load(path: string, require: NodeJS.Require): Readonly<Record<string, un
     return exported;
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error);
-    throw new SqlError("run", `${path} cannot be loaded: ${cause}`, null, { cause: error });
+    throw new SqlError("run", `${path} cannot be loaded: ${missingPackageText(cause, path) ?? cause}`, null, {
+      cause: error,
+    });
   }
+}
+
+/** Says what to install if Node's message is about a missing package. */
+function missingPackageText(message: string, path: string): string | null {
+  const [, name] = /^Cannot find (?:package|module) '((?:@[\w.-]+\/)?\w[\w.-]*)[^']*'/.exec(message) ?? [];
+  if (name === undefined) return null;
+  const fromClone = name.startsWith("@blumfeld/")
+    ? " With a clone of Blumfeld, run npm run package there, and npm install CLONE/dist/packages/*.tgz here."
+    : "";
+  return `the package ${name} is not installed. Run npm install ${name} in ${dirname(path)}.${fromClone}`;
 }
 
 const hashOf = (path: string): string => createHash("sha256").update(new FileDisk().readFile(path)).digest("hex");

@@ -8,16 +8,20 @@ export interface ScriptPart {
 }
 
 /** The statements of a script, without empty ones. `EXECUTE STATEMENT SET BEGIN … END` is one statement. */
-export function splitScript(script: string): ScriptPart[] {
+export const splitScript = (script: string): ScriptPart[] =>
+  placedStatements(script).map(({ isComplete, text }) => ({ text, isComplete }));
+
+/** Like `splitScript`, with the index in the script at which each statement begins. */
+export function placedStatements(script: string): (ScriptPart & { readonly start: number })[] {
   const lexer = new Lexer(script);
-  const parts: ScriptPart[] = [];
+  const parts: (ScriptPart & { readonly start: number })[] = [];
   const recent: string[] = [];
   let start: number | null = null;
   let end = 0;
   let isInSet = false;
   let openCases = 0;
   const finish = (isComplete: boolean) => {
-    if (start !== null) parts.push({ text: script.slice(start, end), isComplete });
+    if (start !== null) parts.push({ text: script.slice(start, end), isComplete, start });
     start = null;
     recent.length = 0;
     isInSet = false;

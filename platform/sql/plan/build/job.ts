@@ -237,7 +237,7 @@ class JobBuilder {
   #sources(): readonly PlannedSource[] {
     const byTable = new Map<string, Reader[]>();
     for (const reader of this.#readers) {
-      const key = JSON.stringify(reader.table.path);
+      const key = JSON.stringify([reader.table.path, [...reader.table.table.options]]);
       byTable.set(key, [...(byTable.get(key) ?? []), reader]);
     }
     return [...byTable.values()].map((readers): PlannedSource => {

@@ -128,9 +128,14 @@ export function makeAggregate(
   // GROUP BY therefore stays a time attribute in the result.
   const isOfWindow = sets === null && windowBounds(groupBy, windowColumnsOf(input)) !== null;
   const keys = groupBy.map((place, group) => {
-    const { name, time, type } = input.columns[place]!;
+    const { name, shownTime, time, type } = input.columns[place]!;
     const isInAll = sets === null || sets.every((set) => set.includes(group));
-    return { name, type: isInAll ? type : orNull(type), time: isOfWindow ? time : null };
+    return {
+      name,
+      type: isInAll ? type : orNull(type),
+      time: isOfWindow ? time : null,
+      shownTime: time ?? shownTime ?? null,
+    };
   });
   const setColumns = sets === null ? [] : [plainColumn("$e", notNull(bigintType))];
   const inGroups = groupBy.length > 0 ? calls.map(inGroup) : calls;
@@ -174,7 +179,7 @@ function windowColumns(
   const { type, ...column } = input.columns[timeColumn]!;
   // If `kind` is ROWS, the input already has the start and the end of each row's window. They were computed from event times, so `window_time` is an event time
   // too.
-  const time = kind === "ROWS" ? "event" : column.time;
+  const time = kind === "ROWS" ? "event" : (column.time ?? column.shownTime ?? null);
   const local = notNull(timestampType(3));
   return [
     plainColumn("window_start", local),

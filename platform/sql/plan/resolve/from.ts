@@ -4,10 +4,11 @@ import { type Place, SqlError } from "../../errors.ts";
 import type { QueryNode, TableNode } from "../../syntax/tree.ts";
 import type { LogicalNode } from "../logical/node.ts";
 import type { Environment } from "./environment.ts";
+import { refuseOptionsHint, withHintedOptions } from "./hints.ts";
 import { refuseAsOf, resolveJoin } from "./joins.ts";
 import { resolveMatch } from "./match.ts";
 import { Columns } from "./scope.ts";
-import { resolveTableFunction } from "./table-functions.ts";
+import { namedByAlias, resolveTableFunction } from "./table-functions.ts";
 import { readTable } from "./tables.ts";
 import { type From, oneRow, visibleAs } from "./visible.ts";
 
@@ -23,9 +24,11 @@ export function resolveFrom(
 export function resolveTable(table: TableNode, environment: Environment): From {
   switch (table.kind) {
     case "tableName":
-      return resolveNamed(table.path, table.at, environment);
-    case "alias":
-      return renamed(resolveTable(table.table, environment), table.name, table.columns, table.at);
+      return resolveNamed(table, environment);
+    case "alias": {
+      const { node, visible } = renamed(resolveTable(table.table, environment), table.name, table.columns, table.at);
+      return { node, visible: namedByAlias(table, visible) };
+    }
     case "subquery": {
       const inner = table.isLateral ? environment : { ...environment, outer: null };
       return visibleAs(environment.resolveQuery(table.query, inner), null);
@@ -40,10 +43,11 @@ export function resolveTable(table: TableNode, environment: Environment): From {
   }
 }
 
-function resolveNamed(path: readonly string[], at: Place, environment: Environment): From {
+function resolveNamed({ at, hints, path }: Extract<TableNode, { kind: "tableName" }>, environment: Environment): From {
   const [name] = path as readonly [string];
   const withQuery = path.length === 1 ? environment.withQueries.get(name) : undefined;
   if (withQuery !== undefined) {
+    refuseOptionsHint(hints, name);
     const node = resolveOnce(withQuery.query, withQuery.environment);
     return renamed(visibleAs(node, [name]), name, withQuery.columns, at);
   }
@@ -51,7 +55,11 @@ function resolveNamed(path: readonly string[], at: Place, environment: Environme
   const found = context.tables.find(path);
   if (found === null) throw new SqlError("validate", `there is no table or view ${path.join(".")}`, at);
   if (found.table.kind === "table")
-    return withHidden(visibleAs(readTable(found.path, found.table, context, at), found.path), found.table);
+    return withHidden(
+      visibleAs(readTable(found.path, withHintedOptions(found.table, hints), context, at), found.path),
+      found.table,
+    );
+  refuseOptionsHint(hints, path.join("."));
   const node = resolveOnce(found.table.query, {
     ...environment,
     withQueries: new Map(),

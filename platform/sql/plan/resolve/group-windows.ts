@@ -4,6 +4,7 @@ import { SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/index.ts";
 import type { ExpressionNode } from "../../syntax/tree.ts";
 import { isTimestamp } from "../../types/index.ts";
+import type { PlanColumn } from "../base/column.ts";
 import type { PlanContext } from "../base/context.ts";
 import { columnAt } from "../base/expression.ts";
 import type { WindowAggregateNode, WindowSpec } from "../logical/node.ts";
@@ -11,6 +12,9 @@ import { intervalMsOf } from "./constants.ts";
 import type { QueryScope } from "./query-scope.ts";
 
 const names = new Set(["TUMBLE", "HOP", "SESSION"]);
+
+/** As in Flink, an event time that has passed through GROUP BY or DISTINCT still counts. Late rows are dropped. */
+const isWindowTime = ({ shownTime, time }: PlanColumn): boolean => time !== null || shownTime === "event";
 
 /** The window that an expression of GROUP BY stands for; null if it is an ordinary expression. */
 export function groupWindowOf(node: ExpressionNode, scope: QueryScope, context: PlanContext): WindowSpec | null {
@@ -28,7 +32,7 @@ export function groupWindowOf(node: ExpressionNode, scope: QueryScope, context: 
   const typed = scope.type(time);
   // In batch mode there are no time attributes, so windows can use any timestamp.
   const isTime = context.settings.isStreaming
-    ? typed.kind === "column" && scope.node.columns[typed.index]!.time !== null
+    ? typed.kind === "column" && isWindowTime(scope.node.columns[typed.index]!)
     : isTimestamp(typed.type);
   if (typed.kind !== "column" || !isTime)
     throw new SqlError("validate", `${kind} needs a time attribute: a column with a WATERMARK, or PROCTIME()`, time.at);

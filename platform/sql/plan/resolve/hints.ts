@@ -1,9 +1,28 @@
 // Reads the hints of a query, such as STATE_TTL('orders' = '1 d') and LOOKUP('table' = 'articles', 'capacity' = '20').
 
+import type { CatalogTable } from "../../catalog/table.ts";
 import { durationMs } from "../../duration.ts";
 import { SqlError } from "../../errors.ts";
 import type { HintNode } from "../../syntax/tree.ts";
 import type { LookUpHint } from "../base/call-limits.ts";
+
+const isOptionsHint = ({ name }: HintNode): boolean => name.toUpperCase() === "OPTIONS";
+
+/** The table with the options that the hint OPTIONS after its name adds or replaces. */
+export function withHintedOptions(table: CatalogTable, hints: readonly HintNode[]): CatalogTable {
+  const given = hints.filter(isOptionsHint);
+  const empty = given.find(({ options }) => options.size === 0);
+  if (empty !== undefined)
+    throw new SqlError("validate", "OPTIONS takes names with values: OPTIONS('name' = 'value')", empty.at);
+  if (given.length === 0) return table;
+  return { ...table, options: new Map([...table.options, ...given.flatMap(({ options }) => [...options])]) };
+}
+
+export function refuseOptionsHint(hints: readonly HintNode[], what: string): void {
+  const hint = hints.find(isOptionsHint);
+  if (hint !== undefined)
+    throw new SqlError("validate", `${what} has no options: write the hint OPTIONS after a table's name`, hint.at);
+}
 
 /** The times to live in the hints STATE_TTL, in milliseconds, by the names of the tables. */
 export function tableTtls(hints: readonly HintNode[]): ReadonlyMap<string, number> {

@@ -9,7 +9,7 @@ import { decorrelate } from "./decorrelate.ts";
 import type { Environment } from "./environment.ts";
 import { fromInner } from "./outer-columns.ts";
 import { Columns, type VisibleColumn } from "./scope.ts";
-import { resolveTableFunction } from "./table-functions.ts";
+import { namedByAlias, resolveTableFunction } from "./table-functions.ts";
 import { type From, placedAt } from "./visible.ts";
 
 type JoinTable = Extract<TableNode, { kind: "join" }>;
@@ -172,17 +172,15 @@ function joinFunction(
       `${alias![0]} has ${added.length} columns, and ${names.length} names are given`,
       table.right.at,
     );
-  const visible: VisibleColumn[] = [
-    ...left.visible,
-    ...added.map(
-      ({ name, type: columnType }, index): VisibleColumn => ({
-        table: alias,
-        name: names?.[index] ?? name,
-        value: { kind: "column", index: start + index, type: columnType },
-        isShared: false,
-      }),
-    ),
-  ];
+  const own = added.map(
+    ({ name, type: columnType }, index): VisibleColumn => ({
+      table: alias,
+      name: names?.[index] ?? name,
+      value: { kind: "column", index: start + index, type: columnType },
+      isShared: false,
+    }),
+  );
+  const visible = [...left.visible, ...namedByAlias(table.right, own)];
   const on =
     table.on === null
       ? []

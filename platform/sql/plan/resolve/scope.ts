@@ -11,6 +11,8 @@ export interface VisibleColumn {
    */
   readonly table: readonly string[] | null;
   readonly name: string;
+  /** The name that the column had before the alias of its table named it, as in `UNNEST(tags) AS tag`. */
+  readonly otherName?: string | undefined;
   readonly value: TypedExpression;
   /**
    * Whether USING or NATURAL has merged this column with the column of the same name in the other table. If so, `*` leaves this column out, and a query can use
@@ -33,7 +35,7 @@ export class Columns {
 
   /** The column or field that a name means, such as `a`, `t.a` or `a.field`. Throws if there is none. */
   get(path: readonly string[], at: Place): TypedExpression {
-    const found = this.#find(path, at);
+    const found = this.#find(path, at) ?? this.#findNested(path, at);
     if (found !== null) return found;
     throw unknownColumn(
       path,
@@ -52,12 +54,15 @@ export class Columns {
     return column === undefined ? node : { kind: "name", path: [column.name], at: node.at };
   }
 
-  /** The columns that `t.*` or `*` stands for. */
+  /** The columns that `t.*` or `*` stands for, or the fields that `row.*` stands for. */
   all(path: readonly string[], at: Place): readonly VisibleColumn[] {
     if (path.length === 0) return this.visible.filter(({ isHidden, isShared }) => !isShared && !isHidden);
     const found = this.visible.filter(({ table }) => table !== null && endsWith(table, path));
-    if (found.length === 0) throw new SqlError("validate", `no table is named ${path.join(".")} here`, at);
-    return found.filter(({ isHidden }) => !isHidden);
+    if (found.length > 0) return found.filter(({ isHidden }) => !isHidden);
+    const row = this.#find(path, at);
+    if (row === null || !("fields" in row.type))
+      throw new SqlError("validate", `no table and no column of type ROW is named ${path.join(".")} here`, at);
+    return row.type.fields.map(({ name }) => ({ table: null, name, value: fieldOf(row, name, at), isShared: false }));
   }
 
   #find(path: readonly string[], at: Place): TypedExpression | null {
@@ -67,7 +72,7 @@ export class Columns {
       const table = path.slice(0, tableParts);
       const found = this.visible.filter(
         (column) =>
-          column.name === name &&
+          (column.name === name || column.otherName === name) &&
           (tableParts === 0 ? !column.isShared : column.table !== null && endsWith(column.table, table)),
       );
       if (found.length > 1) throw ambiguous(path, found, at);
@@ -77,6 +82,31 @@ export class Columns {
     }
     const outer = this.#outer === null ? null : this.#outer.#find(path, at);
     return outer === null ? null : asOuter(outer);
+  }
+
+  /** A name may leave out the rows around a field: `id` and `t.id` for `t.payload.id`. The least nested field wins. */
+  #findNested(path: readonly string[], at: Place): TypedExpression | null {
+    for (let tableParts = path.length - 1; tableParts >= 0; tableParts--) {
+      const table = path.slice(0, tableParts);
+      let level = this.visible
+        .filter((column) => (tableParts === 0 ? !column.isShared : endsWith(column.table ?? [], table)))
+        .map(({ name, value }) => ({ path: [name], value }));
+      while (level.length > 0) {
+        level = level.flatMap(({ path: outer, value }) =>
+          value.type.kind === "ROW"
+            ? value.type.fields.map(({ name }) => ({ path: [...outer, name], value: fieldOf(value, name, at) }))
+            : [],
+        );
+        const found = level.filter((field) => field.path.at(-1) === path[tableParts]);
+        if (found.length > 1) {
+          const choices = found.map((field) => field.path.join(".")).join(" or ");
+          throw new SqlError("validate", `${path.join(".")} is ambiguous: write ${choices}`, at);
+        }
+        if (found.length === 1)
+          return path.slice(tableParts + 1).reduce((value, field) => fieldOf(value, field, at), found[0]!.value);
+      }
+    }
+    return null;
   }
 }
 

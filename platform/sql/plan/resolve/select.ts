@@ -9,7 +9,7 @@ import { applyCondition } from "./conditions.ts";
 import type { Environment } from "./environment.ts";
 import { resolveFrom } from "./from.ts";
 import { groupRows } from "./grouping.ts";
-import { lookUpHints, tableTtls } from "./hints.ts";
+import { lookUpHints, refuseOptionsHint, tableTtls } from "./hints.ts";
 import { keyOfNode } from "./node-key.ts";
 import { computeOver, sortColumn } from "./over.ts";
 import { QueryScope } from "./query-scope.ts";
@@ -30,6 +30,7 @@ interface Item {
 }
 
 export function resolveSelect(select: SelectNode, orderBy: readonly SortNode[], outer: Environment): Selected {
+  refuseOptionsHint(select.hints, "SELECT");
   const environment = {
     ...outer,
     ttls: new Map([...outer.ttls, ...tableTtls(select.hints)]),

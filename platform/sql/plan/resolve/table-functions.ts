@@ -9,7 +9,7 @@ import { nullableColumns } from "../logical/make.ts";
 import type { CorrelateNode, LogicalNode } from "../logical/node.ts";
 import { resolveChangelogFunction } from "./changelog-functions.ts";
 import type { Environment } from "./environment.ts";
-import type { Columns } from "./scope.ts";
+import type { Columns, VisibleColumn } from "./scope.ts";
 import { resolveTablesFunction } from "./tables-functions.ts";
 import { resolveWindowFunction, windowFunctions } from "./window-functions.ts";
 
@@ -42,6 +42,13 @@ export function resolveTableFunction(
   if (found === null) throw new SqlError("validate", `there is no table function ${call.path.join(".")}`, call.at);
   const node = correlate(input, call.path.join("."), found.args, nullableColumns(found.columns), found.rowsOf);
   return { node: found.later === undefined ? node : { ...node, later: found.later } };
+}
+
+/** If UNNEST has only one column, an alias without a list of columns names that column too. */
+export function namedByAlias(table: TableNode, columns: readonly VisibleColumn[]): readonly VisibleColumn[] {
+  if (table.kind !== "alias" || table.columns !== null || table.table.kind !== "unnest" || columns.length !== 1)
+    return columns;
+  return [{ ...columns[0]!, name: table.name, otherName: columns[0]!.name }];
 }
 
 /**

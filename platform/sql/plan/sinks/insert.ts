@@ -16,6 +16,7 @@ import type { LogicalNode } from "../logical/node.ts";
 import { inputsOf } from "../logical/walk.ts";
 import { byRow, type Division, undivided } from "../physical/division.ts";
 import { insertsOnly, isInsertOnly, namesOf, type PhysicalNode, physicalNode } from "../physical/node.ts";
+import { withHintedOptions } from "../resolve/hints.ts";
 import { resolveStatementQuery } from "../resolve/query.ts";
 import { enforcerOf } from "./enforce.ts";
 
@@ -32,9 +33,10 @@ export function resolveInsert(node: InsertNode, context: PlanContext): Insert {
   const { target } = node;
   const found = context.tables.find(target.path);
   if (found === null) throw new SqlError("validate", `there is no table ${target.path.join(".")}`, target.at);
-  const { path, table } = found;
-  if (table.kind !== "table")
+  const { path } = found;
+  if (found.table.kind !== "table")
     throw new SqlError("validate", `${target.path.join(".")} is a view: rows go into tables`, target.at);
+  const table = withHintedOptions(found.table, node.hints);
   checkWriting(node, table);
   const stored = [...table.columns.keys()].filter((index) => {
     const { computed, metadata } = table.columns[index]!;
