@@ -91,3 +91,39 @@ test("An error shows its place", async () => {
   expect(code).toBe(1);
   expect(error).toContain("2 | FORM orders WERE id = 1\n");
 });
+
+test.each([
+  ["utf8", "\n"],
+  ["utf16le", "\r\n"],
+  ["utf8", "\r"],
+] as const)("An error in a script in %s with %j names the line of the file", async (encoding, end) => {
+  const file = join(folder, "wrong.sql");
+  writeFileSync(file, ["\ufeff-- café", "SELECT 1;", "SELECT 2; SELECT nope", "FROM orders;"].join(end), encoding);
+  const { error } = await blum("", "sql", "--json", "--file", file);
+  expect(error).toContain(`${file}, line 3: `);
+  expect(error).toMatch(/\n {6}3 \| SELECT 2; SELECT nope\n {27}\^{4}\n/);
+});
+
+test("A script that is not UTF-8 is refused", async () => {
+  const file = join(folder, "old.sql");
+  writeFileSync(file, "SELECT 1;\nSELECT 'café';", "latin1");
+  expect(await blum("", "sql", "--file", file)).toMatchObject({ code: 1, out: "", error: expect.stringContaining("line 2") });
+});
+
+test("A query on the command line ends", async () => {
+  const table = `CREATE TABLE k (id INT) WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json',
+    'properties.bootstrap.servers' = '${broker.bootstrap}', 'scan.startup.mode' = 'earliest-offset');`;
+  const counted = await blum("", "sql", "--json", `${table} SELECT COUNT(*) AS n FROM k WHERE 'insert' <> ''`);
+  expect(counted).toMatchObject({ code: 0, out: '{"n":2}\n' });
+  for (const start of ["", "CREATE TABLE o (n INT) WITH ('connector' = 'blackhole'); INSERT INTO o"])
+    expect(await blum("", "sql", "--json", `${start} SELECT 1 / (n - 1) FROM (VALUES (1), (2)) AS t(n)`)).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/^blum: .*zero/),
+    });
+});
+
+test("With --catalog, a view of a topic outlives the command", async () => {
+  const catalog = ["--catalog", join(folder, "catalog")];
+  expect((await blum("", "sql", ...catalog, "CREATE VIEW large AS SELECT * FROM orders WHERE total > 10")).code).toBe(0);
+  expect(await blum("", "sql", ...catalog, "--json", "SELECT id FROM large")).toMatchObject({ out: '{"id":1}\n' });
+});

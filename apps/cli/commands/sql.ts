@@ -38,6 +38,7 @@ interface SqlFlags extends ConnectionFlags {
   readonly gateway?: string;
   readonly detach?: boolean;
   readonly registry?: string;
+  readonly catalog?: string;
   readonly set: readonly string[];
 }
 
@@ -53,6 +54,7 @@ export function createSqlCommand(io: CliIo): Command {
       `run in the SQL gateway, where jobs outlive this command ($${gatewayVariable}; default ${gatewayDefault})`,
     )
     .option("--registry <url>", "the Schema Registry of tables and topics ($BLUM_REGISTRY)")
+    .option("--catalog <folder>", "keep tables and views in this folder, for later sessions ($BLUM_SQL_CATALOG)")
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect, [])
     .addCommand(start!)
     .addCommand(createJobsCommand(io))
@@ -66,6 +68,12 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
   const given = statements === undefined ? undefined : { file: null, text: statements };
   const script = flags.file === undefined ? given : await readScript(io, flags.file);
   const gateway = flags.detach === true ? gatewayOf(io, flags) : flags.gateway;
+  if (gateway !== undefined && flags.catalog !== undefined)
+    throw new CliFailure(
+      "--catalog does not reach a gateway",
+      "start the gateway with sql-gateway.catalog.dir",
+      exitCode.usage,
+    );
   const parsed = flags.gateway === undefined && script !== undefined ? statementsOf(script) : [];
   const isAnswer = given !== undefined && !parsed.some(isInsert);
   const session =
@@ -114,7 +122,12 @@ async function openHere(io: CliIo, flags: SqlFlags, isAnswer: boolean): Promise<
     Object.entries({ ...(isAnswer && { "execution.runtime-mode": "batch" }), ...parsePairs("--set", flags.set) }),
   );
   const cluster = { "bootstrap.servers": bootstrapOf(io, flags), ...securityPropertiesOf(io, flags) };
-  return openLocalSession(io, { settings, cluster, registry: namedRegistry(io, flags) });
+  const catalog = flags.catalog ?? (io.environment.BLUM_SQL_CATALOG || undefined);
+  try {
+    return openLocalSession(io, { settings, cluster, registry: namedRegistry(io, flags), catalog });
+  } catch (error) {
+    throw statementFailure("", error);
+  }
 }
 
 /** Whether a statement is an INSERT, or is about one. */

@@ -23,9 +23,14 @@ export interface LocalSessionOptions {
   readonly cluster: Readonly<Record<string, string>>;
   /** The Schema Registry for tables whose options name none. Undefined: the user has not named one. */
   readonly registry?: RegistryConnection | undefined;
+  /** The folder where tables and views are stored. Undefined: they end with the session. */
+  readonly catalog?: string | undefined;
 }
 
-export function openLocalSession(io: CliIo, { cluster, registry, settings }: LocalSessionOptions): ShellSession {
+export function openLocalSession(
+  io: CliIo,
+  { catalog, cluster, registry, settings }: LocalSessionOptions,
+): ShellSession {
   const engine = new SqlEngine({
     ofConnect: connectors,
     directory: null,
@@ -42,6 +47,7 @@ export function openLocalSession(io: CliIo, { cluster, registry, settings }: Loc
       ),
     onWarning: (message) => io.error(`${colors.yellow("Warning:")} ${plainText(message)}\n`),
     cluster,
+    ...(catalog === undefined ? {} : { catalogDirectory: catalog }),
     ...(registry === undefined ? {} : { registry }),
   });
   const runner = engine.openRunner(settings);

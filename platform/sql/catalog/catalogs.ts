@@ -24,15 +24,29 @@ export interface CatalogModel {
   readonly options: ReadonlyMap<string, string>;
 }
 
+/** Objects by their names: a Map, or the files of a catalog's folder. */
+export interface NamedObjects<T> extends Iterable<[string, T]> {
+  readonly size: number;
+  keys(): Iterable<string>;
+  has(name: string): boolean;
+  get(name: string): T | undefined;
+  set(name: string, object: T): unknown;
+  delete(name: string): boolean;
+}
+
+/** Returns the databases that are stored in a folder. */
+export type OpenFolder = (folder: string, catalog: string) => NamedObjects<Database>;
+
 export interface Database {
   readonly options: Map<string, string>;
-  readonly tables: Map<string, CatalogTable | CatalogView>;
-  readonly functions: Map<string, CatalogFunction>;
-  readonly models: Map<string, CatalogModel>;
+  readonly tables: NamedObjects<CatalogTable | CatalogView>;
+  readonly functions: NamedObjects<CatalogFunction>;
+  readonly models: NamedObjects<CatalogModel>;
 }
 
 export interface Catalog {
-  readonly databases: Map<string, Database>;
+  readonly databases: NamedObjects<Database>;
+  readonly defaultDatabase: string;
   readonly options: Map<string, string>;
   comment: string | null;
 }
@@ -84,12 +98,23 @@ export class Catalogs implements TableLookup {
   currentCatalog = defaultCatalogName;
   currentDatabase = defaultDatabaseName;
 
-  constructor() {
-    this.catalogs.set(defaultCatalogName, this.#newCatalog(defaultDatabaseName, new Map(), null));
+  readonly #openFolder: OpenFolder | undefined;
+
+  /** `folder`: where the default catalog is stored. Without `openFolder`, all catalogs are in memory. */
+  constructor(openFolder?: OpenFolder, folder?: string) {
+    this.#openFolder = openFolder;
+    this.#addCatalog(defaultCatalogName, folder, {
+      defaultDatabase: defaultDatabaseName,
+      options: new Map(),
+      comment: null,
+    });
   }
 
-  #newCatalog(database: string, options: Map<string, string>, comment: string | null): Catalog {
-    return { databases: new Map([[database, newDatabase()]]), options, comment };
+  #addCatalog(name: string, folder: string | undefined, catalog: Omit<Catalog, "databases">): void {
+    const databases = folder === undefined ? new Map<string, Database>() : this.#openFolder?.(folder, name);
+    if (databases === undefined) throw runError("This session has no disk for a catalog of the type 'file'.");
+    if (!databases.has(catalog.defaultDatabase)) databases.set(catalog.defaultDatabase, newDatabase());
+    this.catalogs.set(name, { ...catalog, databases });
   }
 
   /** Adds the current catalog and database to a name without them. */
@@ -181,7 +206,8 @@ export class Catalogs implements TableLookup {
       throw runError(`There is a catalog ${quotedName(name)} already.`);
     }
     checkCatalogOptions(options);
-    this.catalogs.set(name, this.#newCatalog(options.get("default-database") ?? "default", new Map(options), comment));
+    const defaultDatabase = options.get("default-database") ?? "default";
+    this.#addCatalog(name, options.get("path"), { defaultDatabase, options: new Map(options), comment });
   }
 
   dropCatalog(name: string, ifExists: boolean): void {
@@ -221,6 +247,8 @@ export class Catalogs implements TableLookup {
         `The database ${quotedName(name)} is not empty. DROP DATABASE … CASCADE drops it with everything in it.`,
       );
     }
+    for (const objects of [database.tables, database.functions, database.models])
+      for (const each of [...objects.keys()]) objects.delete(each);
     databases.delete(name);
   }
 
@@ -230,7 +258,8 @@ export class Catalogs implements TableLookup {
       const catalog = this.catalogs.get(name!);
       if (catalog === undefined) throw runError(`There is no catalog ${quotedName(name!)}. SHOW CATALOGS lists them.`);
       this.currentCatalog = name!;
-      this.currentDatabase = catalog.databases.keys().next().value!;
+      const { databases, defaultDatabase } = catalog;
+      this.currentDatabase = databases.has(defaultDatabase) ? defaultDatabase : [...databases.keys()][0]!;
       return;
     }
     if (path.length > 2) throw new SqlError("validate", "USE takes a database, or a catalog and a database.", at);
@@ -244,10 +273,14 @@ export class Catalogs implements TableLookup {
 export function checkCatalogOptions(options: ReadonlyMap<string, string>): void {
   const type = options.get("type");
   if (type === undefined) throw runError("A catalog needs the option 'type': WITH ('type' = 'generic_in_memory').");
-  if (type !== "generic_in_memory") throw runError(`There is no catalog type '${type}'. There is generic_in_memory.`);
+  if (type !== "generic_in_memory" && type !== "file")
+    throw runError(
+      `There is no catalog type '${type}'. There are generic_in_memory and file, which outlives the session.`,
+    );
+  if (type === "file" && !options.get("path"))
+    throw runError("A catalog of the type 'file' needs its folder: 'path' = '…'.");
+  const known = ["type", "default-database", "property-version", ...(type === "file" ? ["path"] : [])];
   for (const key of options.keys()) {
-    if (!["type", "default-database", "property-version"].includes(key)) {
-      throw runError(`A catalog has no option '${key}'. There are type, default-database and property-version.`);
-    }
+    if (!known.includes(key)) throw runError(`A catalog has no option '${key}'. There are ${known.join(", ")}.`);
   }
 }

@@ -12,7 +12,7 @@ const commentText = (comment: string | null | undefined): string =>
   comment == null || comment === "" ? "" : `COMMENT ${quotedText(comment)}\n`;
 
 /** The WITH clause, with the options sorted by their names. */
-function optionsText(options: ReadonlyMap<string, string>): string {
+export function optionsText(options: ReadonlyMap<string, string>): string {
   if (options.size === 0) return "";
   const sorted = [...options].sort(([a], [b]) => (a < b ? -1 : 1));
   return `WITH ${lines(sorted.map(([key, value]) => `${quotedText(key)} = ${quotedText(value)}`))}\n`;
@@ -62,7 +62,7 @@ export function showCreateView(path: ObjectPath, view: CatalogView, isTemporary:
   return `CREATE ${isTemporary ? "TEMPORARY " : ""}VIEW ${pathText(path)} ${lines(columns)}\n${commentText(view.comment)}AS ${view.expandedText}\n`;
 }
 
-export const showCreateCatalog = (name: string, { comment, options }: Catalog): string =>
+export const showCreateCatalog = (name: string, { comment, options }: Pick<Catalog, "comment" | "options">): string =>
   `CREATE CATALOG ${quotedName(name)}\n${commentText(comment)}${optionsText(options)}`;
 
 export function showCreateModel(path: ObjectPath, model: CatalogModel): string {

@@ -34,7 +34,11 @@ const settings = defineServiceSettings({
   ),
   "sql-gateway.functions.enable": setting(
     bool(false, medium),
-    "Whether clients may create functions from modules on this machine, which run with the rights of the gateway.",
+    "Whether clients may create functions from modules on this machine, which run with the rights of the gateway, and catalogs from its folders.",
+  ),
+  "sql-gateway.catalog.dir": setting(
+    string("", medium),
+    "The folder where tables and views are stored. All sessions share them, and can use the logins in their options. Empty: they end with their session.",
   ),
   "schema.registry.url": setting(
     string("", medium),
@@ -92,8 +96,10 @@ async function start(
           },
         );
   const lock = directory === "" ? null : await lockJobs(disk, directory);
+  const catalogDirectory = context.settings.get("sql-gateway.catalog.dir");
   const engine = new SqlEngine({
     ofConnect,
+    ...(catalogDirectory !== "" && { catalogDirectory }),
     directory: directory === "" ? null : directory,
     disk,
     clock,

@@ -37,12 +37,12 @@ export function alter(
       return changeCatalog(catalogs, statement);
     case "alterDatabase": {
       const { change, name } = statement;
-      const database = catalogs.catalogs
-        .get(name.path.at(-2) ?? catalogs.currentCatalog)
-        ?.databases.get(name.path.at(-1)!);
-      if (database === undefined)
+      const databases = catalogs.catalogs.get(name.path.at(-2) ?? catalogs.currentCatalog)?.databases;
+      const database = databases?.get(name.path.at(-1)!);
+      if (databases === undefined || database === undefined)
         throw invalid(`There is no database ${name.path.join(".")}. SHOW DATABASES lists them.`, name.at);
-      if (change.change === "set") for (const [key, value] of change.options) database.options.set(key, value);
+      if (change.change === "set")
+        databases.set(name.path.at(-1)!, { ...database, options: new Map([...database.options, ...change.options]) });
       return done;
     }
     case "alterModel":
@@ -111,6 +111,12 @@ function changeCatalog(catalogs: Catalogs, { change, name }: StatementOf<"alterC
   }
   const catalog = catalogs.catalogs.get(name.path[0]!);
   if (catalog === undefined) throw runError(`There is no catalog ${name.path[0]}.`);
+  const changes = (key: string): boolean =>
+    change.change === "set"
+      ? (change.options.get(key) ?? catalog.options.get(key)) !== catalog.options.get(key)
+      : change.change === "reset" && change.keys.includes(key) && catalog.options.has(key);
+  if (changes("path") || (changes("type") && catalog.options.has("path")))
+    throw runError("A catalog cannot be moved. Drop it, which keeps its files, and create it with the new options.");
   if (change.change === "comment") catalog.comment = change.text;
   if (change.change === "set") {
     checkCatalogOptions(new Map([...catalog.options, ...change.options]));
@@ -131,8 +137,8 @@ function changeModel(catalogs: Catalogs, { change, ifExists, name }: StatementOf
   if (change.change === "rename") {
     const name = change.to.path.at(-1)!;
     if (models.has(name)) throw runError(`There is a model ${name} already.`);
-    models.delete(path[2]);
     models.set(name, model);
+    models.delete(path[2]);
   }
   if (change.change === "set")
     models.set(path[2], { ...model, options: new Map([...model.options, ...change.options]) });

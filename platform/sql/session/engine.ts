@@ -18,7 +18,7 @@ import type { Statement } from "../syntax/statements.ts";
 import { discoverTopics } from "./discover.ts";
 import type { StatementRunner } from "./execution.ts";
 import { isOfProgram } from "./job-script.ts";
-import { LocalRunner, type SessionJobs } from "./local-runner.ts";
+import { LocalRunner, type LocalRunnerOptions, type SessionJobs } from "./local-runner.ts";
 import { plannerFor } from "./planner.ts";
 import type { Session } from "./session.ts";
 import { workerThreads } from "./subtask-threads.ts";
@@ -31,6 +31,8 @@ export interface SqlEngineOptions {
   readonly ofConnect?: readonly (SourceConnector | SinkConnector)[];
   /** The folder where the jobs store their state. Null: the state is only in memory. */
   readonly directory?: string | null;
+  /** The folder where sessions store their tables, views and functions. Default: these end with their session. */
+  readonly catalogDirectory?: string;
   readonly disk?: Disk;
   readonly clock?: Clock;
   readonly timers?: Timers;
@@ -52,7 +54,7 @@ export interface SqlEngineOptions {
   readonly home?: JobHome;
 }
 
-type OptionalParts = "cluster" | "home" | "onRestart" | "onWarning" | "registry";
+type OptionalParts = "catalogDirectory" | "cluster" | "home" | "onRestart" | "onWarning" | "registry";
 type AllOptions = Required<Omit<SqlEngineOptions, OptionalParts>> & Pick<SqlEngineOptions, OptionalParts>;
 
 const standardOptions = (): AllOptions => ({
@@ -97,7 +99,7 @@ export class SqlEngine {
     for (const stored of await this.jobs.stored()) {
       if (isOfProgram(stored.script)) continue;
       try {
-        this.openSession().continue(stored);
+        this.openSession(undefined, { catalogDirectory: undefined }).continue(stored);
         logger.info({ id: stored.id }, "a job goes on");
       } catch (error) {
         logger.error({ id: stored.id, err: error }, "a stored job cannot go on: its state stays where it is");
@@ -108,7 +110,7 @@ export class SqlEngine {
   /** Like `openRunner`, but for the Table API and data streams, whose queries are not written as text. `more` changes how the session starts its jobs. */
   openSession(
     settings: ReadonlyMap<string, string> = new Map(),
-    more: SessionJobs = {},
+    more: SessionJobs & Pick<LocalRunnerOptions, "catalogDirectory"> = {},
     cluster = this.#options.cluster,
   ): LocalRunner {
     const { clock, random } = this.#options;

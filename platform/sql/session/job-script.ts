@@ -29,8 +29,12 @@ export function writeJobScript(
   const created = new Map<string, string>();
   const places = new Map<string, string>();
   const addPlace = ([catalog, database]: readonly string[]): void => {
-    if (catalog !== defaultCatalogName)
-      places.set(catalog!, showCreateCatalog(catalog!, catalogs.catalogs.get(catalog!)!));
+    if (catalog !== defaultCatalogName) {
+      // The job keeps its own copies of the tables, so a later change of a stored catalog does not reach it.
+      const { comment, defaultDatabase } = catalogs.catalogs.get(catalog!)!;
+      const options = new Map(Object.entries({ type: "generic_in_memory", "default-database": defaultDatabase }));
+      places.set(catalog!, showCreateCatalog(catalog!, { comment, options }));
+    }
     if (isDefault([catalog!, database!])) return;
     const path = pathText([catalog!, database!]);
     places.set(path, `CREATE DATABASE IF NOT EXISTS ${path}`);

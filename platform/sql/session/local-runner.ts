@@ -1,6 +1,6 @@
 // Runs the statements of one session, and the jobs that they start, in this process.
 import { createHash } from "node:crypto";
-import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
+import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
@@ -38,6 +38,9 @@ export interface SessionJobs {
 
 export interface LocalRunnerOptions extends SessionJobs {
   readonly planner: SessionPlanner;
+  readonly disk?: Disk;
+  /** The folder of the session's default catalog. Default: the catalog is in memory. */
+  readonly catalogDirectory?: string | undefined;
   readonly jobs: Jobs;
   readonly connectors: Connectors;
   readonly registry?: RegistryConnection;
@@ -85,6 +88,8 @@ export class LocalRunner implements StatementRunner {
       planner: options.planner,
       functions: { function: (call, isBuiltIn) => functionsOf(this.session.state.catalogs).scalar(call, isBuiltIn) },
       jobs,
+      disk: options.disk,
+      catalogDirectory: options.catalogDirectory,
       ...(options.settings && { settings: options.settings }),
     });
     for (const [name, made] of Object.entries(options.functions ?? {}))

@@ -1,5 +1,5 @@
 // Runs statements that change the catalogs of a session, and looks at what they leave there.
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
@@ -86,4 +86,28 @@ test("SHOW FUNCTIONS FROM lists the functions of this database", async () => {
   expect(await namesOf("SHOW USER FUNCTIONS FROM other")).toEqual(["passing", "there"]);
   expect(await namesOf("SHOW FUNCTIONS FROM other LIKE '%here'")).toEqual(["there"]);
   expect(await namesOf("SHOW USER FUNCTIONS FROM missing")).toEqual([]);
+});
+
+test("The hint OPTIONS changes a table for one place in a statement", async () => {
+  const other = `/*+ OPTIONS('path' = '${join(folder, "other")}') */`;
+  await rowsOf(`CREATE TABLE t (n INT) ${file("own")}`);
+  await rowsOf("INSERT INTO t VALUES (1)");
+  await rowsOf(`INSERT INTO t ${other} VALUES (2)`);
+  expect(await rowsOf(`SELECT a.n, b.n FROM t AS a, t ${other} AS b`)).toEqual([[1, 2]]);
+  await expect(rowsOf("SELECT * FROM t /*+ OPTIONS('nope' = '1') */")).rejects.toThrow("nope");
+});
+
+test("In batch mode, a table without an end is read only with LIMIT", async () => {
+  await rowsOf("SET 'execution.runtime-mode' = 'batch'");
+  await rowsOf("CREATE TABLE g (n INT) WITH ('connector' = 'datagen')");
+  await rowsOf("CREATE TABLE o (n BIGINT) WITH ('connector' = 'blackhole')");
+  expect(await rowsOf("SELECT COUNT(*) FROM (SELECT * FROM g LIMIT 3)")).toEqual([[3]]);
+  for (const statement of ["SELECT * FROM g", "SELECT * FROM g ORDER BY n LIMIT 1", "INSERT INTO o SELECT COUNT(*) FROM g"])
+    await expect(rowsOf(statement)).rejects.toThrow("the table g has no end");
+});
+
+test("A module whose package is missing says what to install", async () => {
+  const path = join(folder, "functions.mjs");
+  writeFileSync(path, 'import "@blumfeld/sql/functions";');
+  await expect(rowsOf(`CREATE FUNCTION f AS '${path}#f'`)).rejects.toThrow(`npm install @blumfeld/sql in ${folder}`);
 });

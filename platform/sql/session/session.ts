@@ -1,5 +1,6 @@
 // Runs the statements of one user. Those about catalogs and settings take effect at once. Queries and INSERT are only planned, and whoever holds the session
 // runs the plan.
+import type { Disk } from "@blumfeld/core/base";
 import { Catalogs, pathText, runError } from "../catalog/catalogs.ts";
 import { type Functions, invalid, plainColumns } from "../catalog/check-table.ts";
 import { createTable } from "../catalog/create-table.ts";
@@ -11,6 +12,7 @@ import type { InsertNode, ObjectName, Statement, StatementOf } from "../syntax/s
 import type { QueryNode } from "../syntax/tree.ts";
 import type { Row } from "../values/value.ts";
 import { alter } from "./alter.ts";
+import { type CatalogReader, openCatalogFolder } from "./catalog-folder.ts";
 import { createFunction, dropFunction } from "./functions.ts";
 import {
   compareNames,
@@ -37,6 +39,10 @@ export interface SessionOptions {
   readonly functions: Functions;
   readonly settings?: ReadonlyMap<string, string>;
   readonly jobs?: () => readonly Row[];
+  /** The disk for catalogs that are stored in folders. */
+  readonly disk?: Disk | undefined;
+  /** The folder of the default catalog. Default: the catalog is in memory. */
+  readonly catalogDirectory?: string | undefined;
 }
 
 export class Session {
@@ -45,12 +51,19 @@ export class Session {
   readonly #functions: Functions;
   readonly #standardSettings: ReadonlyMap<string, string>;
 
-  constructor({ functions, jobs = () => [], planner, settings = new Map() }: SessionOptions) {
+  constructor({ catalogDirectory, disk, functions, jobs = () => [], planner, settings = new Map() }: SessionOptions) {
     this.#planner = planner;
     this.#functions = functions;
     this.#standardSettings = settings;
+    const reader: CatalogReader = {
+      table: (statement) => createTable(statement, this.state.catalogs, functions),
+      columns: (query) => this.columns(query),
+    };
     this.state = {
-      catalogs: new Catalogs(),
+      catalogs: new Catalogs(
+        disk && ((folder, name) => openCatalogFolder(disk, folder, name, reader)),
+        catalogDirectory,
+      ),
       settings: new Map(settings),
       modules: [{ name: "core", isUsed: true }],
       statementSet: null,
