@@ -107,7 +107,11 @@ test.each([
 test("A script that is not UTF-8 is refused", async () => {
   const file = join(folder, "old.sql");
   writeFileSync(file, "SELECT 1;\nSELECT 'café';", "latin1");
-  expect(await blum("", "sql", "--file", file)).toMatchObject({ code: 1, out: "", error: expect.stringContaining("line 2") });
+  expect(await blum("", "sql", "--file", file)).toMatchObject({
+    code: 1,
+    out: "",
+    error: expect.stringContaining("line 2"),
+  });
 });
 
 test("A query on the command line ends", async () => {
@@ -116,14 +120,18 @@ test("A query on the command line ends", async () => {
   const counted = await blum("", "sql", "--json", `${table} SELECT COUNT(*) AS n FROM k WHERE 'insert' <> ''`);
   expect(counted).toMatchObject({ code: 0, out: '{"n":2}\n' });
   for (const start of ["", "CREATE TABLE o (n INT) WITH ('connector' = 'blackhole'); INSERT INTO o"])
-    expect(await blum("", "sql", "--json", `${start} SELECT 1 / (n - 1) FROM (VALUES (1), (2)) AS t(n)`)).toMatchObject({
-      code: 1,
-      error: expect.stringMatching(/^blum: .*zero/),
-    });
+    expect(await blum("", "sql", "--json", `${start} SELECT 1 / (n - 1) FROM (VALUES (1), (2)) AS t(n)`)).toMatchObject(
+      {
+        code: 1,
+        error: expect.stringMatching(/^blum: .*zero/),
+      },
+    );
 });
 
 test("With --catalog, a view of a topic outlives the command", async () => {
   const catalog = ["--catalog", join(folder, "catalog")];
-  expect((await blum("", "sql", ...catalog, "CREATE VIEW large AS SELECT * FROM orders WHERE total > 10")).code).toBe(0);
+  expect((await blum("", "sql", ...catalog, "CREATE VIEW large AS SELECT * FROM orders WHERE total > 10")).code).toBe(
+    0,
+  );
   expect(await blum("", "sql", ...catalog, "--json", "SELECT id FROM large")).toMatchObject({ out: '{"id":1}\n' });
 });

@@ -36,10 +36,12 @@ async function run(script: string, options: SqlEngineOptions = { catalogDirector
   }
 }
 
-const rows = (): string => `WITH ('connector' = 'filesystem', 'format' = 'json', 'path' = '${join(root, "rows.json")}')`;
+const rows = (): string =>
+  `WITH ('connector' = 'filesystem', 'format' = 'json', 'path' = '${join(root, "rows.json")}')`;
 
 test("a later session has the tables and views, but not the temporary ones", async () => {
-  const shown = await run(`CREATE TABLE t (a INT COMMENT 'it''s', b INT, c AS a + b, PRIMARY KEY (a) NOT ENFORCED) ${rows()};
+  const shown =
+    await run(`CREATE TABLE t (a INT COMMENT 'it''s', b INT, c AS a + b, PRIMARY KEY (a) NOT ENFORCED) ${rows()};
     CREATE VIEW v AS SELECT c * 2 AS d FROM t; CREATE MATERIALIZED TABLE m AS SELECT a FROM t;
     CREATE TEMPORARY VIEW gone AS SELECT 1; SHOW CREATE TABLE t`);
   expect(await run("SHOW CREATE TABLE t")).toEqual(shown);

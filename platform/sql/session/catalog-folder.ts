@@ -61,7 +61,12 @@ export function openCatalogFolder(
     write: (name, { options }) => `CREATE DATABASE ${pathText([catalog, name])}\n${optionsText(options)}`,
     read: (name, text) => ({
       options: new Map(only(text, "createDatabase").options),
-      tables: objects(name, "table", (path, table) => writeTable(path, table, reader), (file) => readTable(file, reader)),
+      tables: objects(
+        name,
+        "table",
+        (path, table) => writeTable(path, table, reader),
+        (file) => readTable(file, reader),
+      ),
       functions: objects(name, "function", writeFunction, readFunction),
       models: objects(name, "model", showCreateModel, readModel),
     }),
@@ -83,7 +88,8 @@ function writeTable(path: ObjectPath, table: CatalogTable | CatalogView, reader:
 
 /** Names the columns that `*` stands for now. They then keep their places if a table or a topic gets other columns. */
 function withFixedColumns({ expandedText, query }: CatalogView, reader: CatalogReader): string {
-  if (!/(\b(SELECT|DISTINCT|ALL)|[,./])\s*\*/i.test(expandedText) || expandedText.includes(fixedAlias)) return expandedText;
+  if (!/(\b(SELECT|DISTINCT|ALL)|[,./])\s*\*/i.test(expandedText) || expandedText.includes(fixedAlias))
+    return expandedText;
   const names = reader.columns(query).map(({ name }) => quotedName(name));
   if (new Set(names).size < names.length) return expandedText;
   return `SELECT ${names.join(", ")} FROM (\n${expandedText}\n) AS ${fixedAlias}`;

@@ -1,6 +1,7 @@
 // Before a statement runs, looks for the tables that it names but nobody has created: if the session's cluster has a topic of this name, the topic becomes a
 // table.
 
+import { isDefault } from "../catalog/catalogs.ts";
 import { ColumnUses } from "../catalog/column-uses.ts";
 import type { CatalogTable } from "../catalog/table.ts";
 import { readForm, shownForm, type TopicForm, writtenForm } from "../catalog/topic-forms.ts";
@@ -18,7 +19,7 @@ export async function discoverTopics(topics: TopicTables, statement: Statement, 
     catalogs.topics.names = await topics.names();
     return;
   }
-  for (const name of tableNames(statement)) {
+  for (const name of tableNames(statement, session)) {
     if (catalogs.find([name]) !== null && !catalogs.topics.tables.has(name)) continue;
     const wantsRecords = name.endsWith(recordsSuffix);
     const found = await topics.tables(wantsRecords ? name.slice(0, -recordsSuffix.length) : name);
@@ -90,9 +91,19 @@ function chooseTables(statement: Statement, session: Session): void {
   apply(choices.at(-2) ?? choices[0]!, true);
 }
 
-/** The names in a statement that may be tables of the current database: those without a catalog and a database. */
-const tableNames = (statement: Statement): Set<string> =>
-  new Set(namedTables(statement).flatMap((path) => (path.length === 1 ? path : [])));
+/** The names that may be topics, in a statement and in the views that it reads. A stored view names its tables in full. */
+function tableNames(statement: Statement, { state }: Session): Set<string> {
+  const names = new Set<string>();
+  const parts = new Set<Statement | QueryNode>([statement]);
+  for (const part of parts)
+    for (const path of namedTables(part)) {
+      const table = state.catalogs.find(path)?.table;
+      if (table?.kind === "view") parts.add(table.query);
+      else if (path.length === 1 || (path.length === 3 && isDefault(path) && table === undefined))
+        names.add(path.at(-1)!);
+    }
+  return names;
+}
 
 /** The names in a statement that may be tables: those in FROM, the target of INSERT, and what DESCRIBE, SHOW COLUMNS or SHOW CREATE TABLE is about. */
 export function namedTables(statement: Statement | QueryNode, hasTargets = true): readonly (readonly string[])[] {

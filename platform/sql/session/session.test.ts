@@ -102,7 +102,11 @@ test("In batch mode, a table without an end is read only with LIMIT", async () =
   await rowsOf("CREATE TABLE g (n INT) WITH ('connector' = 'datagen')");
   await rowsOf("CREATE TABLE o (n BIGINT) WITH ('connector' = 'blackhole')");
   expect(await rowsOf("SELECT COUNT(*) FROM (SELECT * FROM g LIMIT 3)")).toEqual([[3]]);
-  for (const statement of ["SELECT * FROM g", "SELECT * FROM g ORDER BY n LIMIT 1", "INSERT INTO o SELECT COUNT(*) FROM g"])
+  for (const statement of [
+    "SELECT * FROM g",
+    "SELECT * FROM g ORDER BY n LIMIT 1",
+    "INSERT INTO o SELECT COUNT(*) FROM g",
+  ])
     await expect(rowsOf(statement)).rejects.toThrow("the table g has no end");
 });
 

@@ -25,7 +25,9 @@ test.each([
 });
 
 test("a group window takes the event time of a DISTINCT", () => {
-  const times = ["00:00:01", "00:00:01", "00:00:02", "00:00:07"].map((time) => ["+I", `2026-01-01 ${time}.000`] as const);
+  const times = ["00:00:01", "00:00:01", "00:00:02", "00:00:07"].map(
+    (time) => ["+I", `2026-01-01 ${time}.000`] as const,
+  );
   const definition = "(ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND) WITH ('connector' = 'rows')";
   const query = "SELECT COUNT(*) FROM (SELECT DISTINCT ts FROM c) GROUP BY TUMBLE(ts, INTERVAL '5' SECOND)";
   expect((finalRows(query, { c: [definition, ...times] }) as number[][]).flat().sort()).toEqual([1, 2]);
