@@ -130,8 +130,18 @@ test("A query on the command line ends", async () => {
 
 test("With --catalog, a view of a topic outlives the command", async () => {
   const catalog = ["--catalog", join(folder, "catalog")];
-  expect((await blum("", "sql", ...catalog, "CREATE VIEW large AS SELECT * FROM orders WHERE total > 10")).code).toBe(
-    0,
+  expect((await blum("", "sql", ...catalog, "CREATE VIEW big AS SELECT * FROM orders WHERE total > 10")).code).toBe(0);
+  expect(await blum("", "sql", ...catalog, "--json", "SELECT id FROM big")).toMatchObject({ out: '{"id":1}\n' });
+});
+
+test("The metadata of a topic's records goes before a nested field of the same name", async () => {
+  expect((await blum("", "topic", "create", "nested")).code).toBe(0);
+  await blum('{"at": {"partition": 7, "row": 8}}\n', "produce", "nested");
+  const { out } = await blum(
+    "",
+    "sql",
+    "--json",
+    "SELECT `partition` AS a, `at`.`partition` AS b, `row` AS c FROM nested",
   );
-  expect(await blum("", "sql", ...catalog, "--json", "SELECT id FROM large")).toMatchObject({ out: '{"id":1}\n' });
+  expect(out).toBe('{"a":0,"b":7,"c":8}\n');
 });

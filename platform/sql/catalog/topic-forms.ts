@@ -3,7 +3,7 @@
 import { parseScript } from "../syntax/index.ts";
 import type { StatementOf } from "../syntax/statements.ts";
 import type { SelectNode } from "../syntax/tree.ts";
-import { isTimestamp, quotedName } from "../types/index.ts";
+import { isTimestamp, quotedName, type SqlType } from "../types/index.ts";
 import type { ColumnUses } from "./column-uses.ts";
 import { type CatalogTable, type Column, hidesMetadataOption, type Watermark } from "./table.ts";
 import type { TablesOfTopic } from "./topic-tables.ts";
@@ -80,6 +80,9 @@ function withEventTime(table: CatalogTable, topic: TablesOfTopic, uses: ColumnUs
   );
 }
 
+const hasField = (type: SqlType, name: string): boolean =>
+  type.kind === "ROW" && type.fields.some((field) => field.name === name || hasField(field.type, name));
+
 /** The table that a statement reads. `hasIdleTimeout`: whether the session sets `table.exec.source.idle-timeout`. */
 export function readForm(topic: TablesOfTopic, form: TopicForm, uses: ColumnUses, hasIdleTimeout: boolean) {
   if (form.isNewest === true) return topic.newest;
@@ -92,9 +95,10 @@ export function readForm(topic: TablesOfTopic, form: TopicForm, uses: ColumnUses
     all: () => true,
   }[form.times];
   const timed = withTimes(topic, isTime);
-  const table = form.hasMetadata
-    ? withMetadata(timed, topic, (names) => names.filter((name) => uses.named.has(name)))
-    : timed;
+  // Without its metadata column, `key` alone would be valid too, and would mean a nested field such as `payload.key`.
+  const isNeeded = (name: string): boolean =>
+    form.hasMetadata === true || timed.columns.some(({ type }) => hasField(type, name));
+  const table = withMetadata(timed, topic, (names) => names.filter((name) => uses.named.has(name) && isNeeded(name)));
   return form.hasEventTime ? withEventTime(table, topic, uses, hasIdleTimeout) : table;
 }
 

@@ -13,6 +13,7 @@ export class ResultPages {
   readonly #execution: Execution;
   #next = 0;
   #last: Page = [];
+  #failed: Promise<Page> | null = null;
   #taking: Promise<unknown> = Promise.resolve();
 
   constructor(execution: Execution) {
@@ -37,7 +38,13 @@ export class ResultPages {
         this.#next === 0 ? "0" : hasEnded ? String(this.#next - 1) : `${this.#next} or ${this.#next - 1}`;
       throw new Error(`Expecting token to be ${expected}, but found ${number}.`);
     }
-    this.#last = await this.#execution.take(pageRowsMax, pageWaitMs);
+    const taken = this.#failed ?? this.#execution.take(pageRowsMax, pageWaitMs);
+    // As in Flink, the first page of a query has its columns, and the failure of its job comes with the next one.
+    const postpone = (): Page => {
+      this.#failed = taken;
+      return [];
+    };
+    this.#last = await (number === 0 && this.#execution.isQuery ? taken.catch(postpone) : taken);
     this.#next++;
     return this.#last;
   }

@@ -32,7 +32,8 @@ test("there is no warning if the state is bounded, is forgotten, or the query en
   ).toEqual([]);
   expect(warningsOf("SELECT n, COUNT(*) FROM (VALUES (1), (2)) AS v (n) GROUP BY n")).toEqual([]);
   expect(warningsOf(grouped, [["table.exec.state.ttl", "1 h"]])).toEqual([]);
-  expect(warningsOf(grouped, [["execution.runtime-mode", "batch"]])).toEqual([]);
+  const limited = "SELECT a, COUNT(*) FROM (SELECT a FROM t LIMIT 10) GROUP BY a";
+  expect(warningsOf(limited, [["execution.runtime-mode", "batch"]])).toEqual([]);
   expect(warningsOf("SELECT /*+ STATE_TTL('t' = '1 h') */ a, COUNT(*) FROM t GROUP BY a")).toEqual([]);
   const joined = (hint: string): string => `SELECT /*+ STATE_TTL(${hint}) */ x.a FROM t AS x JOIN t AS y ON x.a = y.b`;
   expect(warningsOf(joined("'x' = '1 h', 'y' = '1 h'"))).toEqual([]);

@@ -7,7 +7,7 @@ const tables = { t: [`${columns} WITH ('connector' = 'rows')`, ["+I", 1, [2, 3, 
 
 test.each<[string, unknown]>([
   ["SELECT id, k, z, t.k, deep.k FROM t", [[1, 3, 5, 3, 4]]],
-  ["SELECT k, COUNT(*) FROM t GROUP BY p.k", [[3, 1]]],
+  ["SELECT k, COUNT(*) FROM t GROUP BY p.k", [[3, "1"]]],
   ["SELECT t.p.deep.*, q.*, r.* FROM t", [[4, 5, 6, null]]],
   ["SELECT tag, tag.tag, `EXPR$0` FROM t, UNNEST(tags) AS tag WHERE tag > 7", [[8, 8, 8]]],
   ["SELECT n FROM UNNEST(ARRAY[9]) AS n", [[9]]],
@@ -30,5 +30,5 @@ test("a group window takes the event time of a DISTINCT", () => {
   );
   const definition = "(ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND) WITH ('connector' = 'rows')";
   const query = "SELECT COUNT(*) FROM (SELECT DISTINCT ts FROM c) GROUP BY TUMBLE(ts, INTERVAL '5' SECOND)";
-  expect((finalRows(query, { c: [definition, ...times] }) as number[][]).flat().sort()).toEqual([1, 2]);
+  expect((finalRows(query, { c: [definition, ...times] }) as string[][]).flat().sort()).toEqual(["1", "2"]);
 });
