@@ -3,6 +3,7 @@
 import type { Logger, Timers } from "@blumfeld/core/base";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "@blumfeld/flow/rows";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
+import type { ScanFilter } from "./scan-filter.ts";
 import type { SqlType } from "../types/type.ts";
 
 /** A table as its connector sees it: without computed columns, and with the resolved SQL type of each other column. */
@@ -17,6 +18,8 @@ export interface ConnectedTable {
    * then repeat changes, and leave out old rows. `ttlMs` is `table.exec.state.ttl`.
    */
   readonly applied?: { readonly readsFromBeginning: boolean; readonly ttlMs: number };
+  /** For a table that is read: the job needs no row that does not pass this. */
+  readonly filter?: ScanFilter;
   /** For a table that is written: whether the query also updates or deletes rows. */
   readonly getsUpdates?: boolean;
 }

@@ -2,6 +2,7 @@
 // their offsets.
 import { type Config, RetriableError, type SinkConnector, type SinkRecord, type SinkTask } from "@blumfeld/connect";
 import { type RunningConnector, startConnector } from "@blumfeld/connect/embedded";
+import type { TimerHandle } from "@blumfeld/core/base";
 import { keyOfColumns, type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import type { Row } from "../../values/value.ts";
 import type { ConnectedTable, Sink, SinkHost } from "../connector.ts";
@@ -14,18 +15,38 @@ export interface ConnectSinkOptions {
   readonly topic: string;
   /** How many rows are collected before the connector gets them in one call of `put`. */
   readonly batchRows: number;
+  /** After this time, the connector gets the rows although they are fewer. 0 or missing: never. */
+  readonly batchWaitMs?: number;
   readonly retriesMax: number;
+  /** Makes a record of a row. Default: its key and value are structs of the primary key and of all columns. */
+  readonly contentOf?: ContentOf;
 }
 
+export type ContentOf = (
+  row: Row,
+  isDeleted: boolean,
+) => Pick<SinkRecord, "key" | "keySchema" | "value" | "valueSchema"> & { readonly topic?: string };
+
 const retryMs = 1000;
+
+function structsOf({ columns, primaryKey }: ConnectedTable): ContentOf {
+  const value = rowForm(columns);
+  const key = primaryKey.length === 0 ? null : rowForm(primaryKey.map((column) => columns[column]!));
+  return (row, isDeleted) => ({
+    keySchema: key?.schema ?? null,
+    key: key?.toConnect(primaryKey.map((column) => row[column]!)) ?? null,
+    valueSchema: isDeleted ? null : value.schema,
+    value: isDeleted ? null : value.toConnect(row),
+  });
+}
 
 export class ConnectSink implements Sink {
   readonly transaction = null;
   readonly #options: ConnectSinkOptions;
   readonly #host: SinkHost;
-  readonly #value: ReturnType<typeof rowForm>;
-  readonly #key: ReturnType<typeof rowForm> | null;
-  readonly #keyColumns: readonly number[];
+  readonly #contentOf: ContentOf;
+  #batchTimer: TimerHandle | null = null;
+  #failure: unknown = null;
   readonly #keyOf: (row: Row) => unknown;
   /** The old row of an update whose new row has not come yet. */
   #old: Row | null = null;
@@ -42,11 +63,8 @@ export class ConnectSink implements Sink {
   constructor(table: ConnectedTable, options: ConnectSinkOptions, host: SinkHost) {
     this.#options = options;
     this.#host = host;
-    this.#value = rowForm(table.columns);
-    this.#keyColumns = table.primaryKey;
+    this.#contentOf = options.contentOf ?? structsOf(table);
     this.#keyOf = keyOfColumns(table.primaryKey);
-    this.#key =
-      table.primaryKey.length === 0 ? null : rowForm(table.primaryKey.map((column) => table.columns[column]!));
     this.#partition = { topic: options.topic, partition: 0 };
   }
 
@@ -77,6 +95,7 @@ export class ConnectSink implements Sink {
   }
 
   onRow(kind: RowKind, row: Row): void {
+    if (this.#failure !== null) throw this.#failure;
     const old = this.#old;
     this.#old = null;
     // The old row of an update is deleted only if the new row does not replace it: no new row follows, or it has another key.
@@ -87,15 +106,20 @@ export class ConnectSink implements Sink {
 
   #add(row: Row, isDeleted: boolean): void {
     const offset = this.#offset++;
+    const { key, keySchema, topic = this.#partition.topic, value, valueSchema } = this.#contentOf(row, isDeleted);
+    const { batchWaitMs = 0 } = this.#options;
+    if (batchWaitMs > 0)
+      this.#batchTimer ??= this.#host.timers.after(batchWaitMs, () => this.#putLate());
     this.#records.push({
-      ...this.#partition,
+      topic,
+      partition: 0,
       offset,
       timestamp: this.#host.now(),
       timestampType: "create",
-      keySchema: this.#key?.schema ?? null,
-      key: this.#key?.toConnect(this.#keyColumns.map((column) => row[column]!)) ?? null,
-      valueSchema: isDeleted ? null : this.#value.schema,
-      value: isDeleted ? null : this.#value.toConnect(row),
+      keySchema,
+      key,
+      valueSchema,
+      value,
       headers: [],
       original: { ...this.#partition, offset },
     });
@@ -118,7 +142,10 @@ export class ConnectSink implements Sink {
     else if (this.#offset > 0)
       await this.#retried(async () => {
         const [stored = 0] = (await this.#task!.preCommit!(offsets)).values();
-        if (stored < this.#offset) throw new RetriableError(`${stored} of ${this.#offset} rows are stored`);
+        if (stored >= this.#offset) return;
+        // A task that writes in the background reports its failure at the next `put`.
+        await this.#task!.put([]);
+        throw new RetriableError(`${stored} of ${this.#offset} rows are stored`);
       });
     return Buffer.from(`${this.#offset}`);
   }
@@ -127,6 +154,7 @@ export class ConnectSink implements Sink {
 
   async close(): Promise<void> {
     this.#stop.abort();
+    this.#batchTimer?.cancel();
     await Promise.allSettled([this.#opening, this.#putting]);
     try {
       await this.#task?.close?.([this.#partition]);
@@ -139,7 +167,16 @@ export class ConnectSink implements Sink {
     }
   }
 
+  /** Nobody waits for this `put`, so its failure is thrown at the next row or checkpoint. */
+  #putLate(): void {
+    this.#put().catch((error: unknown) => {
+      this.#failure = error;
+    });
+  }
+
   #put(): Promise<void> {
+    this.#batchTimer?.cancel();
+    this.#batchTimer = null;
     this.#putting = this.#putting.then(() => this.#putRecords());
     return this.#putting;
   }

@@ -23,10 +23,10 @@ export const jdbc: Connector = {
       metadata: new Map(),
     };
   },
-  source: (table, columns) => jdbcSource(table, columns, jdbcTable(table)),
+  source: (table, columns, host) => jdbcSource(table, columns, jdbcTable(table), host),
   lookUp: (table, key, columns, host) => new JdbcLookUp(table, key, columns, jdbcTable(table), host),
   sink(table, host) {
-    const { batchRows, connection, sinkRetriesMax, tableName } = jdbcTable(table);
+    const { batchRows, batchWaitMs, connection, sinkRetriesMax, tableName } = jdbcTable(table);
     const hasKey = table.primaryKey.length > 0;
     const config = {
       ...connection,
@@ -37,7 +37,7 @@ export const jdbc: Connector = {
     const connector = jdbcSink as unknown as SinkConnector;
     const sink = new ConnectSink(
       table,
-      { connector, config, topic: table.path[2], batchRows, retriesMax: sinkRetriesMax },
+      { connector, config, topic: table.path[2], batchRows, batchWaitMs, retriesMax: sinkRetriesMax },
       host,
     );
     return hasKey && table.getsUpdates === true ? new WriteAheadSink(sink, table, batchRows, host) : sink;

@@ -3,10 +3,8 @@ import {
   parseTable,
   quoteName,
   quoteTable,
-  RowReader,
   type Session,
   type SqlValue,
-  utc,
 } from "@blumfeld/connectors/jdbc";
 import { keyOfRow, keyOfValue, type RowKey, rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
@@ -14,11 +12,10 @@ import type { SqlType } from "../../types/type.ts";
 import { printerOf } from "../../values/print.ts";
 import { utc as utcZone } from "../../values/time-zone.ts";
 import type { Row, Value } from "../../values/value.ts";
-import { rowForm } from "../connect/connect-data.ts";
 import type { ConnectedTable, ConnectorHost, LookUp, Source } from "../connector.ts";
+import { conditionFor } from "./jdbc-filter.ts";
 import type { JdbcTable } from "./jdbc-options.ts";
-
-const reading = { numericMapping: "none", granularity: "nanos_long", zone: utc } as const;
+import { rowConverter } from "./jdbc-values.ts";
 
 function selectOf(table: ConnectedTable, columns: readonly number[], { dialect, tableName }: JdbcTable): string {
   const name = parseTable(tableName, dialect);
@@ -26,6 +23,21 @@ function selectOf(table: ConnectedTable, columns: readonly number[], { dialect, 
   const names = columns.map((column) => quoteName(table.columns[column]!.name, dialect));
   // A query may need no column at all, as in COUNT(*). Then each row has a 1.
   return `SELECT ${names.length === 0 ? "1" : names.join(", ")} FROM ${quoteTable(name, dialect)}`;
+}
+
+/** The WHERE clause for reading the whole table, and its parameters. */
+async function whereOf(session: Session, { columns, filter }: ConnectedTable, options: JdbcTable) {
+  const { bounds, dialect, sendsFilters, tableName } = options;
+  const name = parseTable(tableName, dialect)!;
+  const stored = sendsFilters && filter !== undefined ? await session.columns(name, quoteTable(name, dialect)) : null;
+  const condition = stored && conditionFor(filter!, columns, stored, dialect);
+  const parts = condition === null ? [] : [condition.sql];
+  if (bounds !== null) {
+    // Flink does not quote this name, so its case matters only if the table declares it so.
+    const column = columns.find((each) => each.name.toLowerCase() === bounds.column.toLowerCase())?.name;
+    parts.push(`${quoteName(column ?? bounds.column, dialect)} BETWEEN ${bounds.lowest} AND ${bounds.highest}`);
+  }
+  return { where: parts.length === 0 ? "" : ` WHERE ${parts.join(" AND ")}`, values: condition?.values ?? [] };
 }
 
 /** Makes the function that converts an SQL value for a comparison in the database's query (`WHERE column = ?`). */
@@ -42,16 +54,16 @@ async function* rowsOf(
   values: readonly SqlValue[],
   columns: readonly { readonly name: string; readonly type: SqlType }[],
   fetchRows: number,
+  host: ConnectorHost,
 ): AsyncGenerator<Row[]> {
   const cursor = await session.open(sql, values);
   let hasFailed = false;
   try {
-    const reader = new RowReader(cursor.columns, reading, undefined);
-    const form = rowForm(columns);
+    const convert = rowConverter(cursor.columns, columns, host);
     for (;;) {
       const found = await cursor.next(fetchRows);
       if (found.length === 0) return;
-      yield found.map((row) => (columns.length === 0 ? [] : form.toSql(reader.read(row))));
+      yield found.map(convert);
     }
   } catch (error) {
     hasFailed = true;
@@ -62,7 +74,7 @@ async function* rowsOf(
   }
 }
 
-export function jdbcSource(table: ConnectedTable, columns: readonly number[], options: JdbcTable): Source {
+export function jdbcSource(table: ConnectedTable, columns: readonly number[], options: JdbcTable, host: ConnectorHost): Source {
   const wanted = columns.map((column) => table.columns[column]!);
   let isRead = false;
   return {
@@ -78,7 +90,9 @@ export function jdbcSource(table: ConnectedTable, columns: readonly number[], op
       }
       const session = await options.dialect.connect();
       try {
-        const parts = rowsOf(session, selectOf(table, columns, options), [], wanted, options.fetchRows);
+        const select = selectOf(table, columns, options);
+        const { values, where } = await whereOf(session, table, options);
+        const parts = rowsOf(session, select + where, values, wanted, options.fetchRows, host);
         for await (const rows of parts) {
           signal.throwIfAborted();
           await output.deliver("table", 0, (input) => {
@@ -98,6 +112,7 @@ export function jdbcSource(table: ConnectedTable, columns: readonly number[], op
 interface CachedRows {
   readonly rows: readonly Row[];
   readonly sinceMs: number;
+  usedMs: number;
 }
 
 const retryMs = 1000;
@@ -134,13 +149,18 @@ export class JdbcLookUp implements LookUp {
 
   findAtOnce(key: readonly unknown[]): readonly Row[] | undefined {
     const known = this.#cache.get(cacheKeyOf(key));
-    return known !== undefined && this.#host.now() - known.sinceMs < this.#options.cachedMsMax ? known.rows : undefined;
+    if (known === undefined) return undefined;
+    const { ageMsMax, unusedMsMax } = this.#options.cache!;
+    const now = this.#host.now();
+    if (now - known.sinceMs >= ageMsMax || now - known.usedMs >= unusedMsMax) return undefined;
+    known.usedMs = now;
+    return known.rows;
   }
 
   find(key: readonly unknown[]): Promise<readonly Row[]> {
     const values = key.map((value, at) => this.#parameters[at]!(value as Value));
-    const { cachedKeysMax, cachesMissing } = this.#options;
-    if (cachedKeysMax === 0) return this.#inTurn(() => this.#query(values));
+    const { cache } = this.#options;
+    if (cache === null) return this.#inTurn(() => this.#query(values));
     return this.#inTurn(async () => {
       // While this lookup has waited for its turn, another one may have found the same key.
       const known = this.findAtOnce(key);
@@ -148,8 +168,9 @@ export class JdbcLookUp implements LookUp {
       const rows = await this.#query(values);
       const cacheKey = cacheKeyOf(key);
       this.#cache.delete(cacheKey);
-      if (rows.length > 0 || cachesMissing) this.#cache.set(cacheKey, { rows, sinceMs: this.#host.now() });
-      if (this.#cache.size > cachedKeysMax) this.#cache.delete(this.#cache.keys().next().value!);
+      const now = this.#host.now();
+      if (rows.length > 0 || cache.keepsMissing) this.#cache.set(cacheKey, { rows, sinceMs: now, usedMs: now });
+      if (this.#cache.size > cache.keysMax) this.#cache.delete(this.#cache.keys().next().value!);
       return rows;
     });
   }
@@ -177,7 +198,7 @@ export class JdbcLookUp implements LookUp {
       try {
         this.#session ??= this.#options.dialect.connect();
         const rows: Row[] = [];
-        const parts = rowsOf(await this.#session, this.#sql, values, this.#columns, this.#options.fetchRows);
+        const parts = rowsOf(await this.#session, this.#sql, values, this.#columns, this.#options.fetchRows, this.#host);
         for await (const part of parts) rows.push(...part);
         return rows;
       } catch (error) {

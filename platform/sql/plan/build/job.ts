@@ -17,6 +17,7 @@ import {
 } from "@blumfeld/flow/rows";
 import type { StateReader, StateStore } from "@blumfeld/state";
 import type { ConnectedTable } from "../../connectors/connector.ts";
+import { joinedFilters, type ScanFilter } from "../../connectors/scan-filter.ts";
 import type { RunContext } from "../../expressions/index.ts";
 import type {
   DividedPlan,
@@ -82,6 +83,8 @@ export interface PlannedOutput {
 interface Reader {
   readonly table: ConnectedTable;
   readonly reads: readonly number[];
+  /** Null: the reader needs all rows. */
+  readonly filter: ScanFilter | null;
   readonly splits: JoinedSplits;
   /**
    * Makes the operators for a single split (a part of the source, such as a Kafka partition), for example the one that computes its watermark. The operators
@@ -175,9 +178,9 @@ class JobBuilder {
    * Makes the operator of `node`, which sends its rows to `output`. Then does the same for each input of `node`, the first one first. If several operators read
    * the results of one step, they get each row in the order in which they were connected to this step.
    */
-  #connect(node: PhysicalNode, output: RowInput, sendsBefore: boolean): void {
+  #connect(node: PhysicalNode, output: RowInput, sendsBefore: boolean, filter: ScanFilter | null = null): void {
     if (node.isForSplit) {
-      this.#read(node, output, sendsBefore);
+      this.#read(node, output, sendsBefore, filter);
       return;
     }
     const built = this.#built.get(node) ?? new Map<boolean, SentRows>();
@@ -199,7 +202,7 @@ class JobBuilder {
     if (node.source?.kind === "rows" && isFirstSubtask) this.#constants.push([node.source.rows, inputs[0]!]);
     for (const [at, step] of node.inputs.entries()) {
       const input = inputs[at] ?? inputs[0]!;
-      this.#connect(step, this.#placement?.connect(step, node, at, input) ?? input, node.needsBefore(at, sendsBefore));
+      this.#connect(step, this.#placement?.connect(step, node, at, input) ?? input, node.needsBefore(at, sendsBefore), node.scanFilter);
     }
   }
 
@@ -207,7 +210,7 @@ class JobBuilder {
    * Prepares the steps from the one that reads the table up to the step `last`. These steps have no state. So each part of the table that is read separately,
    * such as a Kafka partition, gets its own operators for these steps.
    */
-  #read(last: PhysicalNode, output: RowInput, sendsBefore: boolean): void {
+  #read(last: PhysicalNode, output: RowInput, sendsBefore: boolean, filter: ScanFilter | null): void {
     const sent = new SentRows(output);
     this.#steps.add(last, sent, null);
     const splits = new JoinedSplits(sent);
@@ -220,6 +223,7 @@ class JobBuilder {
         this.#readers.push({
           table,
           reads,
+          filter,
           splits,
           openSplit: () =>
             steps.reduce(
@@ -253,8 +257,9 @@ class JobBuilder {
         picking.output = input;
         return picking;
       };
+      const filter = joinedFilters("OR", readers.map((reader) => reader.filter));
       return {
-        table,
+        table: filter === null ? table : { ...table, filter },
         columns,
         openSplit() {
           const input = readers.length === 1 ? open(readers[0]!) : new SendToAll(readers.map(open));

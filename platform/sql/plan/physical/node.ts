@@ -1,6 +1,7 @@
 // The physical plan: which operators compute a query, and what each of them sends to the next one.
 import type { RowOperator } from "@blumfeld/flow/rows";
 import type { ConnectedTable } from "../../connectors/connector.ts";
+import type { ScanFilter } from "../../connectors/scan-filter.ts";
 import type { Row } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";
 import type { MatchPlan } from "../logical/match.ts";
@@ -49,6 +50,8 @@ export interface PhysicalNode {
   readonly hasTimeToLive: boolean;
   /** What the step looks for, if it is that of MATCH_RECOGNIZE. */
   readonly match?: MatchPlan;
+  /** For a filter right after the step that reads a table: what the table's connector is told of it. */
+  readonly scanFilter?: ScanFilter | null;
   /** Whether the step works on each split of a source, such as a partition of a topic, separately. Such a step reads the split, or computes its watermark. */
   readonly isForSplit: boolean;
   /** How the step's work can be divided among the subtasks of a job. */

@@ -31,6 +31,7 @@ import {
   physicalNode,
 } from "./node.ts";
 import type { Planner } from "./planner.ts";
+import { scanFilterOf } from "./scan-filters.ts";
 import { timeMsOf } from "./times.ts";
 
 type Of<Kind extends LogicalNode["kind"]> = Extract<LogicalNode, { kind: Kind }>;
@@ -179,9 +180,11 @@ export function planCalc(node: ProjectNode | FilterNode, planner: Planner): Phys
   const before = planner.plan(input);
   const conditions = filter?.conditions ?? [];
   const expressions = project?.expressions ?? allColumns(input.columns);
-  return [...expressions, ...conditions].some(hasAsync)
-    ? asyncCalc(before, project ?? makeProject(input, expressions, namesIn(input)), conditions, planner)
-    : calc(before, project, conditions);
+  if ([...expressions, ...conditions].some(hasAsync))
+    return asyncCalc(before, project ?? makeProject(input, expressions, namesIn(input)), conditions, planner);
+  const step = calc(before, project, conditions);
+  if (before.source?.kind !== "table") return step;
+  return { ...step, scanFilter: scanFilterOf(conditions, before.source.reads, planner.context.constants) };
 }
 
 const namesIn = ({ columns }: LogicalNode): readonly string[] => columns.map(({ name }) => name);
