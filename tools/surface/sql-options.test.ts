@@ -16,7 +16,7 @@ import { optionLists, weighty } from "./option-lists.ts";
 
 /** Words in the names of options that decide which rows there are, or which values they have. */
 const decisive =
-  /(^|[._-])(watermark|startup|bounded?|semantic|guarantee|null|ignore|delimiter|encoding|charset|zone)($|[._-])/;
+  /(^|[._-])(watermark|startup|bounded|(?<=partition\.\w+-)bound|semantic|guarantee|null|ignore|delimiter|encoding|charset|zone)($|[._-])/;
 
 const findFormat = formatFinder();
 const connectors = new Map(builtInConnectors(findFormat, []).map((each) => [each.name, each]));

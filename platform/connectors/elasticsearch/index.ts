@@ -22,6 +22,19 @@ export const elasticsearchSink = defineSink({
   startTask: (context) => startTask(elasticsearchOptions(context.settings, context.config), context),
 });
 
+/**
+ * The sink for records that are not from Kafka. Their offsets begin at 0 again in each new job, so they cannot be the
+ * versions of documents. It leaves the creation of indices to the cluster.
+ */
+export const unversionedSearchSink: typeof elasticsearchSink = {
+  ...elasticsearchSink,
+  startTask(context) {
+    const options = elasticsearchOptions(context.settings, context.config);
+    const documents = { ...options.documents, isUnversioned: true };
+    return startTask({ ...options, documents, createsIndices: false }, context);
+  },
+};
+
 export const openSearchSink = defineSink({
   kind: "sink",
   name: "OpenSearchSink",

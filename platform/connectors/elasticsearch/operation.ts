@@ -57,7 +57,8 @@ export class OperationMaker {
     const isDelete = record.value === null || record.value === undefined;
     const id = this.#options.hasClusterIds && !isDelete ? null : this.#idOf(record, isKeyIgnored);
     const kind = isDelete ? "delete" : dataStream !== null ? "create" : isUpsert && id !== null ? "update" : "index";
-    const isVersioned = !isKeyIgnored && id !== null && (kind === "index" || kind === "delete");
+    const isVersioned =
+      !this.#options.isUnversioned && !isKeyIgnored && id !== null && (kind === "index" || kind === "delete");
     const version = isVersioned ? `,"version":${this.#version(record)},"version_type":"external"` : "";
     const retries = kind === "update" ? `,"retry_on_conflict":${conflictRetries}` : "";
     const idPart = id === null ? "" : `,"_id":${JSON.stringify(id)}`;

@@ -28,6 +28,8 @@ export interface DocumentOptions {
   readonly onNull: "fail" | "ignore" | "delete";
   /** The record header that contains the document's version. Null: the record's offset is the version. */
   readonly versionHeader: string | null;
+  /** Whether operations have no version at all, so that the last one that arrives counts. Default: false. */
+  readonly isUnversioned?: boolean;
   /** Index names that the user chose, by topic. */
   readonly indices: ReadonlyMap<string, string>;
   readonly dataStream: DataStreamOptions | null;

@@ -1,7 +1,7 @@
+export { arrayFrom, type TextArray } from "../postgres-cdc/values/array-text.ts";
 export { utc } from "./base/instant.ts";
 export { parseTable, quoteName, quoteTable } from "./base/table-name.ts";
 export { debeziumJdbcSink } from "./debezium/connector.ts";
-export { arrayFrom, type TextArray } from "../postgres-cdc/values/array-text.ts";
 export type { Column, Dialect, Session, SqlValue } from "./dialect/dialect.ts";
 export { dialectFor } from "./dialect/dialects.ts";
 export { jdbcSink } from "./sink/connector.ts";

@@ -1,6 +1,7 @@
 // The connectors for MySQL and MariaDB. Both read the binlog with the same code. As in Debezium, their records name different connectors.
 import { defineSource, type SourceConnector } from "@blumfeld/connect";
 import { unusedSettings } from "../cdc/index.ts";
+import type { HistoryTopic } from "./history/history-topic.ts";
 import { loginFrom } from "./reader/login-settings.ts";
 import { unusedMysqlSettings } from "./reader/other-options.ts";
 import { mariadbSettings, mysqlSettings, settingProblems } from "./reader/settings.ts";
@@ -10,16 +11,20 @@ interface Kind {
   readonly name: string;
   readonly javaClass: string;
   readonly settings: typeof mysqlSettings;
+  readonly history?: HistoryTopic;
 }
 
-function changeSource({ connector, javaClass, name, settings }: Kind): SourceConnector<typeof mysqlSettings> {
+function changeSource({ connector, history, javaClass, name, settings }: Kind): SourceConnector<typeof mysqlSettings> {
   return defineSource({
     kind: "source",
     name,
     otherNames: [javaClass, javaClass.split(".").at(-1)!],
     version: "1.0.0",
     settings,
-    validate: (values, config) => settingProblems(values, config),
+    validate: (values, config) =>
+      settingProblems(values, config).filter(
+        (problem) => history === undefined || !problem.name.startsWith("schema.history.internal.kafka."),
+      ),
     start: () => ({ taskConfigs: () => [{}] }),
     exactlyOnceSupport: () => true,
     // A dry run reads rows without locks. It does not follow the binlog, because its `database.server.id` would end the connection of a running connector.
@@ -45,6 +50,7 @@ function changeSource({ connector, javaClass, name, settings }: Kind): SourceCon
         login: loginFrom(config, values.get("database.ssl.mode")),
         task,
         isDryRun,
+        history,
         logger,
         nowMs: Date.now,
         nowNs: () => startNs + process.hrtime.bigint(),
@@ -54,12 +60,30 @@ function changeSource({ connector, javaClass, name, settings }: Kind): SourceCon
   });
 }
 
-export const mysqlCdc = changeSource({
+const mysql: Kind = {
   connector: "mysql",
   name: "MysqlCdc",
   javaClass: "io.debezium.connector.mysql.MySqlConnector",
   settings: mysqlSettings,
-});
+};
+
+export const mysqlCdc = changeSource(mysql);
+
+/** The connector for MySQL without Kafka: it keeps its schema history in this list, which the caller stores with its offsets. */
+export function mysqlCdcWithHistory(entries: string[]): SourceConnector<typeof mysqlSettings> {
+  const history: HistoryTopic = {
+    exists: async () => true,
+    create: async () => {},
+    async *read() {
+      yield* [...entries];
+    },
+    async append(values) {
+      for (const value of values) entries.push(value);
+    },
+    close: async () => {},
+  };
+  return changeSource({ ...mysql, history });
+}
 
 export const mariadbCdc = changeSource({
   connector: "mariadb",

@@ -1,3 +1,3 @@
 // The connectors for MySQL and MariaDB, and the check whether a server is ready for them.
 export { checkMysql } from "./check.ts";
-export { mariadbCdc, mysqlCdc } from "./connectors.ts";
+export { mariadbCdc, mysqlCdc, mysqlCdcWithHistory } from "./connectors.ts";

@@ -3,8 +3,8 @@
 import type { Logger, Timers } from "@blumfeld/core/base";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "@blumfeld/flow/rows";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
-import type { ScanFilter } from "./scan-filter.ts";
 import type { SqlType } from "../types/type.ts";
+import type { ScanFilter } from "./scan-filter.ts";
 
 /** A table as its connector sees it: without computed columns, and with the resolved SQL type of each other column. */
 export interface ConnectedTable {

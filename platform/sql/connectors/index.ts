@@ -1,9 +1,11 @@
 // The connectors that come with Blumfeld.
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
 import { blackhole } from "./blackhole.ts";
+import { cdcConnector } from "./cdc/cdc-connector.ts";
 import { connectConnector } from "./connect/connect-connector.ts";
 import type { Connector } from "./connector.ts";
 import { datagen } from "./datagen.ts";
+import { elasticsearch } from "./elasticsearch/elasticsearch-connector.ts";
 import { fileConnector } from "./files/file-connector.ts";
 import { jdbc } from "./jdbc/jdbc-connector.ts";
 import { type FindFormat, kafkaConnector } from "./kafka/kafka-connector.ts";
@@ -21,6 +23,9 @@ export function builtInConnectors(
     kafkaConnector(findFormat, true),
     fileConnector(findFormat),
     jdbc,
+    cdcConnector("postgres-cdc"),
+    cdcConnector("mysql-cdc"),
+    elasticsearch,
     connectConnector(ofConnect),
     datagen,
     print,

@@ -8,6 +8,7 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import Database from "libsql";
 import { expect, test } from "vitest";
+import { SearchDouble } from "../../../testing/support/connect/search-double.ts";
 import { type Execution, SqlEngine } from "../session/index.ts";
 
 interface Subject {
@@ -116,6 +117,7 @@ test.each([
     "'lookup.cache' = 'PARTIAL', 'lookup.partial-cache.max-rows' = '10'",
     "old",
   ],
+  ["with the older options of a cache does too", "'lookup.cache.max-rows' = '10', 'lookup.cache.ttl' = '1 h'", "old"],
   ["without a cache gives the present row", "'lookup.cache' = 'NONE'", "new"],
 ])("a lookup join %s", async (_name, cache, lastName) => {
   await withEngine(async ({ folder, run }) => {
@@ -138,5 +140,57 @@ test.each([
     } finally {
       database.close();
     }
+  });
+});
+
+test("a database's table is read within its bounds, and whole for each place that reads it", async () => {
+  await withEngine(async ({ folder, run }) => {
+    const file = join(folder, "shop.db");
+    const database = new Database(file);
+    database.exec("CREATE TABLE t (id INTEGER, tags TEXT, word TEXT)");
+    database.exec("INSERT INTO t VALUES (1, '[1,2]', 'x'), (2, NULL, '7'), (3, '[]', '8'), (4, NULL, '9')");
+    database.close();
+    const table = (name: string, more: string) =>
+      run(`CREATE TABLE ${name} (id INT, tags ARRAY<INT>, word INT)
+        WITH ('connector' = 'jdbc', 'url' = 'jdbc:sqlite:${file}', 'table-name' = 't', ${more})`);
+    const valuesOf = async (query: string) => (await rowsOf(await run(query))).map(([, value]) => value).sort();
+    const bounds = ["column' = 'id", "num' = '2", "lower-bound' = '2", "upper-bound' = '3"];
+    await table("bounded", bounds.map((each) => `'scan.partition.${each}'`).join(", "));
+    expect(await valuesOf("SELECT id FROM bounded")).toEqual([2, 3]);
+    await table("t", "'filter.handling.policy' = 'always'");
+    expect(await valuesOf("SELECT id FROM t WHERE id = 1 UNION ALL SELECT id FROM t WHERE 3 < id")).toEqual([1, 4]);
+    expect(await valuesOf("SELECT id FROM t WHERE id = 1 UNION ALL SELECT id FROM t")).toEqual([1, 1, 2, 3, 4]);
+    expect(await valuesOf("SELECT tags FROM t WHERE id = 1")).toEqual([[1, 2]]);
+    // The first row cannot be read, so this query succeeds only if the database leaves it out.
+    expect(await valuesOf("SELECT word FROM t WHERE id IN (2, 3)")).toEqual([7, 8]);
+    await run("SET 'restart-strategy.type' = 'none'");
+    await expect(valuesOf("SELECT word FROM t")).rejects.toThrow(
+      "the column word cannot be read as INT: it has the value x",
+    );
+  });
+});
+
+test("elasticsearch-7 writes, changes and deletes documents by the primary key", async () => {
+  await using search = await SearchDouble.start();
+  await withEngine(async ({ run }) => {
+    await run("SET 'table.dml-sync' = 'true'");
+    await run("SET 'restart-strategy.type' = 'none'");
+    await run(`CREATE TABLE counts (name STRING, ts TIMESTAMP(3), n BIGINT, PRIMARY KEY (name, ts) NOT ENFORCED) WITH (
+      'connector' = 'elasticsearch-7', 'hosts' = '${search.url}', 'index' = 'counts-{ts|yyyy-MM}',
+      'document-id.key-delimiter' = '$', 'sink.bulk-flush.max-actions' = '2')`);
+    const insert = (names: string) =>
+      run(`INSERT INTO counts SELECT name, TIMESTAMP '2026-03-01 12:00:00', COUNT(*)
+        FROM (VALUES ${names}) AS t(name) GROUP BY name HAVING COUNT(*) < 3`);
+    const document = (name: string, n: number) => [
+      `counts-2026-03/${name}$2026-03-01T12:00`,
+      { name, ts: "2026-03-01 12:00:00", n },
+    ];
+    await insert("('x'), ('y'), ('x'), ('z'), ('y'), ('y')");
+    expect([...search.documents].sort()).toEqual([document("x", 2), document("z", 1)]);
+    // A new job counts its rows from 0 again, and its changes must still win.
+    await insert("('x'), ('z'), ('z'), ('z')");
+    expect([...search.documents]).toEqual([document("x", 1)]);
+    search.faults.push({ items: { 0: 400 } });
+    await expect(insert("('w')")).rejects.toThrow("the index counts-2026-03 refuses");
   });
 });

@@ -10,6 +10,7 @@ import pg from "pg";
 import { expect, onTestFinished, test } from "vitest";
 import { databasePassword, startMariadb, startPostgresql } from "../../commands/compat/connect/databases.ts";
 import { finalRows } from "../../support/sql-change-topics.ts";
+import { checkDirectTables } from "../../support/sql-direct-tables.ts";
 import { startSubject } from "../client/subject.ts";
 
 const patiently = { timeout: 120_000, interval: 100 };
@@ -156,6 +157,28 @@ test("PostgreSQL's values arrive as they were, with its default replica identity
   expect(finding!.text).toContain("SQL needs REPLICA IDENTITY FULL for public.things: a large value in c_prices");
   await client.query(finding!.sql[0]!);
   expect(await oldRows("public.things")).toEqual([]);
+
+  await client.query("ALTER TABLE things REPLICA IDENTITY DEFAULT");
+  await checkDirectTables({
+    columns: postgresColumns.map(([name, , sqlType]) => `${name} ${sqlType}`),
+    jdbc: `'url' = 'jdbc:postgresql://127.0.0.1:${server.port}/postgres', 'username' = 'postgres'`,
+    cdc: `'connector' = 'postgres-cdc', 'port' = '${server.port}', 'username' = 'postgres', 'database-name' = 'postgres',
+      'schema-name' = 'public', 'slot.name' = 'direct', 'decoding.plugin.name' = 'pgoutput'`,
+    run: (sql) => client.query(sql),
+    changes: [
+      [insertOf(postgresColumns, 30), "UPDATE things SET c_small = 2 WHERE id = 1"],
+      ["UPDATE things SET id = 40 WHERE id = 30", "DELETE FROM things WHERE id = 31", "UPDATE things SET c_small = 3"],
+    ],
+    sent: [
+      "c_small < 5000000000 AND c_big = 9007199254740993",
+      "c_price BETWEEN 0 AND 99999999.99",
+      "c_text IN ('', 'x''y') OR c_small < -1",
+      "c_flag AND c_date <= DATE '1969-12-31'",
+      "c_stamp = TIMESTAMP '1969-12-31 23:59:59.999999'",
+      "c_zoned > TO_TIMESTAMP_LTZ(1729989000000, 3)",
+    ],
+    kept: ["c_text > 'Z'", "c_uuid = 'none' OR c_mood = 'calm'", "c_real = CAST(0.1 AS FLOAT)", "c_any > 1"],
+  });
 });
 
 const mariadbColumns: readonly Column[] = [
@@ -209,4 +232,23 @@ test("MariaDB's values arrive as they were", { timeout: 400_000 }, async () => {
     return [...platform.errors(), ...(rows as unknown[])];
   };
   await expect.poll(differences, patiently).toEqual([]);
+
+  await checkDirectTables({
+    // The binlog has a number for a year, and a query has a date.
+    columns: mariadbColumns.flatMap(([name, , sqlType]) => (name === "c_year" ? [] : [`${name} ${sqlType}`])),
+    jdbc,
+    cdc: `'connector' = 'mysql-cdc', 'port' = '${server.port}', 'username' = 'blumfeld', 'database-name' = 'shop',
+      'server-id' = '5400-5404'`,
+    run: (sql) => connection.query(sql),
+    changes: [
+      [insertOf(mariadbColumns, 30), "UPDATE things SET c_tiny = 2 WHERE id = 1"],
+      [
+        "UPDATE things SET id = 40 WHERE id = 30",
+        "ALTER TABLE things ADD added int FIRST",
+        "DELETE FROM things WHERE id = 31; UPDATE things SET c_tiny = 3, c_text = 'Abc' WHERE id = 1",
+      ],
+    ],
+    sent: ["c_big > 9007199254740992", "c_text = 'abc' OR c_price < 0", "c_stamp < TIMESTAMP '1970-01-01 00:00:00'"],
+    kept: ["c_text <> 'abc'", "c_text < 'a'", "c_zoned > TO_TIMESTAMP_LTZ(1729989000000, 3)"],
+  });
 });

@@ -61,6 +61,9 @@ class ChangeTask implements SourceTask {
   #run: { readonly stop: AbortController; readonly done: Promise<void>; readonly connected: Promise<void> } | null =
     null;
   #failure: { readonly error: unknown } | null = null;
+  #hasReadAll = false;
+  /** Whether the reader has nothing more to read, as after `snapshot.mode=initial_only`, and all records were polled. */
+  hasEnded = false;
 
   constructor(options: ChangeTaskOptions) {
     const { config, from } = options;
@@ -80,6 +83,7 @@ class ChangeTask implements SourceTask {
     const { signal } = this.#options;
     this.#run ??= this.#start();
     await this.#run.connected;
+    const hasReadAll = this.#hasReadAll;
     const records = await this.#queue.take(pollMsMax, signal);
     const last = records.at(-1);
     if (last !== undefined) {
@@ -87,6 +91,7 @@ class ChangeTask implements SourceTask {
       return records;
     }
     // A failure is reported only now, when the worker has got all records that were read before it. So the next run begins after these records.
+    this.hasEnded = hasReadAll;
     if (this.#failure === null) return records;
     const { error } = this.#failure;
     this.#failure = null;
@@ -129,6 +134,9 @@ class ChangeTask implements SourceTask {
     signal.addEventListener("abort", end, { once: true });
     const done = reader
       .run({ queue: this.#queue, notices: this.#notices, from: this.#from, signal: stop.signal, connected })
+      .then(() => {
+        this.#hasReadAll = !stop.signal.aborted;
+      })
       .catch((error: unknown) => {
         if (!stop.signal.aborted) this.#failure = { error };
       })

@@ -46,8 +46,8 @@ export class MysqlReader implements ChangeReader {
   }
 
   #history(): HistoryTopic {
-    const { config, isDryRun, logger } = this.#options;
-    this.#topic ??= isDryRun === true ? noHistory : historyTopic(config, logger);
+    const { config, history, isDryRun, logger } = this.#options;
+    this.#topic ??= isDryRun === true ? noHistory : (history ?? historyTopic(config, logger));
     return this.#topic;
   }
 

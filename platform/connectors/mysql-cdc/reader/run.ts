@@ -53,6 +53,8 @@ export interface MysqlReaderOptions {
   readonly task: number;
   /** If true, the schema history topic is neither read nor written. */
   readonly isDryRun?: boolean;
+  /** Keeps the schema history in place of the Kafka topic. */
+  readonly history?: HistoryTopic | undefined;
   readonly logger: Logger;
   readonly nowMs: () => number;
   readonly nowNs: () => bigint;

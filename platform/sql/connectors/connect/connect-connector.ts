@@ -4,7 +4,7 @@ import { rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import { type ConnectedTable, type Connector, insertsOnly, type MetadataColumn, sinkOnly } from "../connector.ts";
 import { ConnectSink } from "./connect-sink.ts";
-import { ConnectSource } from "./connect-source.ts";
+import { ConnectSource, recordReader } from "./connect-source.ts";
 
 type AnyConnector = SourceConnector | SinkConnector;
 
@@ -34,8 +34,17 @@ export function connectConnector(connectors: readonly AnyConnector[]): Connector
       const hasKey = table.primaryKey.length > 0;
       return sinkOnly(hasKey ? [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete] : [rowKinds.insert]);
     },
-    source: (table, columns, host) =>
-      new ConnectSource(table, columns, find(table) as SourceConnector, configOf(table), host),
+    source(table, columns, host) {
+      const read = recordReader(table, columns);
+      return new ConnectSource(
+        {
+          connector: () => find(table) as SourceConnector,
+          config: configOf(table),
+          send: (record, input) => input.onRow(rowKinds.insert, read(record)),
+        },
+        host,
+      );
+    },
     sink: (table, host) => {
       const config = configOf(table);
       const options = {

@@ -108,8 +108,7 @@ export class ConnectSink implements Sink {
     const offset = this.#offset++;
     const { key, keySchema, topic = this.#partition.topic, value, valueSchema } = this.#contentOf(row, isDeleted);
     const { batchWaitMs = 0 } = this.#options;
-    if (batchWaitMs > 0)
-      this.#batchTimer ??= this.#host.timers.after(batchWaitMs, () => this.#putLate());
+    if (batchWaitMs > 0) this.#batchTimer ??= this.#host.timers.after(batchWaitMs, () => this.#putLate());
     this.#records.push({
       topic,
       partition: 0,

@@ -8,7 +8,7 @@ import {
   type SourceTask,
 } from "@blumfeld/connect";
 import { startConnector } from "@blumfeld/connect/embedded";
-import { rowKinds } from "@blumfeld/flow/rows";
+import type { RowInput } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, Source, SourceOutput } from "../connector.ts";
@@ -19,10 +19,30 @@ type Position = SourceRecord["sourceOffset"];
 
 /** The shortest time between two polls of a task that has no records. */
 const emptyPollMsMin = 50;
+const retryMs = 1000;
+
+/** Offsets may have bigints, such as a position in PostgreSQL's log, which JSON lacks. */
+const withoutBigints = (_name: string, value: unknown): unknown =>
+  typeof value === "bigint" ? { $bigint: `${value}` } : value;
+const withBigints = (_name: string, value: unknown): unknown =>
+  typeof value === "object" && value !== null && "$bigint" in value ? BigInt(value.$bigint as string) : value;
+
+export interface ConnectSourceOptions {
+  readonly connector: () => SourceConnector | Promise<SourceConnector>;
+  readonly config: Config;
+  /** Sends the rows that a record stands for. */
+  readonly send: (record: SourceRecord, input: RowInput) => void;
+  /** Whether the connector can continue after this offset without repeating records. Default: always. */
+  readonly canResumeAt?: (offset: Position) => boolean;
+  /** The offsets at which a job without a checkpoint begins. */
+  readonly start?: readonly { readonly partition: Position; readonly offset: Position }[];
+}
 
 interface TaskProgress {
-  /** Records that the query has received since the last checkpoint. */
+  /** Records that the query has received since the last checkpoint began. */
   readonly delivered: SourceRecord[];
+  /** Records before a checkpoint that is not stored yet. */
+  readonly covered: SourceRecord[];
   /**
    * Records that a checkpoint covers. Before the connector's task is asked for more records, it is told that these are committed, and they are removed from
    * this list.
@@ -34,38 +54,38 @@ interface TaskProgress {
 const splitOf = (task: number): string => `task ${task}`;
 
 export class ConnectSource implements Source {
-  readonly #connector: SourceConnector;
-  readonly #config: Config;
+  readonly #options: ConnectSourceOptions;
   readonly #host: ConnectorHost;
-  readonly #read: (record: SourceRecord) => Row;
+  /** The error of the last poll, of which the user was told. Null: that poll has succeeded. */
+  #problem: string | null = null;
   /** How far each source partition was read: the `sourceOffset` of its last record, by the JSON of its `sourcePartition`. */
-  #offsets = new Map<string, Position>();
+  #offsets: Map<string, Position>;
   readonly #progress = new Map<SourceTask, TaskProgress>();
 
-  constructor(
-    table: ConnectedTable,
-    columns: readonly number[],
-    connector: SourceConnector,
-    config: Config,
-    host: ConnectorHost,
-  ) {
-    this.#connector = connector;
-    this.#config = config;
+  constructor(options: ConnectSourceOptions, host: ConnectorHost) {
+    this.#options = options;
     this.#host = host;
-    this.#read = reader(table, columns);
+    this.#offsets = new Map(options.start?.map(({ offset, partition }) => [JSON.stringify(partition), offset]));
+  }
+
+  get isDivisible(): boolean {
+    const { canResumeAt } = this.#options;
+    return canResumeAt === undefined || [...this.#offsets.values()].every(canResumeAt);
   }
 
   async run(output: SourceOutput, signal: AbortSignal, saved: Uint8Array | null): Promise<void> {
-    if (saved !== null) this.#offsets = new Map(JSON.parse(Buffer.from(saved).toString()) as [string, Position][]);
+    if (saved !== null)
+      this.#offsets = new Map(JSON.parse(Buffer.from(saved).toString(), withBigints) as [string, Position][]);
     const { logger } = this.#host;
-    const running = await startConnector(this.#connector, this.#config, logger, this.#connector.name);
+    const connector = await this.#options.connector();
+    const running = await startConnector(connector, this.#options.config, logger, connector.name);
     const tasks: SourceTask[] = [];
     try {
       for (const [task, own] of running.taskConfigs.entries()) {
         output.open(splitOf(task));
         tasks.push(
-          await this.#connector.startTask({
-            connector: this.#connector.name,
+          await connector.startTask({
+            connector: connector.name,
             task,
             ...running.taskSettings(own),
             logger,
@@ -82,30 +102,33 @@ export class ConnectSource implements Source {
   }
 
   save(): Uint8Array {
-    return Buffer.from(JSON.stringify([...this.#offsets]));
+    for (const { covered, delivered } of this.#progress.values())
+      for (const each of delivered.splice(0)) covered.push(each);
+    return Buffer.from(JSON.stringify([...this.#offsets], withoutBigints));
   }
 
   saved(): void {
-    for (const { delivered, stored } of this.#progress.values())
-      for (const each of delivered.splice(0)) stored.push(each);
+    for (const { covered, stored } of this.#progress.values()) for (const each of covered.splice(0)) stored.push(each);
   }
 
   async #poll(task: SourceTask, split: string, output: SourceOutput, signal: AbortSignal): Promise<void> {
-    const progress: TaskProgress = { delivered: [], stored: [] };
+    const progress: TaskProgress = { delivered: [], covered: [], stored: [] };
     this.#progress.set(task, progress);
     let count = 0;
     while (!signal.aborted) {
       if (progress.stored.length > 0) await tellStored(task, progress);
       const records = await this.#polled(task, signal);
+      if (records.length === 0 && "hasEnded" in task && task.hasEnded === true) return;
       if (records.length === 0) continue;
       count += records.length;
       await output.deliver(split, count, (input) => {
         for (const record of records) {
-          input.onRow(rowKinds.insert, this.#read(record));
+          this.#options.send(record, input);
           this.#offsets.set(JSON.stringify(record.sourcePartition), record.sourceOffset);
         }
-        if (task.committed !== undefined || task.commit !== undefined)
-          for (const record of records) progress.delivered.push(record);
+        if (task.committed === undefined && task.commit === undefined) return;
+        for (const record of records) progress.delivered.push(record);
+        if (task.committed === undefined) keepLastOfPartitions(progress.delivered);
       });
     }
   }
@@ -116,14 +139,23 @@ export class ConnectSource implements Source {
     let records: readonly SourceRecord[] = [];
     try {
       records = await task.poll();
+      if (records.length > 0) this.#problem = null;
     } catch (error) {
-      if (!(error instanceof RetriableError)) throw error;
-      this.#host.logger.warn({ err: error }, "a source connector could not read, and tries again");
+      // A task that cannot resume would repeat records, so the whole job goes back to its last checkpoint.
+      if (!(error instanceof RetriableError) || !this.isDivisible) throw error;
+      if (error.message !== this.#problem) this.#host.warn?.(`a table cannot be read: ${error.message}. Still trying`);
+      this.#problem = error.message;
+      await pause(timers, retryMs, signal);
     }
     // A task without records may answer at once. Without this pause it would be asked again and again, and nothing else could run.
     if (records.length === 0) await pause(timers, Math.max(1, emptyPollMsMin - (now() - beganMs)), signal);
     return records;
   }
+}
+
+function keepLastOfPartitions(records: SourceRecord[]): void {
+  const last = new Map(records.splice(0).map((record) => [JSON.stringify(record.sourcePartition), record]));
+  for (const record of last.values()) records.push(record);
 }
 
 /**
@@ -145,7 +177,7 @@ async function tellStored(task: SourceTask, progress: TaskProgress): Promise<voi
  * Makes the function that turns a record into a row. Each column gets the field with its name from the record's value. A value without fields, such as a text,
  * becomes the table's only column.
  */
-function reader({ columns }: ConnectedTable, wanted: readonly number[]): (record: SourceRecord) => Row {
+export function recordReader({ columns }: ConnectedTable, wanted: readonly number[]): (record: SourceRecord) => Row {
   const forms = wanted.map((column) => ({ ...columns[column]!, form: connectForm(columns[column]!.type) }));
   const isSingle = columns.filter(({ metadata }) => metadata === null).length === 1;
   return (record) => {

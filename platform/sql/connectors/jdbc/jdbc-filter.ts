@@ -45,12 +45,14 @@ function constantType(
   if (name === "SQLite") return null;
   if (type.kind === "DECIMAL") {
     const isDecimal = (stored.kind === "numeric" || stored.kind === "decimal") && stored.scale !== null;
-    const keepsDigits = declared.kind === "DECIMAL" && (holdsWhole(stored) || (isDecimal && stored.scale! <= declared.scale));
+    const keepsDigits =
+      declared.kind === "DECIMAL" && (holdsWhole(stored) || (isDecimal && stored.scale! <= declared.scale));
     return (keepsDigits || isReadExactly(declared, stored)) && type.scale <= 30 ? `DECIMAL(65, ${type.scale})` : null;
   }
   if (type.kind === "BOOLEAN") return name === "PostgreSQL" && stored.typeName === "boolean" ? "BOOLEAN" : null;
   if (type.kind === "DATE") return stored.typeName === "date" ? "DATE" : null;
-  if (!isTimestamp(type) || !("precision" in type && "precision" in declared) || stored.kind !== "timestamp") return null;
+  if (!isTimestamp(type) || !("precision" in type && "precision" in declared) || stored.kind !== "timestamp")
+    return null;
   // If the column's type cuts digits off, a value may be read as lower than it is.
   const digits = Number(/\((\d)\)/.exec(stored.typeName)?.[1] ?? (name === "MySQL" ? 0 : 6));
   if (type.precision > 6 || (digits > declared.precision && kind !== ">" && kind !== ">=")) return null;

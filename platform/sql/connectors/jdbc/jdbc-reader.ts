@@ -1,11 +1,5 @@
 // Reads rows of a database's table: all of them, or for a lookup join those with certain values.
-import {
-  parseTable,
-  quoteName,
-  quoteTable,
-  type Session,
-  type SqlValue,
-} from "@blumfeld/connectors/jdbc";
+import { parseTable, quoteName, quoteTable, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
 import { keyOfRow, keyOfValue, type RowKey, rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import type { SqlType } from "../../types/type.ts";
@@ -74,7 +68,12 @@ async function* rowsOf(
   }
 }
 
-export function jdbcSource(table: ConnectedTable, columns: readonly number[], options: JdbcTable, host: ConnectorHost): Source {
+export function jdbcSource(
+  table: ConnectedTable,
+  columns: readonly number[],
+  options: JdbcTable,
+  host: ConnectorHost,
+): Source {
   const wanted = columns.map((column) => table.columns[column]!);
   let isRead = false;
   return {
@@ -198,7 +197,14 @@ export class JdbcLookUp implements LookUp {
       try {
         this.#session ??= this.#options.dialect.connect();
         const rows: Row[] = [];
-        const parts = rowsOf(await this.#session, this.#sql, values, this.#columns, this.#options.fetchRows, this.#host);
+        const parts = rowsOf(
+          await this.#session,
+          this.#sql,
+          values,
+          this.#columns,
+          this.#options.fetchRows,
+          this.#host,
+        );
         for await (const part of parts) rows.push(...part);
         return rows;
       } catch (error) {

@@ -47,7 +47,9 @@ function elementReader(name: string, type: SqlType, host: Host): (element: TextA
   return (element) => {
     if (Array.isArray(element)) throw new TypeError("it has an array with more dimensions");
     if (element === null) return null;
-    return convert(isBytes && element.startsWith("\\x") ? Buffer.from(element.slice(2), "hex") : reader.read([element])[name]);
+    return convert(
+      isBytes && element.startsWith("\\x") ? Buffer.from(element.slice(2), "hex") : reader.read([element])[name],
+    );
   };
 }
 
@@ -96,7 +98,11 @@ export function rowConverter(
   declared: readonly Field[],
   host: Host,
 ): (row: readonly SqlValue[]) => Row {
-  const columns = declared.map(({ name, type }, at) => ({ ...stored[at]!, name, kind: kindFor(type, stored[at]!.kind) }));
+  const columns = declared.map(({ name, type }, at) => ({
+    ...stored[at]!,
+    name,
+    kind: kindFor(type, stored[at]!.kind),
+  }));
   const reader = new RowReader(columns, reading, undefined);
   const converters = declared.map((column) => converterOf(column, host));
   return (row) => {

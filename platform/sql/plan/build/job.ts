@@ -202,7 +202,12 @@ class JobBuilder {
     if (node.source?.kind === "rows" && isFirstSubtask) this.#constants.push([node.source.rows, inputs[0]!]);
     for (const [at, step] of node.inputs.entries()) {
       const input = inputs[at] ?? inputs[0]!;
-      this.#connect(step, this.#placement?.connect(step, node, at, input) ?? input, node.needsBefore(at, sendsBefore), node.scanFilter);
+      this.#connect(
+        step,
+        this.#placement?.connect(step, node, at, input) ?? input,
+        node.needsBefore(at, sendsBefore),
+        node.scanFilter,
+      );
     }
   }
 
@@ -257,7 +262,10 @@ class JobBuilder {
         picking.output = input;
         return picking;
       };
-      const filter = joinedFilters("OR", readers.map((reader) => reader.filter));
+      const filter = joinedFilters(
+        "OR",
+        readers.map((reader) => reader.filter),
+      );
       return {
         table: filter === null ? table : { ...table, filter },
         columns,

@@ -1,0 +1,127 @@
+// Turns the records of a connector for change data capture into the row changes of a table.
+import { type Schema, type SourceRecord, schemaOf } from "@blumfeld/connect";
+import { type RowInput, type RowKind, rowKindNames, rowKinds } from "@blumfeld/flow/rows";
+import { SqlError } from "../../errors.ts";
+import { changeCounter } from "../../formats/base/changed-values.ts";
+import { decimalReaderOf, timeMeaningOf } from "../../formats/debezium/meanings.ts";
+import { type Convert, converterOf, missingAsNull, type OnMisfit } from "../../formats/debezium/values.ts";
+import { debeziumChanges } from "../../formats/json/debezium-changes.ts";
+import { type Field, notNull, type SqlType, stringType, timestampLtzType } from "../../types/index.ts";
+import type { Row, Value } from "../../values/value.ts";
+import type { ConnectedColumn, ConnectedTable, ConnectorHost } from "../connector.ts";
+import { metadataCaster } from "../kafka/record-columns.ts";
+import type { CdcTable } from "./cdc-options.ts";
+
+type Struct = Readonly<Record<string, unknown>>;
+type ReadColumn = (row: Struct, source: Struct) => Value;
+
+const text = notNull(stringType);
+
+/** The metadata of a change, by Flink's keys. `source` is the field of Debezium's message with this name. */
+export const changeMetadata = new Map<string, { readonly type: SqlType; read(source: Struct): Value }>([
+  ["database_name", { type: text, read: ({ db }) => db as string }],
+  ["schema_name", { type: text, read: ({ schema }) => schema as string }],
+  ["table_name", { type: text, read: ({ table }) => table as string }],
+  [
+    "op_ts",
+    {
+      type: notNull(timestampLtzType(3)),
+      // As in Flink, the rows of a snapshot have the time 0.
+      read: ({ snapshot = "false", ts_ms }) => (snapshot === "false" || snapshot === null ? Number(ts_ms) : 0),
+    },
+  ],
+  // Filled in when the kind of the change is known.
+  ["row_kind", { type: text, read: () => null }],
+]);
+
+/** Like `converterOf`, but also for the types with which Flink's tables commonly declare a database's columns. */
+function fieldConverter(schema: Schema, column: Field, zone: string, onMisfit: OnMisfit): Convert {
+  const { type } = column;
+  const orNull =
+    (convert: Convert): Convert =>
+    (value) =>
+      value === null || value === undefined ? null : convert(value);
+  if (type.kind === "BOOLEAN" && schema.type.startsWith("int")) return orNull((value) => Number(value) !== 0);
+  if (type.kind === "FLOAT" && schema.type === "float64") return orNull((value) => Math.fround(value as number));
+  if (type.kind === "TIMESTAMP" && timeMeaningOf(schema)?.type.kind === "TIMESTAMP_LTZ") {
+    const instant = timestampLtzType(type.precision);
+    const read = converterOf(schema, { ...column, type: instant }, onMisfit);
+    const cast = metadataCaster(instant, type, zone);
+    return (value) => cast(read(value));
+  }
+  const readDecimal = decimalReaderOf(schema);
+  if (type.kind.endsWith("INT") && readDecimal !== undefined && schema.parameters?.scale === "0") {
+    const read = converterOf(schemaOf("int64"), column, onMisfit);
+    return orNull((value) => read(readDecimal(value).unscaled));
+  }
+  return converterOf(schema, column, onMisfit);
+}
+
+export class ChangeRows {
+  readonly #table: ConnectedTable;
+  readonly #columns: readonly ConnectedColumn[];
+  readonly #options: CdcTable;
+  readonly #host: ConnectorHost;
+  readonly #kindPlaces: readonly number[];
+  readonly #appliedKey: readonly string[] | undefined;
+  /** For each schema of messages: how their rows are read. Null: they are no changes of rows, but heartbeats, say. */
+  readonly #readers = new WeakMap<Schema, readonly ReadColumn[] | null>();
+  readonly #missing = new Set<string>();
+
+  constructor(table: ConnectedTable, columns: readonly number[], options: CdcTable, host: ConnectorHost) {
+    this.#table = table;
+    this.#columns = columns.map((column) => table.columns[column]!);
+    this.#options = options;
+    this.#host = host;
+    this.#kindPlaces = this.#columns.flatMap(({ metadata }, at) => (metadata === "row_kind" ? [at] : []));
+    this.#appliedKey = table.applied && table.primaryKey.map((column) => table.columns[column]!.name);
+  }
+
+  send({ value, valueSchema }: SourceRecord, input: RowInput): void {
+    if (value === null || valueSchema === null) return;
+    if (!this.#readers.has(valueSchema)) this.#readers.set(valueSchema, this.#readersFor(valueSchema));
+    const readers = this.#readers.get(valueSchema)!;
+    if (readers === null) return;
+    const { after, before, op, source } = value as Struct;
+    if (op === "t")
+      throw new SqlError(
+        "run",
+        `the table ${(source as Struct).table} was truncated, which a query cannot follow: start a new job, and use DELETE in the future. With 'debezium.skipped.operations' = 't', a job keeps the rows`,
+      );
+    const rowOf = (row: unknown): Row | null =>
+      row === null || row === undefined ? null : readers.map((read) => read(row as Struct, source as Struct));
+    const take = (kind: RowKind, row: Row): void => {
+      for (const at of this.#kindPlaces) (row as Value[])[at] = rowKindNames[kind]!;
+      input.onRow(this.#options.isAppendOnly ? rowKinds.insert : kind, row);
+    };
+    const message = { op: op as string, before: rowOf(before), after: rowOf(after) };
+    debeziumChanges(message, take, { appliedKey: this.#appliedKey });
+  }
+
+  #readersFor(message: Schema): readonly ReadColumn[] | null {
+    const fields = message.fields?.find(({ name }) => name === "after")?.schema.fields;
+    if (fields === undefined) return null;
+    const host = this.#host;
+    const onMisfit: OnMisfit = ({ name, type }, shown, substitute) =>
+      changeCounter(host, name, type, substitute)(shown);
+    return this.#columns.map((column): ReadColumn => {
+      const { metadata, name, type } = column;
+      if (metadata !== null) {
+        const { read, type: own } = changeMetadata.get(metadata)!;
+        const cast = metadataCaster(own, type, host.timeZone);
+        return (_row, source) => cast(read(source));
+      }
+      const field = fields.find((each) => each.name === name);
+      if (field === undefined) {
+        const value = missingAsNull(column);
+        const known = fields.map((each) => each.name).join(", ");
+        if (!this.#missing.has(name))
+          host.warn?.(`the column ${name} of ${this.#table.path[2]} is NULL: the database's table has only ${known}`);
+        this.#missing.add(name);
+        return () => value;
+      }
+      const convert = fieldConverter(field.schema, column, this.#options.zone ?? host.timeZone, onMisfit);
+      return (row) => convert(row[name]);
+    });
+  }
+}
