@@ -12,9 +12,6 @@ export interface Column {
   readonly metadata?: { readonly key: string; readonly virtual: boolean };
 }
 
-/** If this option of a table is `true`, `*` leaves out its metadata columns. Topics without CREATE TABLE have it. */
-export const hidesMetadataOption = "scan.hide-metadata-columns";
-
 export interface Watermark {
   /** The column with the event time. The list has one element, its name: Flink refuses a field of a row here, such as `event.ts`. */
   readonly column: readonly string[];

@@ -1,11 +1,13 @@
 // The forms that the table of a topic without CREATE TABLE can have. A statement gets the plainest form with which it is
 // valid, so metadata columns, timestamps and a watermark change nothing for a statement that does not need them.
+
+import { hidesMetadataOption } from "../connectors/table-options.ts";
 import { parseScript } from "../syntax/index.ts";
 import type { StatementOf } from "../syntax/statements.ts";
 import type { SelectNode } from "../syntax/tree.ts";
 import { isTimestamp, quotedName, type SqlType } from "../types/index.ts";
 import type { ColumnUses } from "./column-uses.ts";
-import { type CatalogTable, type Column, hidesMetadataOption, type Watermark } from "./table.ts";
+import type { CatalogTable, Column, Watermark } from "./table.ts";
 import type { TablesOfTopic } from "./topic-tables.ts";
 
 export interface TopicForm {

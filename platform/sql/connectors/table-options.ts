@@ -4,6 +4,9 @@
 import { durationMs } from "../duration.ts";
 import { SqlError } from "../errors.ts";
 
+/** If this option of a table is `true`, `*` leaves out its metadata columns. Topics without CREATE TABLE have it. */
+export const hidesMetadataOption = "scan.hide-metadata-columns";
+
 const sizes: Readonly<Record<string, number>> = { "": 1, b: 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 };
 
 /** Reads a size as Flink writes it: `128 MB`, `64 kb`, `1024`. Returns bytes, or null if the text is no size. */

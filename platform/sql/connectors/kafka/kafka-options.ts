@@ -1,7 +1,6 @@
 // The options of the connectors `kafka` and `upsert-kafka`, with Flink's names and defaults.
-import { hidesMetadataOption } from "../../catalog/table.ts";
 import type { ConnectedTable } from "../connector.ts";
-import { TableOptions } from "../table-options.ts";
+import { hidesMetadataOption, TableOptions } from "../table-options.ts";
 import { type WatermarkOptions, watermarkOptions } from "../watermark-options.ts";
 
 export interface PartitionPlace {

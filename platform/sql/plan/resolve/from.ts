@@ -1,5 +1,6 @@
 // Resolves the FROM clause: tables, views, subqueries, functions, and their joins.
-import { type CatalogTable, hidesMetadataOption } from "../../catalog/table.ts";
+import type { CatalogTable } from "../../catalog/table.ts";
+import { hidesMetadataOption } from "../../connectors/table-options.ts";
 import { type Place, SqlError } from "../../errors.ts";
 import type { QueryNode, TableNode } from "../../syntax/tree.ts";
 import type { LogicalNode } from "../logical/node.ts";
