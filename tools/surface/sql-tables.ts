@@ -22,10 +22,13 @@ const columns = Object.entries<SqlType>({
 
 /** Tables to start from, for connectors that show their metadata and their formats' prefixes only to a valid table. */
 const kafka = { topic: "t", "properties.bootstrap.servers": "127.0.0.1:1" };
+const database = { hostname: "127.0.0.1", username: "u", password: "p", "database-name": "d", "table-name": "t" };
 const startingOptions: Readonly<Record<string, readonly Readonly<Record<string, string>>[]>> = {
   kafka: [{ ...kafka, format: "json" }],
   "upsert-kafka": [{ ...kafka, "key.format": "json", "value.format": "json" }],
   filesystem: [{ path: "/files", format: "avro" }],
+  "postgres-cdc": [{ ...database, "schema-name": "s", "slot.name": "s" }],
+  "mysql-cdc": [database],
   connect: [{ "connector.class": "FileStreamSourceConnector" }],
 };
 
@@ -62,6 +65,10 @@ function explore(
   const waiting = [start];
   for (const options of waiting) {
     const restore = watch(reader.prototype, (method, [name, ...rest]) => {
+      if (method === "withoutEffect") {
+        for (const each of Object.keys(name as object)) lines.add(` option ${each}`);
+        return;
+      }
       if (method === "ignore") for (const each of rest) lines.add(` option ${each}`);
       lines.add(` option ${name}${method === "below" ? "*" : ""}`);
       const otherwise = method === "choice" ? rest[1] : method === "ignore" ? null : rest[0];
@@ -83,7 +90,7 @@ function explore(
   }
 }
 
-const readingMethods = ["text", "choice", "number", "duration", "size", "below", "ignore"];
+const readingMethods = ["text", "choice", "number", "duration", "size", "below", "ignore", "withoutEffect"];
 
 /** Reports each call of a reader's methods, until the returned function is called. */
 function watch(prototype: object, report: (method: string, args: unknown[]) => void): () => void {
