@@ -124,6 +124,21 @@ export function replayLog(bytes: Buffer, apply: (commit: LoggedCommit) => boolea
   return at;
 }
 
+/**
+ * Whether the log has an intact record of a commit after `commitNumber`, at `from` or later. Every position is tried,
+ * because the length of a damaged record may be wrong too.
+ */
+export function hasLaterCommit(bytes: Buffer, from: number, commitNumber: number): boolean {
+  for (let at = from; at + headBytes + commitNumberBytes <= bytes.length; at++) {
+    const number = bytes.readDoubleLE(at + headBytes);
+    if (!Number.isSafeInteger(number) || number <= commitNumber || number > commitNumber + bytes.length) continue;
+    const end = at + headBytes + bytes.readUInt32LE(at);
+    if (end > bytes.length || end < at + headBytes + commitNumberBytes) continue;
+    if (bytes.readUInt32LE(at + 4) === crc32c(bytes.subarray(at + headBytes, end))) return true;
+  }
+  return false;
+}
+
 /** Decodes a record. Its checksum was right, so it needs no further checks. */
 function readCommit(record: Buffer): LoggedCommit {
   let at = commitNumberBytes;

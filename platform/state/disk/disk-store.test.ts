@@ -215,3 +215,37 @@ test("large keys and values, next to small ones", () => {
     expect([...open.range()].length).toBe(last.size);
   }
 });
+
+describe("the log of a store that is the only copy", () => {
+  const written = async (isFlushed: boolean) => {
+    const disk = new MemoryDisk();
+    const open = () => openDiskStore(directory, { disk, isOnlyCopy: true });
+    const store = open();
+    for (const number of [1, 2, 3]) store.write([entry(number)]);
+    if (isFlushed) await store.flush();
+    await store.close();
+    const path = `${directory}/${disk.listDirectory(directory).find(({ name }) => name.startsWith("log-"))!.name}`;
+    return { disk, open, path, bytes: Buffer.from(disk.readFile(path)) };
+  };
+
+  test.each([true, false])("is refused and left as it is if a bit has flipped (flushed: %s)", async (isFlushed) => {
+    const { bytes, disk, open, path } = await written(isFlushed);
+    // Without a flush, the last of the three commits may have been torn by a power failure.
+    for (let at = 0; at < (isFlushed ? bytes.length : (bytes.length / 3) * 2); at++) {
+      const damaged = Buffer.from(bytes);
+      damaged[at]! ^= 1;
+      disk.writeFileAtomic(path, damaged);
+      expect(open, `byte ${at}`).toThrow(StateDamagedError);
+      expect(disk.readFile(path).equals(damaged)).toBe(true);
+    }
+  });
+
+  test("may lose its end only if that was not flushed", async () => {
+    const flushed = await written(true);
+    flushed.disk.removeFile(flushed.path);
+    expect(flushed.open).toThrow(StateDamagedError);
+    const { bytes, disk, open, path } = await written(false);
+    disk.writeFileAtomic(path, bytes.subarray(0, -1));
+    expect(textOf(open())).toBe("key-00001=value 1 key-00002=value 2");
+  });
+});

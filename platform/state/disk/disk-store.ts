@@ -51,6 +51,8 @@ export class DiskStore extends PartReader implements StateStore {
    * `flush`.
    */
   #flushedLogFrom: number;
+  /** The highest number of a file at the last `flush`. A file with a higher one has a name that is not synced yet. */
+  #flushedLastNumber = -1;
   #isClosed = false;
 
   constructor(settings: DiskStoreSettings) {
@@ -168,7 +170,8 @@ export class DiskStore extends PartReader implements StateStore {
       else this.#layers.finishTable();
       oldLogs.push(...logs.openOld());
     });
-    const { list, manifest } = runs;
+    const { lastNumber, list, manifest } = runs;
+    const flushedCommit = this.#hasUnlogged ? manifest.commitNumber : this.#layers.commitNumber;
     if (isOnlyCopy) for (const run of list) run.retain();
     try {
       const files = [...runs.list, ...oldLogs.map((file) => ({ sync: () => file.syncLater() }))];
@@ -176,8 +179,8 @@ export class DiskStore extends PartReader implements StateStore {
       this.#guard(() => {
         // After a power failure, the manifest must not name files that are gone. So the directory with the names of the new files is synced before the manifest
         // is written.
-        if (isOnlyCopy && runs.hasNew) disk.syncDirectory(directory);
-        syncManifest(disk, directory, isOnlyCopy ? manifest : runs.manifest);
+        if (isOnlyCopy && (runs.hasNew || lastNumber !== this.#flushedLastNumber)) disk.syncDirectory(directory);
+        syncManifest(disk, directory, isOnlyCopy ? { ...manifest, flushedCommit } : runs.manifest);
       });
     } catch (error) {
       if (isOnlyCopy) for (const run of list) run.release(false);
@@ -186,6 +189,7 @@ export class DiskStore extends PartReader implements StateStore {
       for (const file of oldLogs) file.close();
     }
     if (!isOnlyCopy) return;
+    this.#flushedLastNumber = lastNumber;
     runs.onFlushed(list);
     this.#guard(() => logs.remove(this.#flushedLogFrom, manifest.logFrom));
     this.#flushedLogFrom = manifest.logFrom;

@@ -1,9 +1,10 @@
 // Where the entries of a state store on disk lie: in the memtable, which takes all changes; in a full memtable that is being written to a run (a file of sorted
 // entries); in the runs; and, for the commits that are in no run yet, in the logs too. Moves the entries on from one to the next.
 import type { Disk } from "@blumfeld/core/base";
+import { StateDamagedError } from "../base/damaged.ts";
 import type { DeletedRangeOptions } from "../base/store.ts";
 import type { BlockCache } from "./block-cache.ts";
-import type { LoggedCommit } from "./commit-log.ts";
+import { hasLaterCommit, type LoggedCommit } from "./commit-log.ts";
 import { bounds, copiedBounds, covers } from "./deleted-ranges.ts";
 import { lastOf, type RunFiles, type RunInWork, writeTable } from "./maintenance.ts";
 import { Memtable } from "./memtable.ts";
@@ -11,7 +12,7 @@ import type { MemtableRoom } from "./memtable-room.ts";
 import { type DeletedKeys, type Part, TableReader } from "./part-reader.ts";
 import { Run } from "./run.ts";
 import { removeStrangeFiles } from "./store-folder.ts";
-import { StoredLogs } from "./stored-logs.ts";
+import { type LogRest, StoredLogs } from "./stored-logs.ts";
 import { StoredRuns } from "./stored-runs.ts";
 import { WorkTurns } from "./work-turns.ts";
 
@@ -70,7 +71,11 @@ export class Layers {
       const known = new Set(this.runs.list.map(({ facts }) => `run-${facts.file}`));
       const { lastNumber, logs } = removeStrangeFiles(disk, directory, known, this.runs.manifest.logFrom);
       this.runs.lastNumber = Math.max(this.runs.lastNumber, lastNumber);
-      this.logs.replay(logs, (commit) => this.#apply(commit));
+      this.logs.replay(
+        logs,
+        (commit) => this.#apply(commit),
+        (rests) => this.#checkComplete(rests),
+      );
     } catch (error) {
       // The store could not be opened, so the caller may now remove its files. The system frees their space only if they are closed. So close the runs (files
       // of sorted entries) here.
@@ -205,6 +210,25 @@ export class Layers {
     const full = this.#full === null ? [] : [{ number: this.#full.number, entries: this.#full.table }];
     const runs = this.runs.list.map((run) => ({ number: run.facts.number, entries: run }));
     this.parts = [{ number: Number.POSITIVE_INFINITY, entries: this.table }, ...full, ...runs];
+  }
+
+  /**
+   * Throws a StateDamagedError if a store that is the only copy lacks commits that were durable. A power failure can
+   * tear only the commits after the last flush. Other stores go on from an earlier commit, and read their changelog.
+   */
+  #checkComplete(rests: readonly LogRest[]): void {
+    const { directory, isOnlyCopy } = this.#settings;
+    if (!isOnlyCopy) return;
+    const { commitNumber } = this;
+    const { flushedCommit, logFrom } = this.runs.manifest;
+    // Without the number of a flush, only an intact commit after the broken one tells damage from a torn end.
+    const isDamaged =
+      flushedCommit === undefined
+        ? rests.some(({ bytes, from }) => hasLaterCommit(bytes, from, commitNumber))
+        : commitNumber < flushedCommit;
+    if (!isDamaged) return;
+    const path = rests[0]?.path ?? `${directory}/log-${logFrom}`;
+    throw new StateDamagedError(path, `the commits after number ${commitNumber} are damaged or missing`);
   }
 
   #apply({ deletedRanges, entries, number, offsets }: LoggedCommit): boolean {

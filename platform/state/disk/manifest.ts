@@ -26,6 +26,8 @@ export interface Manifest {
   readonly logFrom: number;
   /** The number of the last commit whose changes are in the runs (files of sorted entries). */
   readonly commitNumber: number;
+  /** For a store that is the only copy: the number of the last commit that `flush` has made durable. */
+  readonly flushedCommit?: number;
   readonly offsets: Readonly<Record<string, number>>;
   readonly deletedRanges: readonly DeletedRange[];
 }

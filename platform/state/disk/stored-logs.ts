@@ -11,6 +11,13 @@ import type { Memtable } from "./memtable.ts";
  */
 const oldLogBytesMin = 64 * 1024;
 
+/** The part of a log that could not be applied: its bytes from the position `from` on. */
+export interface LogRest {
+  readonly path: string;
+  readonly bytes: Buffer;
+  readonly from: number;
+}
+
 export class StoredLogs {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -56,27 +63,33 @@ export class StoredLogs {
 
   /**
    * Reads the logs with these numbers, and passes the commits of earlier processes to `apply`. `apply` returns false for a commit that does not follow the last
-   * one.
+   * one. Before anything is cut off, `check` gets what could not be applied, and may throw.
    */
-  replay(numbers: readonly number[], apply: (commit: LoggedCommit) => boolean): void {
-    let isWhole = true;
-    for (const number of numbers) {
-      const path = this.#pathOf(number);
-      if (!isWhole) {
-        this.#disk.removeFile(path);
+  replay(
+    numbers: readonly number[],
+    apply: (commit: LoggedCommit) => boolean,
+    check: (rests: readonly LogRest[]) => void,
+  ): void {
+    const rests: LogRest[] = [];
+    for (const path of numbers.map((number) => this.#pathOf(number))) {
+      const bytes = this.#disk.readFile(path);
+      if (rests.length > 0) {
+        rests.push({ path, bytes, from: 0 });
         continue;
       }
-      const bytes = this.#disk.readFile(path);
       const end = replayLog(bytes, apply);
       this.#oldPaths.push(path);
       this.#oldBytes += Math.max(end, oldLogBytesMin);
-      // If the log ends with an incomplete commit, this commit is cut off. The later logs do not follow the last good commit, so they are removed.
-      if (end === bytes.length) continue;
-      isWhole = false;
-      const file = this.#disk.open(path, "append");
-      file.truncate(end);
-      file.close();
+      if (end < bytes.length) rests.push({ path, bytes, from: end });
     }
+    check(rests);
+    // An incomplete commit is cut off. The later logs do not follow the last good commit, so they are removed.
+    const [torn, ...later] = rests;
+    if (torn === undefined) return;
+    const file = this.#disk.open(torn.path, "append");
+    file.truncate(torn.from);
+    file.close();
+    for (const { path } of later) this.#disk.removeFile(path);
   }
 
   /** Called when the memtable is full: the next commit begins a new log. The files stay until `remove`. */
