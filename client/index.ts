@@ -201,6 +201,7 @@ export type { ShareRunOptions } from "./share/share-run.ts";
 export { ClassicStreamsMember, type ClassicStreamsMemberOptions } from "./streams/classic/classic-streams-member.ts";
 export type { InternalTopic, StreamsMemberOptions, StreamsTopology, Subtopology } from "./streams/options.ts";
 export {
+  type MembershipLease,
   type StreamsEndpoint,
   type StreamsListener,
   StreamsMember,

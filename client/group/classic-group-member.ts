@@ -82,6 +82,11 @@ export interface ClassicGroupListener {
    * instead.
    */
   onError?(error: unknown): void;
+  /**
+   * Called before each heartbeat, JoinGroup and SyncGroup. The returned function is called if the response shows that
+   * this member is still in the group.
+   */
+  onRequest?(): () => void;
 }
 
 interface Work {
@@ -193,6 +198,7 @@ export class ClassicGroupMember implements AsyncDisposable {
       assign: (joined) => this.#assign(joined),
       take: (joined, assignment, reason) => this.#take(joined, assignment, reason),
       idleReason: () => null,
+      asking: () => this.#listener?.onRequest?.(),
       lost: (reason) => {
         this.#work?.ended.abort(clientError("UNKNOWN_MEMBER_ID", `the member left the group: ${reason}`));
         void this.#join();

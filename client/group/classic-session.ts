@@ -64,6 +64,8 @@ export interface GroupRole {
   idleReason(): string | null;
   /** Called when this member is no longer in the group. Another member may already have its work. `ensureStable` joins again. */
   lost(reason: string): void;
+  /** Called before each request that may confirm the membership. The returned function is called if it does. */
+  asking?(): (() => void) | undefined;
   /** Called when `ensureStable` has to be called, for example because the group rebalances. */
   wake(): void;
 }
@@ -279,7 +281,11 @@ export class ClassicSession {
    * Sends a JoinGroup or SyncGroup request. The coordinator may wait for the requests of other members before it answers. While a JoinGroup request is in
    * flight, this member sends no heartbeats.
    */
-  async #heldBack<Answer>(which: "join" | "sync", send: (timeoutMs: number) => Promise<Answer>): Promise<Answer> {
+  async #heldBack<Answer extends { readonly errorCode: number }>(
+    which: "join" | "sync",
+    send: (timeoutMs: number) => Promise<Answer>,
+  ): Promise<Answer> {
+    const confirm = this.#role.asking?.();
     this.#underWay = which;
     if (which === "join") this.#heartbeatTimer?.cancel();
     // The coordinator may have to wait for other members before it answers, and does not remove this member meanwhile. So the session lasts at least until the
@@ -289,6 +295,7 @@ export class ClassicSession {
     try {
       const answer = await send(this.#heldBackMsMax);
       this.#extendSession(0);
+      if (answer.errorCode === ErrorCode.NONE) confirm?.();
       return answer;
     } finally {
       this.#underWay = null;
@@ -340,10 +347,12 @@ export class ClassicSession {
     const isBehindSync = this.#underWay === "sync";
     const timeoutMs = isBehindSync ? this.#heldBackMsMax : Math.min(sessionTimeoutMs, settings.requestTimeoutMs);
     const sentMs = clock.monotonicMs();
+    const confirm = this.#role.asking?.();
     try {
       const options = { timeoutMs };
       const answer = await this.#cluster.requestCoordinator("group", groupId, ApiKey.Heartbeat, body, options);
       if (generationId !== this.generation || this.#isClosed) return;
+      if (answer.errorCode === ErrorCode.NONE || answer.errorCode === ErrorCode.REBALANCE_IN_PROGRESS) confirm?.();
       if (answer.errorCode !== ErrorCode.NONE) throw errorFromCode(answer.errorCode, `heartbeat of group ${groupId}`);
       this.#extendSession(isBehindSync ? 0 : clock.monotonicMs() - sentMs);
     } catch (error) {

@@ -27,10 +27,12 @@ import {
   type StreamsStatus,
   statusOf,
 } from "./heartbeat.ts";
+import { Lease, type MembershipLease } from "./lease.ts";
 import { checkStreamsOptions, type StreamsMemberOptions } from "./options.ts";
 import { byPart, noTasks, type StreamsTasks, sameTasks, tasksOf, tasksOfBoth } from "./tasks.ts";
 
 export type { StreamsEndpoint, StreamsStatus, StreamsStatusName } from "./heartbeat.ts";
+export type { MembershipLease } from "./lease.ts";
 export type { StreamsTasks, TaskId } from "./tasks.ts";
 
 /** What a program does when its member's tasks or the group's status change. */
@@ -56,6 +58,8 @@ const leaveMsMax = 1000;
  * heartbeats.
  */
 const commitWaitMsMax = 5000;
+/** The coordinator does not tell the session timeout, so a lease lasts for one heartbeat interval, but at least this long. */
+const leaseMsMin = 500;
 
 /** A member of a streams group (KIP-1071): sends heartbeats and receives tasks. */
 export class StreamsMember implements AsyncDisposable {
@@ -63,6 +67,9 @@ export class StreamsMember implements AsyncDisposable {
   readonly #cluster: ClusterClient;
   readonly #options: StreamsMemberOptions;
   readonly #processId: string;
+  readonly #lease: Lease;
+  /** Whether the last response gave a reason why the group assigns no tasks. */
+  #hasStatus = false;
   #listener: StreamsListener | null = null;
   #epoch = epochJoining;
   /** The member epoch that the coordinator last assigned. It is kept after this member was removed from the group. */
@@ -93,7 +100,10 @@ export class StreamsMember implements AsyncDisposable {
     checkStreamsOptions(options);
     this.#options = options;
     this.#cluster = new ClusterClient(options, { allowAutoTopicCreation: false, topicIdleMsMax: 300_000 });
-    const { random } = this.#cluster.context;
+    const { clock, random } = this.#cluster.context;
+    this.#lease = new Lease(clock, () => {
+      if (this.#epoch > epochJoining && this.#beating === null && this.#failures === 0) this.#arm(0);
+    });
     this.memberId = randomUuid(random);
     this.#processId = options.processId ?? randomUuid(random);
   }
@@ -110,6 +120,24 @@ export class StreamsMember implements AsyncDisposable {
 
   get tasks(): StreamsTasks {
     return this.#tasks;
+  }
+
+  /** Tells whether this member is certain to be in the group still. Writes that no transaction fences need that. */
+  get lease(): MembershipLease {
+    return this.#lease;
+  }
+
+  /** Whether the group has divided all its tasks. If this member has none then, it gets none for now. */
+  async isSettled(): Promise<boolean> {
+    if (this.#epoch <= epochJoining || this.#hasStatus) return false;
+    const { groupId } = this.#options;
+    const body = { groupIds: [groupId], includeAuthorizedOperations: false };
+    const { groups } = await this.#cluster.requestCoordinator("group", groupId, ApiKey.StreamsGroupDescribe, body);
+    const [group] = groups;
+    // A member that may not describe its group has only its heartbeats to go by.
+    if (group?.errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED) return true;
+    const own = group?.members.find(({ memberId }) => memberId === this.memberId);
+    return group?.groupState === "Stable" && own?.assignment.activeTasks.length === byPart(this.#tasks.active).length;
   }
 
   /** The group's id, with this member's id and epoch. A transaction needs them to commit offsets for the group. */
@@ -166,6 +194,7 @@ export class StreamsMember implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
+    this.#lease.end();
     this.#timer?.cancel();
     // A heartbeat that joins the group may be under way, and may be repeated until a coordinator takes it. So the request to leave is sent after its response.
     // Without that request, the group would keep tasks for this member until its session times out.
@@ -196,6 +225,7 @@ export class StreamsMember implements AsyncDisposable {
     const isOwnedNew = this.#isOwnedNew;
     this.#isOwnedNew = false;
     await this.#committed();
+    const confirm = this.#lease.ask();
     try {
       const answer = await this.#send(this.#body(isOwnedNew), this.#cluster.context.options.requestTimeoutMs);
       if (answer.errorCode !== ErrorCode.NONE)
@@ -203,6 +233,7 @@ export class StreamsMember implements AsyncDisposable {
       this.#failures = 0;
       this.#onAnswer(answer);
       this.#arm(this.#heartbeatMs);
+      if (this.#closing === null) confirm(Math.max(this.#heartbeatMs, leaseMsMin));
     } catch (error) {
       // The coordinator may not have received what this heartbeat reported, so the next one reports the tasks again.
       this.#isOwnedNew = this.#epoch > epochJoining;
@@ -257,6 +288,7 @@ export class StreamsMember implements AsyncDisposable {
     this.#lastEpoch = answer.memberEpoch;
     this.#heartbeatMs = answer.heartbeatIntervalMs;
     const status = statusOf(answer);
+    this.#hasStatus = status.length > 0;
     if (status.length > 0) this.#listener!.onStatus?.(status);
     if (answer.partitionsByUserEndpoint !== null) this.#listener!.onEndpoints?.(endpointsOf(answer));
     this.#endpointsEpoch = answer.endpointInformationEpoch;
@@ -316,6 +348,7 @@ export class StreamsMember implements AsyncDisposable {
    * and commit offsets for work that it did before it lost them.
    */
   #lose(): void {
+    this.#lease.end();
     this.#epoch = epochJoining;
     this.#endpointsEpoch = -1;
     const { active, standby, warmup } = this.#open;
@@ -332,6 +365,7 @@ export class StreamsMember implements AsyncDisposable {
 
   #end(error: unknown): void {
     this.#isEnded = true;
+    this.#lease.end();
     this.#timer?.cancel();
     this.#cluster.context.logger.error(
       { groupId: this.#options.groupId, error: String(error) },

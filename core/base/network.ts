@@ -70,6 +70,8 @@ export interface Connection {
    * before that.
    */
   send(chunks: readonly SentBytes[], sent?: () => void): void;
+  /** Hands the queued frames to the operating system now, and not at the end of the turn. */
+  flush?(): void;
   /** True if `send` accepts bytes of files too, and sends them at less cost than if the caller had read them into memory. Absent: false. */
   readonly sendsFiles?: boolean;
   /** The number of queued bytes that the operating system has not accepted yet. */

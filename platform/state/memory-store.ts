@@ -38,11 +38,13 @@ export class MemoryStore extends PartReader implements StateStore {
   put(key: Uint8Array, value: Uint8Array): void {
     checkKey(key);
     checkValue(value);
+    this.counts.put++;
     this.#table.put(key, value, true);
     this.#removeWaste();
   }
 
   delete(key: Uint8Array): void {
+    this.counts.delete++;
     if (!this.#table.has(key)) return;
     this.#table.put(key, null, true);
     this.#removeWaste();
@@ -66,7 +68,9 @@ export class MemoryStore extends PartReader implements StateStore {
   }
 
   restore(changes: readonly StateChange[], offsets: ReadonlyMap<string, number>): void {
+    const { delete: deleted, put, restore } = this.counts;
     this.write(changes, offsets);
+    Object.assign(this.counts, { put, delete: deleted, restore: restore + changes.length });
   }
 
   snapshot(): StateSnapshot {

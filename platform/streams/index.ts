@@ -68,12 +68,12 @@ export type { StreamsMetric } from "./runtime/metrics.ts";
 export type { KafkaStreamsOptions, ProcessingGuarantee, UncaughtErrorDecision } from "./runtime/options.ts";
 export type { StandbyUpdateListener, StateRestoreListener } from "./runtime/store-listeners.ts";
 export type { HostInfo, KeyQueryMetadata, StreamsMetadata } from "./runtime/store-places.ts";
-export type { StoreQuery, StoreQueryOptions } from "./runtime/store-queries.ts";
+export type { PageOptions, StorePage, StoreQuery, StoreQueryOptions } from "./runtime/store-queries.ts";
 export type { StoreLag } from "./runtime/threads/application-queries.ts";
 export type { TaskMetadata, ThreadMetadata } from "./runtime/threads/application-thread.ts";
-export { KafkaStreams, type StreamsState } from "./runtime/threads/kafka-streams.ts";
+export { type CloseOptions, KafkaStreams, type StreamsState } from "./runtime/threads/kafka-streams.ts";
 export * from "./stores/index.ts";
-export type { DroppedRecords, DroppedSample } from "./task/dropped-records.ts";
+export type { DroppedReason, DroppedRecords, DroppedSample } from "./task/dropped-records.ts";
 export type { NodeDescription, SubtopologyDescription, TopologyDescription } from "./topology/describe.ts";
 export type {
   ConsumedRecord,

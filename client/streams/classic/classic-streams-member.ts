@@ -16,6 +16,7 @@ import {
   groupByTopic,
 } from "../../consumer/group/group-offsets.ts";
 import { ClassicGroupMember, type JoinedGroup } from "../../group/classic-group-member.ts";
+import { Lease, type MembershipLease } from "../lease.ts";
 import {
   checkStreamsOptions,
   type StreamsMemberOptions,
@@ -34,14 +35,21 @@ import {
   writeMemberData,
 } from "./assignor-data.ts";
 import { assignTasks, membersOf, refuseTasks, type TaskSource } from "./leader.ts";
+import { changelogEnds, type WarmUpOptions, warmUpOf } from "./warm-up.ts";
 
 /** The settings of a member with the classic protocol. */
-export interface ClassicStreamsMemberOptions extends StreamsMemberOptions {
+export interface ClassicStreamsMemberOptions extends StreamsMemberOptions, WarmUpOptions {
+  /** An id that stays the same across restarts. A member that is back within the session timeout keeps its tasks. */
+  readonly groupInstanceId?: string;
+  /** The member is removed from the group after this long without a heartbeat. Default 45,000. */
+  readonly sessionTimeoutMs?: number;
+  /** The time between heartbeats. Default 3,000, or a third of a shorter session timeout. */
+  readonly heartbeatIntervalMs?: number;
   /** How many other members keep a copy of each task's state, if this member leads the group. Default 0. Kafka's `num.standby.replicas`. */
   readonly standbyReplicas?: number;
   /**
-   * For each standby task, the number of records of the task's changelogs that this member has read. The keys are names of tasks such as `0_3`. A leader in
-   * Java uses these numbers to decide which member takes over a task.
+   * For each standby task, the number of records of the task's changelogs that this member has read. The keys are names of tasks such as `0_3`. The leader
+   * uses these numbers to decide which member takes over a task.
    */
   readonly copiedOffsets?: () => ReadonlyMap<string, number>;
 }
@@ -49,8 +57,9 @@ export interface ClassicStreamsMemberOptions extends StreamsMemberOptions {
 /** The protocol's type and name in the group. All members of a group must use the same ones, and Kafka Streams uses these. */
 const protocolType = "consumer";
 const protocolName = "stream";
-const sessionTimeoutMs = 45_000;
 const retryMs = 3000;
+/** An assignment that no rebalance has followed for this long counts as the last one. */
+const settledMs = 1000;
 
 /** A member of a streams application whose group has the classic protocol. It has the methods of `StreamsMember`. */
 export class ClassicStreamsMember implements AsyncDisposable {
@@ -60,6 +69,12 @@ export class ClassicStreamsMember implements AsyncDisposable {
   readonly #member: ClassicGroupMember;
   readonly #processId: Uuid;
   readonly #rebalanceTimeoutMs: number;
+  readonly #lease: Lease;
+  readonly #leaseMs: number;
+  /** When this member last got its tasks, in milliseconds since 1970. Infinity if the leader could not divide them. */
+  #assignedMs = Number.POSITIVE_INFINITY;
+  /** Whether the leader has asked this member to join again later, to see whether its copies have caught up. */
+  #isProbing = false;
   #topology: StreamsTopology;
   /** The topology whose tasks this member has divided last, as the leader of the group. */
   #dividedTopology: StreamsTopology | null = null;
@@ -82,7 +97,9 @@ export class ClassicStreamsMember implements AsyncDisposable {
   #closing: Promise<void> | null = null;
 
   constructor(options: ClassicStreamsMemberOptions) {
-    const { copiedOffsets, standbyReplicas, ...shared } = options;
+    const { acceptableRecoveryLag, probingRebalanceIntervalMs, warmupReplicasMax, ...member } = options;
+    const { copiedOffsets, groupInstanceId, sessionTimeoutMs = 45_000, standbyReplicas, ...rest } = member;
+    const { heartbeatIntervalMs = Math.min(3000, Math.ceil(sessionTimeoutMs / 3)), ...shared } = rest;
     checkStreamsOptions(shared);
     const { endpoint, groupId, processId, rack, rebalanceTimeoutMs = 300_000, tags, topology, ...client } = shared;
     this.#options = options;
@@ -90,12 +107,34 @@ export class ClassicStreamsMember implements AsyncDisposable {
     this.#rebalanceTimeoutMs = rebalanceTimeoutMs;
     this.#cluster = new ClusterClient(client, { allowAutoTopicCreation: false, topicIdleMsMax: 300_000 });
     this.#admin = new Admin(client as ClientOptions);
-    this.#member = new ClassicGroupMember({ ...client, groupId, protocolType, sessionTimeoutMs, rebalanceTimeoutMs });
+    const session = { groupInstanceId, heartbeatIntervalMs, rebalanceTimeoutMs, sessionTimeoutMs };
+    this.#member = new ClassicGroupMember({ ...client, ...session, groupId, protocolType });
+    this.#lease = new Lease(this.#cluster.context.clock);
+    // The rest of the session is left for records that are under way.
+    this.#leaseMs = (sessionTimeoutMs + heartbeatIntervalMs) / 2;
     this.#processId = parseUuid(processId ?? "") ?? randomUuid(this.#cluster.context.random);
   }
 
   get tasks(): StreamsTasks {
     return this.#tasks;
+  }
+
+  /** Tells whether this member is certain to be in the group still. Writes that no transaction fences need that. */
+  get lease(): MembershipLease {
+    return this.#lease;
+  }
+
+  /** Whether the group has divided all its tasks. If this member has none then, it gets none for now. */
+  async isSettled(): Promise<boolean> {
+    return this.#joining === null && this.#lease.confirmedMs >= this.#assignedMs + settledMs;
+  }
+
+  /** Call this while the member's standby tasks are up to date. If they are warming up, it then asks for the tasks. */
+  onCaughtUp(): void {
+    if (!this.#isProbing || this.#joining !== null) return;
+    if (this.#cluster.context.clock.wallMs() < this.#assignedMs + settledMs) return;
+    this.#isProbing = false;
+    this.#member.rejoin("the standby tasks have caught up");
   }
 
   /**
@@ -125,15 +164,21 @@ export class ClassicStreamsMember implements AsyncDisposable {
       // If `#assign` failed, this member would leave the group, although it is the leader. So `#assign` is repeated after errors, but only for half of the
       // rebalance timeout, because all members wait for their tasks until it is done.
       assign: (group) => this.#cluster.retrying(() => this.#assign(group), { timeoutMs: this.#rebalanceTimeoutMs / 2 }),
-      onAssigned: ({ assignment }) => this.#onAssigned(assignment),
+      onAssigned: ({ assignment, leaderId, memberId }) => this.#onAssigned(assignment, leaderId === memberId),
+      onRequest: () => {
+        const confirm = this.#lease.ask();
+        return () => confirm(this.#leaseMs);
+      },
       onRevoked: ({ isLost }) => {
         if (!isLost) return;
+        this.#lease.end();
         // The program may be waiting for a commit before it closes its tasks. Commits wait while the member is joining, and the member joins only when the
         // tasks are closed. So let the commits go on now; otherwise each would wait for the other.
         this.#joining?.end();
         return this.#takeOver({ ...noTasks, isLost: true });
       },
       onError: (error) => {
+        this.#lease.end();
         this.#joining?.end();
         listener.onError?.(error);
       },
@@ -192,6 +237,7 @@ export class ClassicStreamsMember implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
+    this.#lease.end();
     this.#timer?.cancel();
     this.#endLooking();
     this.#joining?.end();
@@ -303,7 +349,10 @@ export class ClassicStreamsMember implements AsyncDisposable {
     });
     const read = subtopologies.flatMap((part) => part.sourceTopics);
     this.#lookLater(new Map(read.map((name) => [name, counts.get(name) ?? 0])));
-    return assignTasks(members, sources, this.#options.standbyReplicas ?? 0);
+    const warmUp = warmUpOf(this.#options, this.#cluster.context.clock.wallMs());
+    // The ends only decide how soon a task moves. If a changelog has no leader now, its task moves without a warm-up.
+    const ends = members.length > 1 ? await changelogEnds(this.#admin, readers, counts) : new Map<string, number>();
+    return assignTasks(members, sources, this.#options.standbyReplicas ?? 0, { ...warmUp, ends });
   }
 
   /** For the leader: checks at regular intervals whether the source topics have more partitions than before, because new partitions need tasks. */
@@ -329,7 +378,15 @@ export class ClassicStreamsMember implements AsyncDisposable {
     this.#lookTimer = null;
   }
 
-  #onAssigned(bytes: Buffer): void {
+  #onAssigned(bytes: Buffer, isLeader: boolean): void {
+    // A static leader that has restarted gets its old assignment, and does not know for which partitions that was made.
+    // So its first look at the topics leads to a rebalance, in which no task moves unless the topics have changed.
+    if (isLeader && this.#dividedTopology === null) {
+      this.#dividedTopology = this.#topology;
+      this.#lookLater(
+        new Map(this.#topology.subtopologies.flatMap((part) => part.sourceTopics.map((name) => [name, 0]))),
+      );
+    }
     this.#group = this.#member.groupMetadata();
     this.#joining?.end();
     // If the topology has changed during the rebalance, the tasks have to be divided again.
@@ -340,9 +397,17 @@ export class ClassicStreamsMember implements AsyncDisposable {
     if (data === null) return;
     if (data.errorCode === assignmentErrors.shutdown)
       this.#listener!.onStatus?.([{ status: "shutdown-application", detail: "a member has asked for it" }]);
-    const { nextRebalanceMs } = data;
-    if (nextRebalanceMs !== null)
-      this.#joinLater(nextRebalanceMs - this.#cluster.context.clock.wallMs(), "the leader has asked for it");
+    const { errorCode, nextRebalanceMs } = data;
+    const now = this.#cluster.context.clock.wallMs();
+    // The leader has reported the reason itself, with the names of the topics.
+    if (errorCode === assignmentErrors.missingSourceTopics && !isLeader)
+      this.#listener!.onStatus?.([
+        { status: "missing-source-topics", detail: "the group's leader cannot use the source topics" },
+      ]);
+    this.#assignedMs = errorCode === assignmentErrors.none ? now : Number.POSITIVE_INFINITY;
+    this.#isProbing = nextRebalanceMs !== null && data.standby.length > 0;
+    if (errorCode === assignmentErrors.none) this.#timer?.cancel();
+    if (nextRebalanceMs !== null) this.#joinLater(nextRebalanceMs - now, "the leader has asked for it");
     if (this.#options.endpoint !== undefined) this.#listener!.onEndpoints?.(data.endpoints);
     const names = new Set<string>();
     const active = data.active.filter(({ partition, subtopology }) => {

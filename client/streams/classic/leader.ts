@@ -17,6 +17,7 @@ import {
   runningTask,
   writeAssignmentData,
 } from "./assignor-data.ts";
+import { keepUntilWarm, type Share, type WarmUp } from "./warm-up.ts";
 
 /** A subtopology, with its topics and the number of partitions that each has. */
 export interface TaskSource {
@@ -29,11 +30,6 @@ interface Member extends MemberData {
   readonly memberId: string;
   /** The partitions that the member still has, including those that it will have to give up. */
   readonly owned: ReadonlySet<string>;
-}
-
-interface Share {
-  readonly active: readonly TaskId[];
-  readonly standby: readonly TaskId[];
 }
 
 const placeOf = ({ partition, topic }: TopicPartitionInput): string => `${topic}-${partition}`;
@@ -53,6 +49,7 @@ export function assignTasks(
   members: readonly Member[],
   sources: readonly TaskSource[],
   standbyCount: number,
+  warmUp: WarmUp,
 ): Map<string, Buffer> {
   const byId = new Map(sources.map((source) => [source.id, source]));
   const partitionsOf = ({ partition, subtopology }: TaskId): TopicPartitionInput[] =>
@@ -94,10 +91,19 @@ export function assignTasks(
   const shares = new Map(
     members.map(({ memberId }): [string, Share] => {
       const target = targets.get(memberId)!;
-      const active = listed(target.active).filter((task) => isFree(memberId, task));
-      return [memberId, { active, standby: listed(target.standby) }];
+      return [memberId, { active: listed(target.active), standby: listed(target.standby) }];
     }),
   );
+  keepUntilWarm(members, shares, warmUp);
+  for (const member of members) {
+    const share = shares.get(member.memberId)!;
+    const awaited = share.active.filter((task) => !isFree(member.memberId, task));
+    share.active = share.active.filter((task) => !awaited.includes(task));
+    // A member keeps its copy of a task while it waits for the task. The next rebalance then chooses it again.
+    const hasCopy = ({ partition, subtopology }: TaskId) =>
+      before(member, false).get(subtopology)?.includes(partition) === true;
+    share.standby = [...share.standby, ...awaited.filter(hasCopy)];
+  }
   return encoded(members, shares, partitionsOf);
 }
 
@@ -118,7 +124,7 @@ function encoded(
   const endpoints = endpointsOf(members, shares, partitionsOf);
   return new Map(
     members.map(({ memberId }) => {
-      const { active, standby } = shares.get(memberId) ?? { active: [], standby: [] };
+      const { active = [], nextRebalanceMs = null, standby = [] } = shares.get(memberId) ?? {};
       // The assigned partitions and the list of tasks have the same order: the first partition belongs to the first task in the list, and so on. Members rely
       // on this.
       const pairs = active
@@ -131,7 +137,7 @@ function encoded(
         standby: standby.map((task) => ({ ...task, partitions: partitionsOf(task) })),
         endpoints,
         errorCode,
-        nextRebalanceMs: null,
+        nextRebalanceMs,
       };
       const assignedPartitions = [...groupByTopic(pairs.map(({ place }) => place))].map(([topic, places]) => ({
         topic,

@@ -57,7 +57,18 @@ export interface StateSnapshot extends StateReader {
   close(): void;
 }
 
+/** How often a store's methods were called since it was opened. `restore` counts the changes. */
+export interface StateCounts {
+  get: number;
+  put: number;
+  delete: number;
+  range: number;
+  restore: number;
+}
+
 export interface StateStore extends StateReader {
+  /** Missing if the store does not count its calls. */
+  readonly counts?: Readonly<StateCounts>;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
   /** Deletes all keys of a range. On disk this takes the same short time for any number of keys that are already in files. */

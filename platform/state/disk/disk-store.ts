@@ -90,11 +90,13 @@ export class DiskStore extends PartReader implements StateStore {
   put(key: Uint8Array, value: Uint8Array): void {
     checkKey(key);
     checkValue(value);
+    this.counts.put++;
     this.#change(key, value, false);
   }
 
   delete(key: Uint8Array): void {
     checkKey(key);
+    this.counts.delete++;
     this.#change(key, null, false);
   }
 
@@ -129,6 +131,7 @@ export class DiskStore extends PartReader implements StateStore {
 
   restore(changes: readonly StateChange[], offsets: ReadonlyMap<string, number>): void {
     checkAll(changes);
+    this.counts.restore += changes.length;
     this.#hasUnlogged = true;
     for (const { key, value } of changes) this.#change(key, value, true);
     this.#guard(() => {

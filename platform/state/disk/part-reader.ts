@@ -6,6 +6,7 @@ import {
   pageBytesMax,
   prefixEnd,
   type RangeOptions,
+  type StateCounts,
   type StateEntry,
   type StateReader,
   type StateSnapshot,
@@ -45,7 +46,10 @@ export abstract class PartReader implements StateReader {
   protected abstract parts: readonly Part[];
   protected abstract deletedKeys: readonly DeletedKeys[];
 
+  readonly counts: StateCounts = { get: 0, put: 0, delete: 0, range: 0, restore: 0 };
+
   get(key: Uint8Array): Buffer | null {
+    this.counts.get++;
     const hash = hashBytes(key, 0, key.length);
     const { deletedKeys, parts } = this;
     for (const { entries, number } of parts) {
@@ -58,6 +62,7 @@ export abstract class PartReader implements StateReader {
   }
 
   range(range: RangeOptions = {}): Iterable<StateEntry> {
+    this.counts.range++;
     return inPages(range, (rest, countMax) => this.page(rest, countMax));
   }
 

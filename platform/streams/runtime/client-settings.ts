@@ -1,7 +1,7 @@
 // Options of single clients of an application. In Kafka Streams they are settings with prefixes, such as `restore.consumer.`.
 import type { ClientOptions, ConsumerOptions, ProducerOptions } from "@blumfeld/client";
 
-/** What a program can set for a consumer of the application. The application decides the rest, such as the group and the isolation level. */
+/** What a program can set for a consumer of the application. The application decides the rest, such as the group. */
 export type StreamsConsumerOptions = Partial<ClientOptions> &
   Pick<
     ConsumerOptions,
@@ -9,6 +9,7 @@ export type StreamsConsumerOptions = Partial<ClientOptions> &
     | "fetchBytesMax"
     | "fetchBytesMin"
     | "fetchWaitMsMax"
+    | "isolationLevel"
     | "partitionBufferBytes"
     | "partitionBytesMax"
     | "pollRecordsMax"
@@ -51,10 +52,20 @@ export interface StreamsClients {
   readonly producer?: StreamsProducerOptions;
 }
 
+/** The options of an application that bear on all its consumers. */
+interface SharedSettings extends Pick<ConsumerOptions, "isolationLevel" | "rack"> {
+  readonly clients?: StreamsClients;
+  readonly processingGuarantee?: string;
+}
+
 type ConsumerKind = "mainConsumer" | "restoreConsumer" | "globalConsumer";
 
 /** The program's options for one of the application's consumers. */
-export const consumerSettings = (clients: StreamsClients = {}, kind: ConsumerKind): StreamsConsumerOptions => ({
-  ...clients.consumer,
-  ...clients[kind],
-});
+export function consumerSettings(streams: SharedSettings, kind: ConsumerKind): StreamsConsumerOptions {
+  const { clients = {}, isolationLevel, processingGuarantee, rack } = streams;
+  const own = { rack, ...clients.consumer, ...clients[kind] };
+  // A table that is restored from its own topic must get the records that its task has processed.
+  const ofInputs = kind === "restoreConsumer" ? clients.mainConsumer?.isolationLevel : undefined;
+  const level = clients[kind]?.isolationLevel ?? ofInputs ?? own.isolationLevel ?? isolationLevel;
+  return { ...own, isolationLevel: processingGuarantee === "exactly_once_v2" ? "read_committed" : level };
+}

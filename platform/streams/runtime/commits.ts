@@ -1,14 +1,11 @@
 // The two ways to commit the work of a streams program: at least once, with the offsets committed after the results, or exactly once, with both in one
 // transaction.
-import {
-  type CommittedOffset,
-  Producer,
-  type ProducerOptions,
-  type ProducerRecord,
-  type Transaction,
-} from "@blumfeld/client";
+import { type CommittedOffset, Producer, type ProducerOptions, type Transaction } from "@blumfeld/client";
+import { TcpNetwork } from "@blumfeld/host/transport";
+import { leasedNetwork } from "./leased-network.ts";
+import type { MissingTopics } from "./missing-topics.ts";
 import type { TaskGroup } from "./task-group.ts";
-import { type ChosenPartitions, type OnRefused, TaskOutput, taskPartitioner } from "./task-output.ts";
+import { type ChosenPartitions, type OnRefused, type SendRecords, TaskOutput, taskPartitioner } from "./task-output.ts";
 
 /** Sends the tasks' results and commits their offsets. */
 export interface Commits {
@@ -19,8 +16,13 @@ export interface Commits {
   ready(signal: AbortSignal): Promise<void>;
   /** Gives the producer what the tasks have written so far. */
   send(): void;
-  /** Resolves when all results and the offsets are committed. */
-  commit(offsets: readonly CommittedOffset[]): Promise<void>;
+  /**
+   * Resolves when all results and the offsets are committed. Calls `saveOnlyCopies` when it is time to make the stores
+   * without a changelog durable.
+   */
+  commit(offsets: readonly CommittedOffset[], saveOnlyCopies: () => Promise<void>): Promise<void>;
+  /** Closes the producer without waiting for its records. Everything that waits for them fails. Call `rollBack` next. */
+  abandon(): void;
   /** Discards results that are not committed, as far as possible, so that the tasks can begin again from their last commit. */
   rollBack(): Promise<void>;
   close(): Promise<void>;
@@ -31,23 +33,33 @@ const lingerMs = 5;
 const transactionMarginMs = 10_000;
 /** A producer that cannot end its transaction is given up after this time. */
 const closeMsMax = 10_000;
+/** How long a producer that is abandoned may try to abort its transaction. */
+const abortMsMax = 500;
+
+export interface CommitsOptions {
+  readonly client: ProducerOptions;
+  readonly group: TaskGroup;
+  readonly missingTopics: MissingTopics;
+  readonly onNoPartition: ChosenPartitions["onNone"];
+}
 
 export class AtLeastOnce implements Commits {
   readonly output: TaskOutput;
-  readonly #producer: Producer;
   readonly #group: TaskGroup;
+  readonly #newProducer: () => Producer;
+  #producer: Producer;
+  /** Resolves when the producer that was given up is closed. Null while the producer can be used. */
+  #abandoned: Promise<void> | null = null;
 
-  constructor(
-    client: ProducerOptions,
-    group: TaskGroup,
-    onNoPartition: ChosenPartitions["onNone"],
-    onRefused: OnRefused | null = null,
-  ) {
+  constructor({ client, group, missingTopics, onNoPartition }: CommitsOptions, onRefused: OnRefused) {
     this.#group = group;
-    this.#producer = new Producer({ lingerMs, ...client, partitioner: taskPartitioner, allowAutoTopicCreation: false });
-    const countOf = (topic: string) => partitionCount(this.#producer, topic);
-    const chosen = { countOf, onNone: onNoPartition };
-    this.output = new TaskOutput((records) => this.#producer.send(records), chosen, onRefused);
+    const ports = { ...client.ports, network: leasedNetwork(client.ports?.network ?? new TcpNetwork(), group.lease) };
+    this.#newProducer = () =>
+      new Producer({ lingerMs, ...client, ports, partitioner: taskPartitioner, allowAutoTopicCreation: false });
+    this.#producer = this.#newProducer();
+    const countOf = (topic: string) => missingTopics.watch([{ topic }], partitionCount(this.#producer, topic));
+    const send: SendRecords = (records) => missingTopics.watch(records, this.#producer.send(records));
+    this.output = new TaskOutput(send, { countOf, onNone: onNoPartition }, onRefused);
   }
 
   get producer(): Producer {
@@ -62,18 +74,29 @@ export class AtLeastOnce implements Commits {
     this.output.flush();
   }
 
-  async commit(offsets: readonly CommittedOffset[]): Promise<void> {
+  async commit(offsets: readonly CommittedOffset[], saveOnlyCopies: () => Promise<void>): Promise<void> {
     this.output.flush();
     await this.output.written();
+    // Before the offsets: if the process ends between the two, records are counted again, and none is lost.
+    await saveOnlyCopies();
     await this.#group.commit(offsets);
   }
 
-  rollBack(): Promise<void> {
-    return this.output.discard();
+  async rollBack(): Promise<void> {
+    await this.output.discard();
+    if (this.#abandoned === null) return;
+    await this.#abandoned;
+    this.#abandoned = null;
+    this.#producer = this.#newProducer();
+  }
+
+  abandon(): void {
+    this.#abandoned ??= this.#producer.close({ timeoutMs: 0 });
   }
 
   close(): Promise<void> {
-    return this.#producer.close();
+    // The instance has left its group by now, so what is not written yet must not be written any more.
+    return this.#producer.close({ timeoutMs: 0 });
   }
 }
 
@@ -87,13 +110,12 @@ export class ExactlyOnce implements Commits {
   #isReady = false;
   /** Whether the producer must be replaced before the next transaction. */
   #isGivenUp = false;
+  #isAbandoned = false;
 
   constructor(
-    client: ProducerOptions,
-    group: TaskGroup,
+    { client, group, missingTopics, onNoPartition }: CommitsOptions,
     transactionalId: string,
     commitIntervalMs: number,
-    onNoPartition: ChosenPartitions["onNone"],
   ) {
     this.#group = group;
     this.#newProducer = () =>
@@ -108,8 +130,9 @@ export class ExactlyOnce implements Commits {
         allowAutoTopicCreation: false,
       });
     this.#producer = this.#newProducer();
-    const countOf = (topic: string) => partitionCount(this.#producer, topic);
-    this.output = new TaskOutput((records) => this.#send(records), { countOf, onNone: onNoPartition });
+    const countOf = (topic: string) => missingTopics.watch([{ topic }], partitionCount(this.#producer, topic));
+    const send: SendRecords = (records) => missingTopics.watch(records, this.#open().send(records));
+    this.output = new TaskOutput(send, { countOf, onNone: onNoPartition });
   }
 
   get producer(): Producer {
@@ -136,15 +159,21 @@ export class ExactlyOnce implements Commits {
     this.output.flush();
   }
 
-  async commit(offsets: readonly CommittedOffset[]): Promise<void> {
+  async commit(offsets: readonly CommittedOffset[], saveOnlyCopies: () => Promise<void>): Promise<void> {
     this.output.flush();
     // Records whose partitions are still being chosen will open a transaction.
-    if (this.#transaction === null && offsets.length === 0 && this.output.isEmpty) return;
+    if (this.#transaction === null && offsets.length === 0 && this.output.isEmpty) return saveOnlyCopies();
     const transaction = this.#open();
     if (offsets.length > 0) await this.#group.withSteadyEpoch((group) => transaction.sendOffsets(offsets, group));
     await this.output.written();
     await transaction.commit();
     this.#transaction = null;
+    await saveOnlyCopies();
+  }
+
+  abandon(): void {
+    this.#isAbandoned = true;
+    void this.#producer.close({ timeoutMs: abortMsMax });
   }
 
   async rollBack(): Promise<void> {
@@ -154,7 +183,8 @@ export class ExactlyOnce implements Commits {
     this.#transaction = null;
     const isOver = transaction === null || (transaction.isOpen && (await isAborted(transaction)));
     await discarded;
-    if (isOver) return;
+    if (isOver && !this.#isAbandoned) return;
+    this.#isAbandoned = false;
     // This producer cannot be used any more: it was fenced, or its transaction timed out, or it is not known how the transaction has ended. The next call of
     // `ready` creates another producer.
     this.#isReady = false;
@@ -164,10 +194,6 @@ export class ExactlyOnce implements Commits {
 
   close(): Promise<void> {
     return this.#producer.close({ timeoutMs: closeMsMax });
-  }
-
-  #send(records: readonly ProducerRecord[]) {
-    return this.#open().send(records);
   }
 
   #open(): Transaction {

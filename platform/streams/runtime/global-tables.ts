@@ -8,12 +8,18 @@ import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import { isGlobal, subtopologiesOf } from "../topology/subtopologies.ts";
+import { pause } from "./pause.ts";
 import { RecordPreparation } from "./record-preparation.ts";
 import { placeOf } from "./restore.ts";
 import type { StateDirectory } from "./state-directory.ts";
 import type { TellStoreEvent } from "./store-listeners.ts";
+import type { TombstoneRetention } from "./tombstone-retention.ts";
 
 const taskId = "-1_-1";
+/** A pause between two updates that is shorter than this never makes the tables count as too old. */
+const pauseMsMin = 3000;
+/** After this time, the processors of global stores let heartbeats run. */
+const turnMsMax = 200;
 
 export class GlobalTables {
   readonly #newTask: () => Task;
@@ -24,6 +30,8 @@ export class GlobalTables {
   #task: Task | null = null;
   #isFilled = false;
   #isWhole = true;
+  /** When the consumer was last asked for records, in milliseconds since 1970. */
+  #readMs = 0;
   /** For each topic, the store that it fills. */
   readonly #topics: ReadonlyMap<string, string>;
   readonly #tell: TellStoreEvent;
@@ -72,7 +80,7 @@ export class GlobalTables {
 
   /** False after an error has kept fetched records from their table. The thread must then end, because only a new one reads these records again. */
   get isWhole(): boolean {
-    return this.#isWhole;
+    return this.#isWhole && (this.#task === null || this.#isFilled);
   }
 
   /** How many records of the global tables' topics were dropped, and why. */
@@ -80,9 +88,24 @@ export class GlobalTables {
     return this.#task?.droppedRecords() ?? [];
   }
 
-  /** Reads the topics up to their present ends. */
+  /** The topics of the tables. */
+  get topics(): string[] {
+    return [...this.#topics.keys()];
+  }
+
+  /** Whether the tables were not updated for so long, as in a paused process, that they may have missed deletions. */
+  async isTooOld(retention: TombstoneRetention): Promise<boolean> {
+    const ageMs = this.#clock.wallMs() - this.#readMs;
+    return this.#task !== null && ageMs >= pauseMsMin && ageMs >= (await retention.shortestMs(this.topics));
+  }
+
+  /** Reads the topics from their beginnings up to their present ends. No task may use the stores meanwhile. */
   async fill(signal: AbortSignal): Promise<void> {
     if (this.#topics.size === 0) return;
+    this.#isFilled = false;
+    await this.#task?.close();
+    for (const position of this.#consumer.assignment()) this.#preparation.forget(position);
+    this.#consumer.assign([]);
     this.#task = this.#newTask();
     await this.#task.prepare();
     const partitions = await this.#consumer.assignTopics([...this.#topics.keys()], "beginning", { signal });
@@ -124,9 +147,15 @@ export class GlobalTables {
 
   async #read(timeoutMs: number, signal: AbortSignal): Promise<readonly Message[]> {
     const task = this.#task!;
+    this.#readMs = this.#clock.wallMs();
     const messages = this.#preparation.next(await this.#consumer.poll(timeoutMs, { signal }));
     this.#isWhole = false;
+    let turnMs = this.#clock.wallMs();
     for (const message of messages) {
+      if (this.#clock.wallMs() - turnMs >= turnMsMax) {
+        await pause(1, signal);
+        turnMs = this.#clock.wallMs();
+      }
       task.add(message.topic, [message]);
       do {
         while (task.isReady(this.#clock.wallMs())) task.processNext();

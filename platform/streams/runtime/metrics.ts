@@ -1,7 +1,6 @@
 // Measures a running application. The metrics have the names and groups of Kafka Streams.
 import type { Clock } from "@blumfeld/core/base";
-import type { DropReason } from "@blumfeld/flow";
-import type { DroppedRecords } from "../task/dropped-records.ts";
+import type { DroppedReason, DroppedRecords } from "../task/dropped-records.ts";
 
 /** A metric as Kafka Streams names it, for example `process-total` in the group `stream-thread-metrics`. */
 export interface StreamsMetric {
@@ -166,7 +165,7 @@ export function metricsOf(
 }
 
 /** Kafka Streams does not count these records as dropped. */
-const uncounted: ReadonlySet<DropReason> = new Set(["nullKeyToRepartition", "outdatedInGroup", "expiredInSegment"]);
+const uncounted: ReadonlySet<DroppedReason> = new Set(["nullKeyToRepartition", "outdatedInGroup", "expiredInSegment"]);
 
 /** How many records were dropped. Does not include those that Kafka Streams does not count as dropped. */
 export function droppedTotal(dropped: readonly DroppedRecords[]): number {

@@ -32,6 +32,40 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    */
   readonly standbyReplicas?: number;
   /**
+   * Static membership: a name of this instance that stays the same across restarts. If the instance is back within
+   * `sessionTimeoutMs`, no task moves. It needs the classic protocol, which is then the default. Kafka's
+   * `group.instance.id`.
+   */
+  readonly groupInstanceId?: string;
+  /**
+   * After this long without a heartbeat, other instances get the tasks of this one. With the streams protocol, the
+   * application sets it for its whole group, within the brokers' limits. Default: 45,000. Kafka's `session.timeout.ms`.
+   */
+  readonly sessionTimeoutMs?: number;
+  /** The time between heartbeats. Default: 3,000 with the classic protocol, or the group's. Kafka's `heartbeat.interval.ms`. */
+  readonly heartbeatIntervalMs?: number;
+  /** How long the group waits for this instance in a rebalance. Default: 300,000. Kafka's `max.poll.interval.ms`. */
+  readonly rebalanceTimeoutMs?: number;
+  /** The rack or zone of this instance. Its consumers read from replicas there if the brokers offer that. Kafka's `client.rack`. */
+  readonly rack?: string;
+  /**
+   * With the classic protocol, a task moves only to an instance that lacks at most this many records of its changelogs.
+   * Until then it warms up there. Default: 10,000. Kafka's `acceptable.recovery.lag`.
+   */
+  readonly acceptableRecoveryLag?: number;
+  /** How many tasks of the application warm up at the same time. Default: 2. Kafka's `max.warmup.replicas`. */
+  readonly warmupReplicasMax?: number;
+  /**
+   * The longest time between two rebalances while tasks warm up. An instance that has caught up does not wait for it.
+   * Default: 600,000. Kafka's `probing.rebalance.interval.ms`.
+   */
+  readonly probingRebalanceIntervalMs?: number;
+  /**
+   * "read_committed": records of aborted and open transactions are not processed. Default: "read_uncommitted", but
+   * always "read_committed" with "exactly_once_v2". Kafka's `isolation.level`.
+   */
+  readonly isolationLevel?: "read_committed" | "read_uncommitted";
+  /**
    * How many threads process records, so that the application uses several cores. For more than one, `KafkaStreams` needs the address of the module that
    * exports the topology. Default: 1. Kafka's `num.stream.threads`.
    */
@@ -41,6 +75,11 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    * `setUncaughtExceptionHandler`.
    */
   readonly uncaughtErrorHandler?: (error: unknown) => UncaughtErrorDecision;
+  /**
+   * Whether `processingErrorHandler` also decides about errors in the processors of global stores. Default: true.
+   * Kafka's `processing.exception.handler.global.enabled`.
+   */
+  readonly handlesGlobalErrors?: boolean;
   /**
    * Where a new application begins to read the topics of sources that have no `offsetReset`. Default: "earliest". Kafka's `auto.offset.reset`.
    */
@@ -63,10 +102,12 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
   /** Options of single clients of the application, in addition to those that are given here for all. */
   readonly clients?: StreamsClients;
   /**
-   * The address at which other instances can read this instance's stores, when they call `query`. The instance listens there without a login, so only trusted
+   * The address at which other instances can read this instance's stores, when they call `query`. Without `queryLogin`, only trusted
    * machines may reach it. Kafka's `application.server`.
    */
   readonly applicationServer?: { readonly host: string; readonly port: number };
+  /** The login that the `applicationServer` demands, and that this instance sends to the others, as HTTP Basic authentication. */
+  readonly queryLogin?: { readonly username: string; readonly password: string };
   /** The folder for the state on disk. Several instances on one machine need one each. Default: `blumfeld-streams` in the folder for temporary files. */
   readonly stateDirectory?: string;
   /**
@@ -74,7 +115,7 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    */
   readonly stateCleanupDelayMs?: number;
   /**
-   * How long the application tries again after errors that may pass, such as a topic without a leader, before it stops. Default: 300,000. Kafka's
+   * How long the application tries again after errors that may pass, such as a missing topic, before it stops. Default: 300,000. Kafka's
    * `task.timeout.ms`.
    */
   readonly taskTimeoutMs?: number;
@@ -138,12 +179,54 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
     );
   promiseTimeoutOf(options);
   checkOffsetReset(autoOffsetReset, "autoOffsetReset");
+  checkMembership(options);
+  checkIsolation(options, isExactlyOnce);
+  checkLogin(options);
   return {
     ...numbers,
     isExactlyOnce,
     autoOffsetReset,
     stateDirectory: stateDirectory ?? `${temporaryDirectory}/blumfeld-streams`,
   };
+}
+
+function checkMembership(options: KafkaStreamsOptions): void {
+  const { acceptableRecoveryLag, groupInstanceId, heartbeatIntervalMs, sessionTimeoutMs, warmupReplicasMax } = options;
+  const { probingRebalanceIntervalMs, rebalanceTimeoutMs } = options;
+  const times = { heartbeatIntervalMs, probingRebalanceIntervalMs, rebalanceTimeoutMs, sessionTimeoutMs };
+  for (const [name, value] of Object.entries({ ...times, warmupReplicasMax }))
+    if (value !== undefined && !(Number.isInteger(value) && value >= 1 && value < 2 ** 31))
+      throw new RangeError(`${name} is ${value}: it must be a whole number from 1 to ${2 ** 31 - 1}`);
+  if (acceptableRecoveryLag !== undefined && !(Number.isInteger(acceptableRecoveryLag) && acceptableRecoveryLag >= 0))
+    throw new RangeError(`acceptableRecoveryLag is ${acceptableRecoveryLag}: it must be a whole number of at least 0`);
+  if (groupInstanceId === undefined) return;
+  if (typeof groupInstanceId !== "string" || !/^[\w.-]{1,240}$/.test(groupInstanceId))
+    throw new TypeError(
+      `groupInstanceId is "${groupInstanceId}": it must have 1 to 240 letters, digits, ".", "_" or "-"`,
+    );
+  if (options.groupProtocol === "streams")
+    throw new TypeError(
+      'groupInstanceId is set, but the group protocol "streams" has no static members: leave out groupProtocol, or set it to "classic"',
+    );
+}
+
+function checkIsolation({ clients = {}, isolationLevel }: KafkaStreamsOptions, isExactlyOnce: boolean): void {
+  if (isolationLevel === "read_uncommitted" && isExactlyOnce)
+    throw new TypeError(
+      "isolationLevel is read_uncommitted, but exactly_once_v2 reads committed records only: leave it out",
+    );
+  const { consumer, globalConsumer, mainConsumer, restoreConsumer } = clients;
+  const levels: readonly unknown[] = [undefined, "read_committed", "read_uncommitted"];
+  for (const each of [{ isolationLevel }, consumer, globalConsumer, mainConsumer, restoreConsumer])
+    if (!levels.includes(each?.isolationLevel))
+      throw new TypeError(`isolationLevel is ${each?.isolationLevel}: it must be read_committed or read_uncommitted`);
+}
+
+function checkLogin({ queryLogin }: KafkaStreamsOptions): void {
+  if (queryLogin === undefined) return;
+  for (const part of ["username", "password"] as const)
+    if (typeof queryLogin?.[part] !== "string" || queryLogin[part] === "")
+      throw new TypeError(`queryLogin has no ${part}: give it a string that is not empty`);
 }
 
 /** The settings of the application's clients: everything that is not a setting of Kafka Streams. */
@@ -171,6 +254,17 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     autoOffsetReset: true,
     groupProtocol: true,
     standbyReplicas: true,
+    groupInstanceId: true,
+    sessionTimeoutMs: true,
+    heartbeatIntervalMs: true,
+    rebalanceTimeoutMs: true,
+    rack: true,
+    acceptableRecoveryLag: true,
+    warmupReplicasMax: true,
+    probingRebalanceIntervalMs: true,
+    isolationLevel: true,
+    queryLogin: true,
+    handlesGlobalErrors: true,
     streamThreads: true,
     uncaughtErrorHandler: true,
     commitIntervalMs: true,

@@ -5,6 +5,8 @@ import { missingSchemaOf } from "../task/fetching-serdes.ts";
 
 /** Codes of errors that end a membership or a transaction, but not the application. */
 const passingErrors: ReadonlySet<string> = new Set([
+  // The thread has given up its producer, because it has lost its tasks or has to stop at once.
+  "CLIENT_CLOSED",
   "ILLEGAL_GENERATION",
   "UNKNOWN_MEMBER_ID",
   "FENCED_MEMBER_EPOCH",

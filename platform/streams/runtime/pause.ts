@@ -21,3 +21,11 @@ export function settledOrAborted(promise: Promise<void>, signal: AbortSignal): P
     promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", end));
   });
 }
+
+/** Whether the promise resolves within this time. Rejects if the promise does so before. */
+export async function isSettledWithin(promise: Promise<void>, milliseconds: number): Promise<boolean> {
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), Math.min(milliseconds, 2 ** 31 - 1));
+  await settledOrAborted(promise, late.signal).finally(() => clearTimeout(timer));
+  return !late.signal.aborted;
+}

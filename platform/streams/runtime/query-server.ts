@@ -1,12 +1,11 @@
 // Answers the questions of other instances about the stores of this one: POST /stores/NAME with the partition, the method and its arguments.
+import { createHash, timingSafeEqual } from "node:crypto";
 import { HttpServer, type IncomingMessage, type HttpServer as Server, type ServerResponse } from "@blumfeld/host/http";
 import { fromPackedJson, toPackedJson } from "./packed-json.ts";
-import { type ReadMethod, readMethods } from "./store-reads.ts";
+import { type ReadMethod, readMethods, type StoreRead } from "./store-reads.ts";
 
-export interface StoreQuestion {
+export interface StoreQuestion extends StoreRead {
   readonly partition: number;
-  readonly method: ReadMethod;
-  readonly args: readonly unknown[];
   /** Whether an instance may answer from the copy of the store that it keeps as a standby. */
   readonly includesStandby?: boolean;
 }
@@ -28,11 +27,25 @@ const limits = {
   connectionCountPerPeerMax: 64,
 };
 
+export interface QueryLogin {
+  readonly username: string;
+  readonly password: string;
+}
+
+/** The value of the header `Authorization` for a login. */
+export const authorizationOf = ({ password, username }: QueryLogin): string =>
+  `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
+
+const digestOf = (text: string): Buffer => createHash("sha256").update(text).digest();
+
 export class QueryServer {
   readonly #server: Server;
   readonly #answer: AnswerQuestion;
+  /** The hash of the header that requests must have. Null: there is no login. */
+  readonly #login: Buffer | null;
 
-  constructor(answer: AnswerQuestion) {
+  constructor(answer: AnswerQuestion, login?: QueryLogin) {
+    this.#login = login === undefined ? null : digestOf(authorizationOf(login));
     this.#answer = answer;
     this.#server = new HttpServer(limits, (request, response) => void this.#handle(request, response));
   }
@@ -53,6 +66,10 @@ export class QueryServer {
       response.writeHead(status, { "content-type": "application/json" }).end(json);
     };
     try {
+      if (this.#login !== null && !timingSafeEqual(this.#login, digestOf(request.headers.authorization ?? ""))) {
+        response.setHeader("www-authenticate", 'Basic realm="stores"');
+        return send(401, { message: "the login is missing or wrong: give all instances the same queryLogin" });
+      }
       const store = /^\/stores\/([^/?]+)$/.exec(request.url ?? "")?.[1];
       if (store === undefined) return send(404, { message: "the path is /stores/NAME" });
       // Refuse the requests of web pages. Browsers add this header to them, even if the page has made its own host name point to this address.
@@ -71,11 +88,12 @@ export class QueryServer {
 }
 
 function questionOf(body: unknown): StoreQuestion | null {
-  const { args, includesStandby, method, partition } = (body ?? {}) as Readonly<Record<string, unknown>>;
+  const { args, encodedArgs, includesStandby, method, partition } = (body ?? {}) as Readonly<Record<string, unknown>>;
   const isKnown = (readMethods as readonly unknown[]).includes(method);
   if (!isKnown || !Number.isSafeInteger(partition) || !Array.isArray(args)) return null;
   return {
     args,
+    encodedArgs: Array.isArray(encodedArgs) ? encodedArgs : undefined,
     method: method as ReadMethod,
     partition: partition as number,
     includesStandby: includesStandby === true,

@@ -45,6 +45,16 @@ export class RunningTask {
   readonly task: Task;
   /** The stores of the task that have a changelog. */
   readonly loggedStores: readonly LoggedStore[];
+  /**
+   * The last time at which the committed state of the task is known to have had everything in its changelogs, in
+   * milliseconds since 1970. Null while that is not known yet.
+   */
+  completeMs: number | null = null;
+  /** The byte stores on disk that have no changelog, by the names of their stores. */
+  readonly #onlyCopies = new Map<string, StateStore>();
+  readonly #directory: StateDirectory;
+  /** The byte stores, by the names of their stores. Stores of the program's own classes have none. */
+  readonly byteStores = new Map<string, StateStore>();
   readonly #inputs = new Map<string, TopicPartitionInput>();
   readonly #changelogOffsets: ChangelogOffsets = new Map();
   /** The offsets that were committed last, by topic. */
@@ -65,11 +75,14 @@ export class RunningTask {
     this.id = id;
     this.name = name;
     this.part = part;
-    const opened: StateStore[] = [];
+    this.#directory = directory;
     const openBytes = (store: string, type: StoreType) => {
       const { logging, sourceTopic } = topology.stores.get(store)!;
-      opened.push(directory.open(name, store, type, isRebuilt(store), logging !== false || sourceTopic !== undefined));
-      return opened.at(-1)!;
+      const hasChangelog = logging !== false || sourceTopic !== undefined;
+      const opened = directory.open(name, store, type, isRebuilt(store), hasChangelog);
+      this.byteStores.set(store, opened);
+      if (!hasChangelog && type === "disk") this.#onlyCopies.set(store, opened);
+      return opened;
     };
     const options: TaskOptions = {
       ...shared,
@@ -85,7 +98,7 @@ export class RunningTask {
       this.task = new Task(topology, part.nodes, options);
     } catch (error) {
       // One store could not be opened. The files of the others must not stay open, because the task may be opened again.
-      for (const store of opened) void store.close();
+      for (const store of this.byteStores.values()) void store.close();
       throw error;
     }
     const { task } = this;
@@ -146,11 +159,6 @@ export class RunningTask {
     return this.#dropped;
   }
 
-  /** How far the task's stores have read their changelogs: the sum of their offsets. */
-  get changelogOffsetSum(): number {
-    return this.loggedStores.reduce((sum, { store }) => sum + (store.changelogOffset() ?? 0), 0);
-  }
-
   get uncommittedBytes(): number {
     let bytes = 0;
     for (const store of this.task.stores.values()) bytes += store.uncommittedBytes;
@@ -171,6 +179,13 @@ export class RunningTask {
       if (offset === undefined || (offset === before && !hasSent)) return [];
       return [{ topic, partition, offset, metadata: metadataOf(task.partitionTime(topic), task.sentTimes) }];
     });
+  }
+
+  /** Commits the changed stores that have no changelog, and resolves when they would survive a power failure. */
+  async saveOnlyCopies(): Promise<void> {
+    const changed = [...this.#onlyCopies].filter(([, bytes]) => bytes.uncommittedBytes > 0);
+    for (const [store] of changed) this.task.stores.get(store)!.commit(null);
+    await Promise.all(changed.map(([, bytes]) => bytes.flush()));
   }
 
   /** Makes the state durable. Called when the cluster has committed the offsets. */
@@ -194,7 +209,12 @@ export class RunningTask {
 
   /** Closes the stores. What was not committed is lost, and will be processed again. */
   close(): Promise<void> {
-    this.#closing ??= this.task.close().finally(this.#onClosed);
+    this.#closing ??= this.#close().finally(this.#onClosed);
     return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    await this.task.close();
+    if (this.completeMs !== null) this.#directory.markComplete(this.name, this.completeMs);
   }
 }

@@ -5,6 +5,7 @@ import type { Clock, Logger } from "@blumfeld/core/base";
 import { pause } from "./pause.ts";
 import { applyBatch, boundsOf, type LoggedStore, placeOf, startOf } from "./restore.ts";
 import { type RunningTask, taskName } from "./running-task.ts";
+import { isFollowed, StandbyProgress } from "./standby-progress.ts";
 import type { TellStoreEvent } from "./store-listeners.ts";
 import type { TaskStates } from "./task-states.ts";
 
@@ -34,6 +35,7 @@ interface FollowedStore extends LoggedStore {
 
 export class StandbyTasks {
   readonly #options: StandbyTasksOptions;
+  readonly #progress: StandbyProgress;
   readonly #tasks = new Map<string, RunningTask>();
   /** For each partition of a changelog, its store. */
   readonly #stores = new Map<string, FollowedStore>();
@@ -50,14 +52,42 @@ export class StandbyTasks {
 
   constructor(options: StandbyTasksOptions) {
     this.#options = options;
+    this.#progress = new StandbyProgress(options);
   }
 
-  /** The names of the tasks whose copied state is up to date, as far as the consumer knows the ends of the changelogs. */
-  get upToDate(): string[] {
-    const behind = new Set(this.#options.reader.lags().flatMap((each) => (each.lag > 0 ? [placeOf(each)] : [])));
-    return this.tasks
-      .filter(({ loggedStores }) => !loggedStores.some((each) => behind.has(placeOf(each))))
-      .map(({ name }) => name);
+  /** Whether there are standby tasks, and all have reached the ends of their changelogs. */
+  get haveCaughtUp(): boolean {
+    const copies = this.#wanted.map((id) => this.#tasks.get(taskName(id)));
+    return copies.length > 0 && copies.every((task) => task !== undefined && this.#progress.hasCaughtUp(task));
+  }
+
+  /** For each task, the sum of the offsets up to which it has read its changelogs. */
+  offsetSums(): Map<string, number> {
+    const sumOf = (task: RunningTask) => this.#progress.positionsOf(task).reduce((sum, offset) => sum + offset, 0);
+    return new Map(this.tasks.map((task) => [task.name, sumOf(task)]));
+  }
+
+  /** Notes how far the copies are, and opens anew those that may have missed deletions. */
+  async look(): Promise<void> {
+    const { signal } = this.#stop;
+    const looks = this.tasks.map(async (task) => {
+      try {
+        if ((await this.#progress.look(task, signal)) || this.#tasks.get(task.name) !== task) return;
+        await this.#close([task]);
+        this.#next();
+      } catch (error) {
+        if (!signal.aborted)
+          this.#options.logger.warn({ error: String(error) }, "the progress of a standby task could not be looked up");
+      }
+    });
+    await Promise.all(looks);
+  }
+
+  /** Closes all copies until the next call of `follow`. */
+  async closeCopies(): Promise<void> {
+    this.#wanted = [];
+    await this.#opening?.done;
+    await this.#close(this.tasks);
   }
 
   get tasks(): readonly RunningTask[] {
@@ -110,8 +140,7 @@ export class StandbyTasks {
 
   async close(): Promise<void> {
     this.#stop.abort();
-    await this.#opening?.done;
-    await this.#close(this.tasks);
+    await this.closeCopies();
     await this.#reading;
     await this.#options.reader.close();
   }
@@ -235,9 +264,3 @@ export class StandbyTasks {
     }
   }
 }
-
-/**
- * Whether a standby task keeps reading the store's topic. It does not if a table is restored from its own source topic, because the active task has not
- * processed all records there yet. Such a table is read when this instance takes over the task.
- */
-const isFollowed = ({ source }: LoggedStore): boolean => source === null;

@@ -25,7 +25,7 @@ export class StateDirectory {
   readonly #path: string;
   readonly #disk: Disk;
   readonly #shared = { cache: new BlockCache(cacheBytes), memtableBytes: new MemtableRoom(changesBytes) };
-  /** For each task, when its file `last-used` was last written. */
+  /** For each task, the time in its file `last-used`. */
   readonly #marked = new Map<string, number>();
   readonly #thread: string | null;
   #isClaimed = false;
@@ -55,7 +55,7 @@ export class StateDirectory {
     this.claim();
     const folder = `${this.#path}/${taskId}/${store}`;
     this.#disk.makeDirectory(folder);
-    const options = { disk: this.#disk, ...this.#shared };
+    const options = { disk: this.#disk, ...this.#shared, isOnlyCopy: !hasChangelog };
     try {
       return openDiskStore(folder, { ...options, isRebuilt });
     } catch (error) {
@@ -76,22 +76,23 @@ export class StateDirectory {
     return Number.isSafeInteger(time) && time > 0 ? time : this.#newestFileMs(folder);
   }
 
-  /**
-   * Notes on disk that these tasks have their whole state now. Leaves out tasks for which this was noted a short while ago, unless `isFinal` says that the
-   * tasks are closed next.
-   */
-  markUsed(taskIds: Iterable<string>, nowMs: number, isFinal: boolean): void {
-    for (const taskId of taskIds) {
-      if (!isFinal && nowMs - (this.#marked.get(taskId) ?? 0) < markEveryMs) continue;
-      this.#marked.set(taskId, nowMs);
-      const folder = `${this.#path}/${taskId}`;
-      if (!this.#isClaimed || this.#disk.status(folder) === null) continue;
-      const file = this.#disk.open(`${folder}/${usedFile}`, "append");
-      const text = Buffer.from(String(nowMs));
-      file.write([text], 0);
-      file.truncate(text.length);
-      file.close();
-    }
+  /** Notes on disk at which time the state of a task last had everything in its changelogs. */
+  markComplete(taskId: string, completeMs: number): void {
+    this.#marked.set(taskId, completeMs);
+    const folder = `${this.#path}/${taskId}`;
+    if (!this.#isClaimed || this.#disk.status(folder) === null) return;
+    const file = this.#disk.open(`${folder}/${usedFile}`, "append");
+    const text = Buffer.from(String(completeMs));
+    file.write([text], 0);
+    file.truncate(text.length);
+    file.close();
+  }
+
+  /** Calls `markComplete` for those of these open tasks whose time on disk is more than a minute behind. */
+  markOpen(tasks: readonly { readonly name: string; readonly completeMs: number | null }[]): void {
+    for (const { completeMs, name } of tasks)
+      if (completeMs !== null && completeMs - (this.#marked.get(name) ?? 0) >= markEveryMs)
+        this.markComplete(name, completeMs);
   }
 
   /** Deletes the state of tasks that are not in use and were last used before this time. Their changelogs have all of it. */
@@ -103,6 +104,8 @@ export class StateDirectory {
       if (!isDirectory) continue;
       if (name.endsWith(deletedSuffix)) await this.#disk.removeLater(path);
       if (!taskFolder.test(name) || isUsed(name) || this.lastUsedMs(name)! >= beforeMs) continue;
+      // An instance that was paused notes an old time, but has had the task until it wrote the file.
+      if ((this.#disk.status(`${path}/${usedFile}`)?.modifiedMs ?? 0) >= beforeMs) continue;
       // Renamed first, because the task may come back while its files are being deleted.
       this.#disk.rename(path, `${path}${deletedSuffix}`);
       await this.#disk.removeLater(`${path}${deletedSuffix}`);

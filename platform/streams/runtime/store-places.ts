@@ -5,7 +5,8 @@ import { partitionOfKey } from "@blumfeld/core/protocol";
 import { StreamsError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
-import { inputTopics, type TaskPart } from "./group-topology.ts";
+import { changelogTopic, inputTopics, type TaskPart } from "./group-topology.ts";
+import { keyBytes, QueryCodec } from "./query-codec.ts";
 import type { TaskParts } from "./task-parts.ts";
 
 /** The address of an instance: its `applicationServer`. */
@@ -117,8 +118,16 @@ export class StorePlaces {
     const serde = topology.stores.get(store)!.key ?? streams.defaultKeySerde;
     if (serde === undefined)
       throw new StreamsError(`the store ${store} has no serde for keys: give its builder one, or name the partition`);
-    const bytes = serde.serialize(key, { topic: topic!, part: "key" });
-    return partitionOfKey(Buffer.from(bytes as Uint8Array), await this.partitionCount(store, signal));
+    return partitionOfKey(await keyBytes(serde, key, topic!), await this.partitionCount(store, signal));
+  }
+
+  /** Null for a store of the program's own class, which has no serdes. */
+  codecOf(store: string): QueryCodec | null {
+    const { streams, topology } = this.#options;
+    const definition = topology.stores.get(store)!;
+    const [key, value] = [definition.key ?? streams.defaultKeySerde, definition.value ?? streams.defaultValueSerde];
+    if (definition.kind === "custom" || key === undefined || value === undefined) return null;
+    return new QueryCodec({ key, value }, definition.sourceTopic ?? changelogTopic(streams.applicationId, store));
   }
 
   /** The topics that are read now by the tasks that have this store. The list may change, because a source may read topics by a pattern. */

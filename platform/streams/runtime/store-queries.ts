@@ -4,14 +4,15 @@ import { StreamsError } from "../errors.ts";
 import type { KeyValue, Windowed } from "../stores/api.ts";
 import { fromPackedJson, toPackedJson } from "./packed-json.ts";
 import { pause } from "./pause.ts";
-import type { StoreAnswer, StoreQuestion } from "./query-server.ts";
+import { authorizationOf, type QueryLogin, type StoreAnswer, type StoreQuestion } from "./query-server.ts";
+import { cursorOf, cursorText, type EncodedEntry, type PageQuestion, placeOfEntry } from "./store-pages.ts";
 import type { HostInfo, StorePlaces } from "./store-places.ts";
-import type { ReadMethod } from "./store-reads.ts";
+import { entriesMax, type ReadMethod, type StoreRead } from "./store-reads.ts";
 
 /**
  * Reads a store whose partitions are spread over all instances of the application. The values are returned as the store keeps them: a value of a table comes
  * together with its time. A list has the entries of one partition after the other. If one partition has more than 10,000 entries for the list, the call
- * rejects.
+ * rejects: use `page` for such lists.
  */
 export interface StoreQuery<K, V> {
   /** The value of a key, from the instance that has it. `asOf`: the value that was valid at this time, if the store keeps versions. */
@@ -32,8 +33,32 @@ export interface StoreQuery<K, V> {
   reverseRange(from: K | null, to: K | null): Promise<KeyValue<K, V>[]>;
   all(): Promise<KeyValue<K, V>[]>;
   reverseAll(): Promise<KeyValue<K, V>[]>;
+  /**
+   * Reads the store a page at a time, one partition after the other, each in the order of the keys' bytes. For a store
+   * with windows or sessions, give `Windowed<K>` as the type of the entries' keys.
+   */
+  page<EntryKey = K>(options?: PageOptions<K>): Promise<StorePage<EntryKey, V>>;
   /** About how many entries the store has in all partitions. */
   approximateNumEntries(): Promise<number>;
+}
+
+export interface PageOptions<K> {
+  /** The value `next` of the page before. The other options must stay the same. Default: the first page. */
+  readonly after?: string | null;
+  /** How many entries the page has at most, up to 10,000. Default: 1,000. */
+  readonly limit?: number;
+  /** The first and the last key, both included. Default: no bound. */
+  readonly from?: K | null;
+  readonly to?: K | null;
+  /** Only windows that start in this period, and sessions that overlap with it. Default: all. */
+  readonly timeFrom?: number;
+  readonly timeTo?: number;
+}
+
+export interface StorePage<K, V> {
+  readonly entries: KeyValue<K, V>[];
+  /** Says where the next page begins, which may be empty. It fits into a URL, and every instance takes it. Null: the end. */
+  readonly next: string | null;
 }
 
 export interface StoreQueryOptions {
@@ -45,6 +70,7 @@ export interface StoreQueryOptions {
 
 export interface StoreQueriesOptions {
   readonly places: StorePlaces;
+  readonly login?: QueryLogin | undefined;
   /** Answers a question about a store if this instance runs the task that has the store. */
   readonly answer: (store: string, question: StoreQuestion) => Promise<StoreAnswer>;
 }
@@ -68,36 +94,69 @@ export class StoreQueries {
     // Each partition is asked on its own, and each question may add a listener to the signal. Without this call, Node.js would warn of a leak from eleven
     // listeners on.
     setMaxListeners(0, signal);
-    const ask = (partition: number, method: ReadMethod, args: readonly unknown[]) =>
-      this.#ask(store, { partition, method, args, includesStandby }, isGlobal, signal);
+    const codec = places.codecOf(store);
+    const ask = (partition: number, read: StoreRead) =>
+      this.#ask(store, { ...read, partition, includesStandby }, isGlobal, signal);
+    const decoded = (answer: unknown) => (codec === null ? answer : codec.decode(answer));
+    const keyOf = async (key: unknown) => (key === null || key === undefined ? null : codec!.encodeKey(key));
+    /** The first `keyCount` arguments are keys. */
+    const readOf = async (method: ReadMethod, given: readonly unknown[], keyCount: number): Promise<StoreRead> => {
+      const args = given.slice(0, Math.max(keyCount, given.findLastIndex((each) => each !== undefined) + 1));
+      if (codec === null) return { method, args };
+      const encodedArgs = await Promise.all(args.map((each, index) => (index < keyCount ? keyOf(each) : each)));
+      return { method, args, encodedArgs };
+    };
+    const partitions = async (): Promise<number[]> => {
+      if (isGlobal || chosen !== undefined) return [isGlobal ? -1 : chosen!];
+      return Array.from({ length: await places.partitionCount(store, signal) }, (_, partition) => partition);
+    };
     const one =
       (method: ReadMethod) =>
       async (...args: readonly unknown[]) => {
         const partition = isGlobal ? -1 : (chosen ?? (await places.partitionOf(store, args[0], signal)));
-        return ask(partition, method, args);
+        return decoded(await ask(partition, await readOf(method, args, 1)));
       };
-    const every = async (method: ReadMethod, args: readonly unknown[]) => {
-      if (isGlobal) return [await ask(-1, method, args)];
-      if (chosen !== undefined) return [await ask(chosen, method, args)];
-      const count = await places.partitionCount(store, signal);
-      return Promise.all(Array.from({ length: count }, (_, partition) => ask(partition, method, args)));
-    };
+    const every = async (read: StoreRead) => Promise.all((await partitions()).map((each) => ask(each, read)));
     const lists =
-      (method: ReadMethod) =>
+      (method: ReadMethod, keyCount = 0) =>
       async (...args: readonly unknown[]) =>
-        ((await every(method, args)) as unknown[][]).flat();
+        decoded((await every(await readOf(method, args, keyCount))).flat());
+    const page = async (wanted: PageOptions<K> = {}) => {
+      const { after, limit = 1000, timeFrom = 0, timeTo = Number.MAX_SAFE_INTEGER } = wanted;
+      if (!(Number.isInteger(limit) && limit >= 1 && limit <= entriesMax))
+        throw new RangeError(`limit is ${limit}: it must be a whole number from 1 to ${entriesMax}`);
+      if (codec === null) throw new StreamsError(`the store ${store} has no pages, because it has no serdes`);
+      const bounds = { from: await keyOf(wanted.from), to: await keyOf(wanted.to), timeFrom, timeTo };
+      const cursor = after === undefined || after === null ? null : cursorOf(after);
+      const entries: EncodedEntry[] = [];
+      for (const partition of (await partitions()).filter((each) => each >= (cursor?.partition ?? -1))) {
+        const place = partition === cursor?.partition ? cursor.after : null;
+        const question: PageQuestion = { ...bounds, after: place, limit: limit - entries.length };
+        entries.push(
+          ...((await ask(partition, { method: "page", args: [], encodedArgs: [question] })) as EncodedEntry[]),
+        );
+        if (entries.length < limit) continue;
+        const next = cursorText({ partition, after: placeOfEntry(entries.at(-1)!) });
+        return { entries: await decoded(entries), next };
+      }
+      return { entries: await decoded(entries), next: null };
+    };
     const query: Readonly<Record<keyof StoreQuery<K, V>, (...args: never[]) => Promise<unknown>>> = {
       get: one("get"),
       versions: one("versions"),
       fetch: one("fetch"),
       findSessions: one("findSessions"),
       fetchAll: lists("fetchAll"),
-      range: lists("range"),
-      reverseRange: lists("reverseRange"),
+      range: lists("range", 2),
+      reverseRange: lists("reverseRange", 2),
+      page,
       all: lists("all"),
       reverseAll: lists("reverseAll"),
       approximateNumEntries: async () =>
-        ((await every("approximateNumEntries", [])) as number[]).reduce((sum, count) => sum + count, 0),
+        ((await every({ method: "approximateNumEntries", args: [] })) as number[]).reduce(
+          (sum, count) => sum + count,
+          0,
+        ),
     };
     return query as unknown as StoreQuery<K, V>;
   }
@@ -130,6 +189,7 @@ export class StoreQueries {
     question: StoreQuestion,
     signal: AbortSignal,
   ): Promise<StoreAnswer> {
+    const { login } = this.#options;
     let response: Response;
     let text: string;
     const late = AbortSignal.timeout(answerMsMax);
@@ -138,7 +198,7 @@ export class StoreQueries {
         `http://${host.includes(":") ? `[${host}]` : host}:${port}/stores/${encodeURIComponent(store)}`,
         {
           method: "POST",
-          headers: { "content-type": "application/json" },
+          headers: { "content-type": "application/json", ...(login && { authorization: authorizationOf(login) }) },
           body: toPackedJson(question),
           signal: AbortSignal.any([signal, late]),
         },

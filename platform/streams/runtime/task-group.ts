@@ -2,6 +2,7 @@
 import type {
   CommittedOffset,
   GroupMetadata,
+  MembershipLease,
   StreamsListener,
   StreamsTasks,
   StreamsTopology,
@@ -11,6 +12,11 @@ import type {
 export interface TaskGroup {
   /** The tasks that this instance was assigned last. */
   readonly tasks: StreamsTasks;
+  readonly lease: MembershipLease;
+  /** Whether the group has divided all its tasks. If this instance has none then, it gets none for now. */
+  isSettled(): Promise<boolean>;
+  /** Called while the standby tasks are up to date. Missing if the brokers decide when a task moves. */
+  onCaughtUp?(): void;
   /** Tells the group which topics match the program's patterns now. Missing if the group's protocol has no patterns. */
   updateTopology?(topology: StreamsTopology): void;
   /** Joins the group. Resolves when the group has accepted this instance. */

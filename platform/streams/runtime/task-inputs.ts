@@ -73,6 +73,13 @@ export class TaskInputs {
     return lag === undefined ? null : lag + this.#preparation.heldCount(input);
   }
 
+  /** Tells the tasks how far the consumer has come in their partitions, also past records that it does not hand out. */
+  passOnPositions(): void {
+    for (const input of this.#consumer.lags())
+      if (this.#preparation.heldCount(input) === 0)
+        this.#readers.get(placeOf(input))?.task.skipTo(input.topic, input.position);
+  }
+
   /**
    * Pauses the partitions of which enough records wait to be processed, and resumes the others. `isBlocked`: whether a task has records that it cannot process
    * yet, for example because it must first get records of another partition.

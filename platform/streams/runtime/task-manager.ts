@@ -71,6 +71,7 @@ export class TaskManager {
   /** The error because of which the application cannot go on with the topics and partitions that it has to read now. */
   #failure: TopologyError | StreamsError | null = null;
   #looking: Promise<unknown> | null = null;
+  #following: Promise<unknown> | null = null;
   #cleaning: Promise<unknown> | null = null;
   readonly #stop = new AbortController();
 
@@ -97,6 +98,8 @@ export class TaskManager {
 
   /** Tells this instance which tasks it has from now on. Resolves when its other tasks are closed. */
   assign(tasks: StreamsTasks): Promise<void> {
+    // Records that the producer still has would overwrite what the new owners of the tasks have written.
+    if (tasks.isLost) this.#options.commits.abandon();
     return new Promise((taken) => {
       // If an older assignment has not been applied yet, this one replaces it. So end the wait for the older one.
       this.#assignment?.taken();
@@ -140,10 +143,11 @@ export class TaskManager {
     const { running, standbys } = this.#options;
     this.#stop.abort();
     const closings = [
-      this.#close(running.tasks),
+      running.close(running.tasks),
       this.#opener.open([]),
       standbys.close(),
       this.#looking,
+      this.#following,
       this.#cleaning,
     ];
     const outcomes = await Promise.allSettled(closings);
@@ -160,7 +164,7 @@ export class TaskManager {
     if (tasks.isLost) await this.#undo();
     else if (removed.length > 0) {
       await running.commit();
-      await this.#close(removed);
+      await running.close(removed);
       // A processor may write records while it is being closed. They belong to no commit, so they are dropped.
       await commits.output.discard();
     }
@@ -173,19 +177,10 @@ export class TaskManager {
 
   /** Closes all tasks, and discards what they have not committed. */
   async #undo(): Promise<void> {
-    await this.#close(this.#options.running.tasks);
+    const { running } = this.#options;
+    await running.close(running.tasks);
     await this.#opener.open([]);
     await this.#options.commits.rollBack();
-  }
-
-  async #close(tasks: readonly RunningTask[]): Promise<void> {
-    const { clock, directory, running } = this.#options;
-    await running.close(tasks);
-    directory.markUsed(
-      tasks.map(({ name }) => name),
-      clock.wallMs(),
-      true,
-    );
   }
 
   async #open(id: TaskId, signal: AbortSignal): Promise<OpenedTask> {
@@ -196,12 +191,15 @@ export class TaskManager {
     const inputs = await inputOffsets.find(part, inputTopics(part), id.partition, signal);
     const copy = await standbys.release(id);
     const committed = new Map(inputs.flatMap((each) => (each.committed ? [[each.topic, each.committed.offset]] : [])));
+    const beganMs = this.#options.clock.wallMs();
     const update = async ({ loggedStores, task }: RunningTask) => {
       const misfits = await restore(restoring, loggedStores, signal, committed, tell);
-      if (misfits.length === 0) await task.prepare();
+      if (misfits.length === 0) await task.prepare(signal);
       return misfits;
     };
-    return { task: await states.open(id, update, copy), inputs };
+    const task = await states.open(id, update, copy);
+    task.completeMs = beganMs;
+    return { task, inputs };
   }
 
   /** Looks for new partitions, and deletes state that is not needed, both in the background. */
@@ -210,7 +208,11 @@ export class TaskManager {
     if (clock.monotonicMs() < this.#nextLookMs) return;
     this.#nextLookMs = clock.monotonicMs() + lookEveryMs;
     const now = clock.wallMs();
-    directory.markUsed([...running.tasks.map(({ name }) => name), ...standbys.upToDate], now, false);
+    directory.markOpen([...running.tasks, ...standbys.tasks]);
+    if (standbys.haveCaughtUp) group.onCaughtUp?.();
+    this.#following ??= standbys.look().finally(() => {
+      this.#following = null;
+    });
     this.#looking ??= Promise.all([this.#lookForTopics(), standbys.closeUnused()]).finally(() => {
       this.#looking = null;
     });

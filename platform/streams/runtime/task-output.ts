@@ -10,6 +10,7 @@ import { partitionOfKey } from "@blumfeld/core/protocol";
 import { noTimestamp } from "../stores/context.ts";
 import type { EncodedPart, RecordCollector } from "../task/sink-operator.ts";
 import type { SentRecord } from "../task/unwritten-records.ts";
+import { mayPass } from "./passing-errors.ts";
 import { type ChangelogOffsets, TaskRecord, WaitingRecords } from "./task-record.ts";
 
 /** Converts a record that is written in the place of another one. Its key determines its partition. */
@@ -198,7 +199,7 @@ export class TaskOutput {
         if (partitions.length === 0) result.push(...this.#chosen.onNone(record).map(replacementOf));
         for (const partition of partitions) result.push(record.withPartition(partition));
       } catch (error) {
-        if (error instanceof KafkaError && error.retriable) throw error;
+        if (mayPass(error)) throw error;
         // The producer gets the same error from this function, and refuses only this record.
         const fail = () => {
           throw error;
@@ -219,8 +220,8 @@ export class TaskOutput {
     const written = error.results.map((result, index) => {
       if (!(result instanceof KafkaError)) return result;
       // A changelog must have every change of its store. So if a broker refuses a record for a changelog, the application always stops.
-      const instead =
-        result.retriable || records[index]!.changelog !== null ? null : this.#onRefused!(records[index]!, result);
+      const isAsked = !mayPass(result) || result.code === "UNKNOWN_TOPIC_OR_PARTITION";
+      const instead = isAsked && records[index]!.changelog === null ? this.#onRefused!(records[index]!, result) : null;
       if (instead === null) throw result;
       replacements.push(...instead.map(replacementOf));
       return { topic: records[index]!.topic, partition: -1, offset: -1, timestamp: -1 };

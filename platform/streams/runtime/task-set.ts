@@ -1,4 +1,5 @@
 // The tasks that an instance runs: gives them records, and commits all of them together.
+import type { MembershipLease } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
 import type { DroppedRecords } from "../task/dropped-records.ts";
 import type { Commits } from "./commits.ts";
@@ -6,11 +7,8 @@ import { totalsOf } from "./dropped-totals.ts";
 import type { ProcessedRecords } from "./processed-records.ts";
 import type { RunningTask, TaskInput } from "./running-task.ts";
 import type { TaskInputs } from "./task-inputs.ts";
+import { TurnPace } from "./turn-pace.ts";
 
-/** How long tasks may process records without a pause. In the pauses heartbeats and fetches go on. */
-const turnMsMax = 50;
-/** The clock is read only once for this many records. */
-const recordsPerLook = 64;
 /** A commit comes early if the state has more uncommitted changes than this, because they are in memory. */
 const uncommittedBytesMax = 32 * 1024 * 1024;
 
@@ -19,6 +17,10 @@ export class TaskSet {
   readonly #inputs: TaskInputs;
   readonly #commits: Commits;
   readonly #processedRecords: ProcessedRecords;
+  readonly #lease: MembershipLease;
+  readonly #pace: TurnPace;
+  /** The index of the task with which the next turn begins. */
+  #firstTask = 0;
   readonly #tasks = new Map<string, RunningTask>();
   /** How many records the closed tasks of this instance have dropped, and why. */
   #dropped: DroppedRecords[] = [];
@@ -28,7 +30,15 @@ export class TaskSet {
   startedCount = 0;
   closedCount = 0;
 
-  constructor(clock: Clock, inputs: TaskInputs, commits: Commits, processedRecords: ProcessedRecords) {
+  constructor(
+    clock: Clock,
+    inputs: TaskInputs,
+    commits: Commits,
+    processedRecords: ProcessedRecords,
+    lease: MembershipLease,
+  ) {
+    this.#lease = lease;
+    this.#pace = new TurnPace(clock);
     this.#clock = clock;
     this.#inputs = inputs;
     this.#commits = commits;
@@ -85,20 +95,31 @@ export class TaskSet {
 
   /** Processes records for a short while. Returns whether more are ready. */
   process(): boolean {
-    const endMs = this.#clock.monotonicMs() + turnMsMax;
     const now = this.#clock.wallMs();
+    const pace = this.#pace;
+    const { tasks } = this;
+    const first = this.#firstTask;
     let hasMore = false;
     let isBlocked = false;
     this.#isWhole = false;
-    for (const { task } of this.#tasks.values()) {
+    pace.beginTurn();
+    for (let done = 0; done < tasks.length; done++) {
+      const index = (first + done) % tasks.length;
+      if (done > 0 && pace.isOverdue) {
+        // The remaining tasks come first in the next turn.
+        this.#firstTask = index;
+        hasMore = true;
+        break;
+      }
+      const { task } = tasks[index]!;
       const before = task.processedCount;
       task.release();
-      for (let count = 1; task.isReady(now); count++) {
+      pace.beginTask();
+      while (task.isReady(now)) {
         task.processNext();
-        if (count % recordsPerLook === 0 && this.#clock.monotonicMs() >= endMs) {
-          hasMore ||= task.isReady(now);
-          break;
-        }
+        if (!pace.isOverAfterRecord()) continue;
+        hasMore ||= task.isReady(now);
+        break;
       }
       this.processedCount += task.processedCount - before;
       isBlocked ||= task.hasRecords && !task.isReady(now);
@@ -134,7 +155,7 @@ export class TaskSet {
 
   get needsCommit(): boolean {
     const tasks = this.tasks;
-    if (tasks.some(({ task }) => task.isCommitRequested)) return true;
+    if (this.#pace.needsCommit || tasks.some(({ task }) => task.isCommitRequested)) return true;
     let bytes = 0;
     for (const task of tasks) bytes += task.uncommittedBytes;
     return bytes > uncommittedBytesMax;
@@ -151,7 +172,9 @@ export class TaskSet {
   async commit(): Promise<boolean> {
     this.#isWhole = false;
     const tasks = this.tasks;
-    let offsets = tasks.map((task) => task.flush());
+    const { confirmedMs } = this.#lease;
+    this.#inputs.passOnPositions();
+    let offsets = this.#pace.flush(() => tasks.map((task) => task.flush()));
     // A record counts as processed only when the asynchronous functions are done that were called for it.
     while (this.isWaiting) {
       for (const { task } of tasks) task.release();
@@ -165,10 +188,13 @@ export class TaskSet {
       offsets.some(({ length }) => length > 0) ||
       tasks.some(({ uncommittedBytes }) => uncommittedBytes > 0);
     if (hasChanges) {
-      await this.#commits.commit(offsets.flat());
+      await this.#commits.commit(offsets.flat(), async () => {
+        await Promise.all(tasks.map((task) => task.saveOnlyCopies()));
+      });
       this.#processedRecords.add(offsets.flat());
       for (const [index, task] of tasks.entries()) task.commit(offsets[index]!);
     }
+    for (const task of tasks) task.completeMs = Math.max(task.completeMs ?? 0, confirmedMs);
     this.#isWhole = true;
     return hasChanges;
   }

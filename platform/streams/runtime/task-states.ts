@@ -31,14 +31,22 @@ export class TaskStates {
 
   /** Opens a task. State that is too old, or that does not match its changelog, is deleted and read anew. `opened`: the task, if it is open already. */
   async open(id: TaskId, update: UpdateStores, opened: RunningTask | null = null): Promise<RunningTask> {
+    const { clock, directory } = this.#options;
     let task = opened ?? (await this.#newTask(id, () => false));
     try {
-      if (opened === null && (await this.#isTooOld(task))) {
+      task.completeMs ??= directory.lastUsedMs(task.name);
+      if (task.completeMs !== null && (await this.isTooOld(task, clock.wallMs() - task.completeMs))) {
         // Stores without a changelog keep their content, because it is nowhere else.
         const logged = new Set(task.loggedStores.map(({ store }) => store.name));
         await task.close();
         task = await this.#newTask(id, (store) => logged.has(store));
       }
+      if (storedOf(task).length === 0) {
+        // Deletions from before now cannot be missed by stores that begin empty.
+        task.completeMs = clock.wallMs();
+        directory.markComplete(task.name, task.completeMs);
+      }
+      const { completeMs } = task;
       const [unreadable] = task.unreadableStores;
       if (unreadable !== undefined)
         throw new StreamsError(
@@ -49,6 +57,7 @@ export class TaskStates {
         if (misfits.size === 0) return task;
         await task.close();
         task = await this.#newTask(id, (store) => misfits.has(store));
+        task.completeMs = completeMs;
       }
     } catch (error) {
       await task.close();
@@ -68,11 +77,12 @@ export class TaskStates {
     }
   }
 
-  async #isTooOld({ id, loggedStores }: RunningTask): Promise<boolean> {
-    const { clock, directory, retention } = this.#options;
-    const stored = loggedStores.filter(({ store }) => store.changelogOffset() !== null);
-    const usedMs = stored.length === 0 ? null : directory.lastUsedMs(taskName(id));
-    if (usedMs === null) return false;
-    return clock.wallMs() - usedMs >= (await retention.shortestMs(stored.map(({ topic }) => topic)));
+  /** Whether the changelogs may have forgotten deletions that a task's stores have not read for this long. */
+  async isTooOld(task: RunningTask, ageMs: number): Promise<boolean> {
+    return ageMs >= (await this.#options.retention.shortestMs(storedOf(task).map(({ topic }) => topic)));
   }
 }
+
+/** The stores that have read something from their changelogs. */
+const storedOf = ({ loggedStores }: RunningTask) =>
+  loggedStores.filter(({ store }) => store.changelogOffset() !== null);

@@ -95,6 +95,14 @@ export class TaskBufferStore<K, V> implements StateStore, TaskStore<K, V> {
     return entry && this.#read(entry.value.priorValue, entry.value.record);
   }
 
+  /** The keys and values of all changes that wait, in no particular order. */
+  *storedValues(): Iterable<K | V | null> {
+    for (const { key, value } of this.#entries.values()) {
+      yield this.#keys.read(key);
+      for (const bytes of [value.newValue, value.oldValue, value.priorValue]) yield this.#read(bytes, value.record);
+    }
+  }
+
   /** Removes the change that is due first, and returns it. Null if no change waits. */
   take(): ReleasedChange<K, V> | null {
     const entry = this.#queue.pop();

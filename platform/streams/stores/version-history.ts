@@ -74,6 +74,14 @@ export class VersionHistory {
     }
   }
 
+  /** The values of all versions of all keys. */
+  *values(): Generator<Buffer> {
+    for (const entry of this.#bytes.range({ to: Buffer.of(deletionMark) })) {
+      const { value } = versionOf(entry.value, null);
+      if (value !== null) yield value;
+    }
+  }
+
   /** Writes a version. Returns the time at which it ends, null if it is the latest, and "expired" if it is older than the history. */
   put(key: Buffer, value: Buffer | null, from: number): number | null | "expired" {
     if (from < this.#latest - this.#historyMs) return "expired";

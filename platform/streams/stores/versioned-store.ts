@@ -29,6 +29,11 @@ export class TaskVersionedStore<K, V> extends BaseStore<K, K, V> implements Vers
     return versions.reverse().flatMap((version) => this.#read(version) ?? []);
   }
 
+  /** The values of all versions of all keys, in no particular order. */
+  *storedValues(): Iterable<V> {
+    for (const value of this.#versions.values()) yield this.format.read(value);
+  }
+
   put(key: K, value: V | null, timestamp: number): number | null | "expired" {
     if (!(Number.isSafeInteger(timestamp) && timestamp >= 0)) {
       throw new RangeError(`store ${this.name}: a version cannot begin at ${timestamp}, only from 0 to 2^53`);

@@ -12,10 +12,13 @@ export interface DroppedSample {
   readonly value: Buffer | null;
 }
 
+/** "deletedUnread": the brokers had deleted the record before the application could read it. */
+export type DroppedReason = DropReason | "deletedUnread";
+
 export interface DroppedRecords {
   /** The name of the processor that dropped the records or, if a broker has refused them, the name of their topic. */
   readonly processor: string;
-  readonly reason: DropReason;
+  readonly reason: DroppedReason;
   readonly count: number;
   /**
    * Where the last dropped record came from: the topic, partition and offset of the record that the program had read. Null if it did not come from a record,
@@ -41,15 +44,15 @@ interface Counted {
 const sampleBytesMax = 1000;
 
 export class DropCounter {
-  readonly #byProcessor = new Map<string, Map<DropReason, Counted>>();
+  readonly #byProcessor = new Map<string, Map<DroppedReason, Counted>>();
 
-  add(processor: string, reason: DropReason, record: Place, input: DroppedSample | null): void {
-    const reasons = this.#byProcessor.get(processor) ?? new Map<DropReason, Counted>();
+  add(processor: string, reason: DroppedReason, record: Place, input: DroppedSample | null, count = 1): void {
+    const reasons = this.#byProcessor.get(processor) ?? new Map<DroppedReason, Counted>();
     this.#byProcessor.set(processor, reasons);
     const counted = reasons.get(reason);
-    if (counted === undefined) reasons.set(reason, { count: 1, last: record, sample: input && sampleOf(input) });
+    if (counted === undefined) reasons.set(reason, { count, last: record, sample: input && sampleOf(input) });
     else {
-      counted.count++;
+      counted.count += count;
       counted.last = record;
     }
   }

@@ -3,7 +3,6 @@
 // MissingSchemaError. Once the missing schema has been fetched, they begin again from their last commit.
 import type { Serde, SerdeContext } from "@blumfeld/client";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
-import type { StateStore } from "../stores/api.ts";
 import type { PendingWork } from "./context.ts";
 
 export class MissingSchemaError extends Error {
@@ -103,27 +102,5 @@ export class Fetches implements PendingWork {
       () => void this.#underWay.delete(settled),
     );
     this.#underWay.add(settled);
-  }
-}
-
-/**
- * How many values of a store are read before its task begins, to find the schemas with which they were written. The values of a store rarely have more than a
- * few schemas, so the first values are enough.
- */
-const readAheadMax = 100;
-
-/** Reads the first values of a store, so that the schemas with which an earlier run has written them are there before the first record is processed. */
-export async function readAhead(store: StateStore): Promise<void> {
-  const { all } = store as { readonly all?: () => Iterable<unknown> };
-  for (let isComplete = all === undefined; !isComplete; ) {
-    try {
-      let count = 0;
-      for (const _ of all!.call(store)) if (++count === readAheadMax) break;
-      isComplete = true;
-    } catch (error) {
-      const missing = missingSchemaOf(error);
-      if (missing === null) throw error;
-      await missing.fetched;
-    }
   }
 }

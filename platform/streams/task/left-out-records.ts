@@ -32,6 +32,11 @@ export class LeftOutRecords {
       this.#write(droppedRecordsTopic, place, input, dropHeader, { processor, reason });
   }
 
+  /** Counts records that the brokers have deleted before they were read. `last` is the place of the last one. */
+  addDeleted(source: string, last: Omit<RecordContext, "timestamp" | "headers">, count: number): void {
+    this.#counter.add(source, "deletedUnread", last, null, count);
+  }
+
   /** Writes a record that has caused an error to the topic for dead letters, if there is one. */
   addDeadLetter(error: unknown, place: RecordContext, input: InputRecord | null): void {
     const { deadLetterTopic } = this.#options;

@@ -38,6 +38,8 @@ export interface SinkOptions {
   readonly topic: string | TopicNameExtractor<unknown, unknown>;
   readonly partitionOf?: (value: unknown) => number | null;
   readonly partitioner?: StreamPartitioner<unknown, unknown>;
+  /** Called before a record is encoded for a topic that a function has chosen. It may make the record wait. */
+  readonly prepare?: (topic: string, key: unknown, value: unknown) => unknown;
   readonly collector: RecordCollector;
   /** Returns where the record that is being processed comes from. */
   readonly recordContext: () => RecordContext;
@@ -61,7 +63,10 @@ export class SinkOperator extends Operator {
   }
 
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
-    if (this.#chooseTopic !== null) this.#useTopic(this.#topicOf(key, value, this.#chooseTopic));
+    if (this.#chooseTopic !== null) {
+      this.#useTopic(this.#topicOf(key, value, this.#chooseTopic));
+      this.#options.prepare?.(this.#keyContext.topic, key, value);
+    }
     const { collector, key: keySerde, partitioner, partitionOf, value: valueSerde } = this.#options;
     const keyBytes = encode(keySerde, key, this.#keyContext);
     const { topic } = this.#keyContext;

@@ -1,6 +1,8 @@
 // Turns the nodes of a topology into those of the engine's graph. Sources and sinks get the operators by which records come in and go out.
 import type { Serde } from "@blumfeld/client";
 import { type GraphNode, type NodeOutput, PassThrough } from "@blumfeld/flow";
+import { awaiting } from "../calls/awaiting.ts";
+import { isPromise } from "../calls/promises.ts";
 import { TopologyError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import { wrappedNode } from "../processors/processor-wrapper.ts";
@@ -87,8 +89,25 @@ export class TaskNodes {
     const topic = typeof node.topic === "string" ? this.fullTopicName(node.topic) : node.topic;
     const { partitioner, partitionOf } = node;
     if (typeof topic === "string") this.#sinks.push({ topic, ...this.serdesOf(node) });
-    const create = () =>
-      new SinkOperator({ ...this.serdesOf(node), topic, partitioner, partitionOf, collector, recordContext });
+    const create = (task: TaskContext) => {
+      const serdes = this.serdesOf(node);
+      const options = { ...serdes, topic, partitioner, partitionOf, collector, recordContext };
+      if (typeof topic === "string" || !(serdes.key.prepareWrite || serdes.value.prepareWrite))
+        return new SinkOperator(options);
+      // The schemas of such topics cannot be fetched before the task begins, so the first record of each waits for them.
+      const fetchSchemas = (chosen: string, key: unknown, value: unknown) => {
+        const fetches = [
+          key === null ? null : serdes.key.prepareWrite?.(key, { topic: chosen, part: "key" }),
+          value === null ? null : serdes.value.prepareWrite?.(value, { topic: chosen, part: "value" }),
+        ];
+        return fetches.some(isPromise) ? Promise.all(fetches) : null;
+      };
+      return awaiting(task, (calls) => {
+        // The record is repeated after the wait, and must then get the same topic.
+        const choose = calls.of(topic, "the function that chooses the topic");
+        return new SinkOperator({ ...options, topic: choose, prepare: calls.of(fetchSchemas, "fetching the schema") });
+      });
+    };
     return {
       name,
       parents: node.parents,

@@ -5,9 +5,10 @@ import type { StoreContext, TaskStore } from "../stores/context.ts";
 import { type CustomStoreHost, TaskCustomStore } from "../stores/custom-store.ts";
 import { openStore } from "../stores/open-store.ts";
 import type { StoreOptions } from "../stores/options.ts";
+import { TaskSessionStore } from "../stores/session-store.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { CurrentRecord } from "./current-record.ts";
-import { readAhead } from "./fetching-serdes.ts";
+import { prepareEntries, storeSerde } from "./stored-bytes.ts";
 import { TimestampedTableState, VersionedTableState } from "./table-state.ts";
 import { prepareWrites, type TaskNodes } from "./task-nodes.ts";
 import { type During, StoredSessions, StoredWindows } from "./window-state.ts";
@@ -37,7 +38,7 @@ export class TaskStores {
   }
 
   /** Lets the serdes of the stores fetch what they need, such as schemas. */
-  async prepare(): Promise<void> {
+  async prepare(signal?: AbortSignal): Promise<void> {
     const stores = [...this.#stores.values()].flatMap((store) => {
       if (store instanceof TaskCustomStore) return [];
       const serdes = this.#nodes.serdesOf(this.#topology.stores.get(store.name)!);
@@ -45,7 +46,8 @@ export class TaskStores {
     });
     await Promise.all(stores.map(prepareWrites));
     for (const { key, store, value } of stores)
-      if (key.prepareRead !== undefined || value.prepareRead !== undefined) await readAhead(store);
+      if (key.prepareRead !== undefined || value.prepareRead !== undefined)
+        await prepareEntries(entriesOf(store), signal);
   }
 
   /** Passes on the updates that the cache has kept back. */
@@ -95,7 +97,18 @@ export class TaskStores {
     // As in Kafka Streams, `defaultStoreFormat` applies only to stores on disk.
     const hasHeaders = followsDefaultFormat === true && defaultStoreFormat === "headers" && type !== "memory";
     const format = hasHeaders ? { format: "headers" } : {};
-    const options = { ...own, ...this.#nodes.serdesOf(own), type, ...format } as StoreOptions<unknown, unknown>;
+    const { key, value } = this.#nodes.serdesOf(own);
+    const options = { ...own, key: storeSerde(key), value: storeSerde(value), type, ...format } as StoreOptions<
+      unknown,
+      unknown
+    >;
     return openStore(options, context) as TaskStore<unknown, unknown>;
   }
+}
+
+/** Everything that a store has. Going through it makes the store read each key and value that it may read later. */
+function entriesOf(store: TaskStore<unknown, unknown>): Iterable<unknown> {
+  if (store instanceof TaskSessionStore) return store.fetch(null, null);
+  const kinds = store as { all?(): Iterable<unknown>; storedValues?(): Iterable<unknown> };
+  return kinds.all?.() ?? kinds.storedValues!();
 }

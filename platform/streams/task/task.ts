@@ -36,7 +36,6 @@ import { Fetches, missingSchemaOf } from "./fetching-serdes.ts";
 import type { InputRecord, QueueHost } from "./input-queue.ts";
 import { InputQueues } from "./input-queues.ts";
 import { LeftOutRecords } from "./left-out-records.ts";
-import { SinkOperator } from "./sink-operator.ts";
 import { SourceChangelog } from "./source-changelog.ts";
 import { type OwnSerdes, prepareWrites, TaskNodes, type UsedSerdes } from "./task-nodes.ts";
 import type { TaskOptions, TaskProgress } from "./task-options.ts";
@@ -193,9 +192,9 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
    * Lets the serdes fetch what they need for the task's topics and stores, such as schemas. If something is still missing when a record needs it, the task ends
    * with a MissingSchemaError.
    */
-  async prepare(): Promise<void> {
+  async prepare(signal?: AbortSignal): Promise<void> {
     await Promise.all(this.#nodes.sinks.map(prepareWrites));
-    await this.#stores.prepare();
+    await this.#stores.prepare(signal);
   }
 
   /** Tells the task the time of the wall clock before it gets its first records. */
@@ -233,6 +232,21 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     const input = this.#sources.inputOf(topic);
     if (input === undefined) throw new Error(`the task ${this.taskId} does not read the topic ${topic}`);
     if (input.add(records)) this.#inputs.putBack(input);
+  }
+
+  /**
+   * Tells the task that it has got all records of a topic before this offset. If it has processed them, it commits this
+   * offset. Transaction markers and aborted records at the end of a partition then do not count as lag.
+   */
+  skipTo(topic: string, offset: number): void {
+    const input = this.#sources.inputOf(topic);
+    if (input?.first === null && offset > Math.max(0, input.nextOffset)) input.nextOffset = offset;
+  }
+
+  /** Counts records of a topic that the brokers have deleted before the task got them. */
+  onDeleted(topic: string, lastOffset: number, count: number): void {
+    const { name } = this.#sources.inputOf(topic)!.source.definition;
+    this.#leftOut.addDeleted(name, { topic, partition: this.partition, offset: lastOffset }, count);
   }
 
   /** How many records of a topic wait to be processed. */
@@ -382,7 +396,8 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     const isStateLost =
       error instanceof StateWriteError || error instanceof StateDamagedError || missingSchemaOf(error) !== null;
     const { processingErrorHandler, productionErrorHandler = processingErrorHandler } = this.#options.streams;
-    const handler = operator instanceof SinkOperator ? productionErrorHandler : processingErrorHandler;
+    const isSink = this.#topology.nodes.get(processor)?.kind === "sink";
+    const handler = isSink ? productionErrorHandler : processingErrorHandler;
     if (isStateLost || handler?.({ topic, partition, offset, error, processor, key, value }) !== "continue")
       throw this.#fail(`${processor} failed`, this.record(), error);
     this.#leftOut.addDeadLetter(error, this.record(), this.#record.input);

@@ -44,7 +44,7 @@ export class ApplicationQueries {
     this.#admin = admin;
     this.places = new StorePlaces({ topology, parts, streams, consumer });
     this.places.onEndpoints(endpoints);
-    this.stores = new StoreQueries({ places: this.places, answer });
+    this.stores = new StoreQueries({ places: this.places, answer, login: streams.queryLogin });
   }
 
   async lags(positions: readonly StorePosition[], signal: AbortSignal): Promise<StoreLag[]> {

@@ -73,4 +73,9 @@ export interface ApplicationThread {
   answer(store: string, question: StoreQuestion): Promise<StoreAnswer>;
   /** Commits, and leaves the group. */
   close(): Promise<void>;
+  /** Makes a `close` that is under way end soon, without the last commit. */
+  giveUp(): void;
 }
+
+/** How long a thread may take to close its files and connections after `giveUp`. */
+export const giveUpMsMax = 1500;

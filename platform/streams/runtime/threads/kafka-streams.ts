@@ -2,12 +2,12 @@
 import type { StreamsEndpoint } from "@blumfeld/client";
 import { type Logger, randomUuid } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
 import { systemRandom, temporaryDirectory } from "@blumfeld/host/process";
 import { StreamsError } from "../../errors.ts";
-import type { StateStore } from "../../stores/api.ts";
+import type { ReadOnlyKeyValueStore, StateStore, ValueAndTimestamp } from "../../stores/api.ts";
 import type { DroppedRecords } from "../../task/dropped-records.ts";
 import type { Topology } from "../../topology/topology.ts";
+import { alert, alertLogger, UnnoticedFailure } from "../alerts.ts";
 import { type ClientInstanceIds, clientInstanceIds } from "../client-instance-ids.ts";
 import { metricsOf, type StreamsMetric } from "../metrics.ts";
 import {
@@ -16,7 +16,7 @@ import {
   resolveOptions,
   type UncaughtErrorDecision,
 } from "../options.ts";
-import { pause } from "../pause.ts";
+import { isSettledWithin, pause } from "../pause.ts";
 import { QueryServer, type StoreAnswer, type StoreQuestion } from "../query-server.ts";
 import { StateDirectory } from "../state-directory.ts";
 import {
@@ -30,6 +30,7 @@ import type { StoreQuery, StoreQueryOptions } from "../store-queries.ts";
 import { ApplicationQueries, type StoreLag } from "./application-queries.ts";
 import {
   type ApplicationThread,
+  giveUpMsMax,
   javaStates,
   type StreamsState,
   type ThreadListener,
@@ -43,6 +44,14 @@ import { ThreadList } from "./thread-list.ts";
 import { WorkerThread } from "./worker-thread.ts";
 
 export type { StreamsState } from "./application-thread.ts";
+
+export interface CloseOptions {
+  /**
+   * How long the last commit may take. After this time the application gives it up, and takes up to two more seconds to
+   * close its files and connections. The records since the commit before are then processed again. Default: no limit.
+   */
+  readonly timeoutMs?: number;
+}
 
 /** How long a thread that takes the place of a failed one waits before it starts. */
 const replaceAfterMs = 500;
@@ -67,6 +76,8 @@ export class KafkaStreams implements AsyncDisposable {
   readonly #logger: Logger;
   readonly #processId = randomUuid(systemRandom);
   readonly #decide: NonNullable<KafkaStreamsOptions["uncaughtErrorHandler"]>;
+  readonly #hasHandler: boolean;
+  readonly #hasLogger: boolean;
   readonly #claims = new AllClaims();
   readonly #queryServer: QueryServer;
   readonly #stop = new AbortController();
@@ -80,6 +91,7 @@ export class KafkaStreams implements AsyncDisposable {
   #hasStarted = false;
   #isPaused = false;
   #failure: unknown = null;
+  #unnoticed: UnnoticedFailure | null = null;
   #endpoints: readonly StreamsEndpoint[] = [];
   /** Created when the program first reads a store of the application, or asks which instances have it. */
   #queries: ApplicationQueries | null = null;
@@ -96,9 +108,11 @@ export class KafkaStreams implements AsyncDisposable {
     this.#topology = topology instanceof URL ? null : topology;
     this.#options = this.#module === null ? options : copiedOptions(options);
     this.#threads = new ThreadList(options.applicationId);
-    this.#logger = options.logger ?? silentLogger;
+    this.#logger = options.logger ?? alertLogger(options.applicationId);
     this.#storeListeners = new StoreListeners(this.#logger);
-    this.#queryServer = new QueryServer((store, question) => this.#answer(store, question));
+    this.#queryServer = new QueryServer((store, question) => this.#answer(store, question), options.queryLogin);
+    this.#hasHandler = options.uncaughtErrorHandler !== undefined;
+    this.#hasLogger = options.logger !== undefined;
     this.#decide = options.uncaughtErrorHandler ?? (() => "shutDownClient");
     const { streamThreads } = this.#resolved;
     if (streamThreads > 1 && this.#module === null)
@@ -112,8 +126,12 @@ export class KafkaStreams implements AsyncDisposable {
     return this.#state;
   }
 
-  /** The error that has stopped the application, or null. */
+  /**
+   * The error that has stopped the application, or null. If the program has neither a listener for the state nor an
+   * `uncaughtErrorHandler`, the error is printed, and the process ends with the exit code 1 unless it reads this.
+   */
   get failure(): unknown {
+    this.#unnoticed?.notice();
     return this.#failure;
   }
 
@@ -145,6 +163,8 @@ export class KafkaStreams implements AsyncDisposable {
     this.#starting = starting.catch(() => {});
     try {
       await starting;
+      // A thread may have failed while the others were still joining.
+      if (this.#failure !== null) throw this.#failure;
       this.#hasStarted = true;
     } catch (error) {
       if (!this.#stop.signal.aborted) this.#fail(error);
@@ -156,10 +176,14 @@ export class KafkaStreams implements AsyncDisposable {
   /**
    * The stores with this name, one for each task of this instance, and those of global tables. Only read from them: what you write is lost or breaks the state.
    * `includesStandby`: also the copies that this instance keeps of other instances' stores. They may be a little behind.
+   * The type is that of a table's store, unless you give another one.
    */
-  stores(name: string, options: { readonly includesStandby?: boolean } = {}): StateStore[] {
+  stores<Store extends StateStore = ReadOnlyKeyValueStore<unknown, ValueAndTimestamp<unknown>>>(
+    name: string,
+    options: { readonly includesStandby?: boolean } = {},
+  ): Store[] {
     return this.#threads.all.flatMap((thread) => {
-      if (thread instanceof StreamThread) return thread.stores(name, options);
+      if (thread instanceof StreamThread) return thread.stores(name, options) as Store[];
       throw new StreamsError(`the store ${name} is in another thread: read it with query("${name}")`);
     });
   }
@@ -168,7 +192,7 @@ export class KafkaStreams implements AsyncDisposable {
    * Reads the stores with this name in all threads and instances, over HTTP if needed. If there are several instances, each needs an `applicationServer`. A key
    * is looked for in the partition to which Kafka's producers write it.
    */
-  query<K, V>(name: string, options: StoreQueryOptions = {}): StoreQuery<K, V> {
+  query<K = unknown, V = ValueAndTimestamp<unknown>>(name: string, options: StoreQueryOptions = {}): StoreQuery<K, V> {
     return this.#runningQueries().stores.query(name, options, this.#stop.signal);
   }
 
@@ -270,11 +294,21 @@ export class KafkaStreams implements AsyncDisposable {
     await this.#newDirectory().removeAll();
   }
 
-  /** Commits, and leaves the group, so that other instances get the tasks immediately. */
-  async close(): Promise<void> {
+  /** Commits, and leaves the group, so that other instances get the tasks immediately. A static member stays in it. */
+  async close(options: CloseOptions = {}): Promise<void> {
+    // `close` is often passed as a listener, and then gets an argument such as the name of a signal.
+    const timeoutMs = options?.timeoutMs;
+    if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs >= 0))
+      throw new RangeError(`timeoutMs is ${timeoutMs}: it must be a number of at least 0`);
     if (this.#state !== "error" && this.#state !== "closed") this.#setState("stopping");
     this.#ending ??= this.#end();
-    await this.#ending;
+    if (timeoutMs === undefined) await this.#ending;
+    else if (!(await isSettledWithin(this.#ending, timeoutMs))) {
+      const text = `close did not end within ${timeoutMs} ms: the records since the last commit are processed again`;
+      this.#logger.warn(alert, text);
+      this.#threads.giveUp();
+      await isSettledWithin(this.#ending, giveUpMsMax + 500);
+    }
     if (this.#state === "stopping") this.#setState("closed");
   }
 
@@ -334,7 +368,8 @@ export class KafkaStreams implements AsyncDisposable {
     };
     const storeListeners = this.#storeListeners;
     const place = { name, processId: this.#processId, claims: this.#claims, logger: this.#logger, storeListeners };
-    const own = { name, isWorker: false, claims: noClaims, tell: (event: StoreEvent) => storeListeners.tell(event) };
+    const tell = (event: StoreEvent) => storeListeners.tell(event);
+    const own = { name, isWorker: false, claims: noClaims, tell, logger: this.#logger };
     const thread: ApplicationThread =
       this.#module === null
         ? new StreamThread(this.#topology!, this.#options, own, listener)
@@ -378,6 +413,10 @@ export class KafkaStreams implements AsyncDisposable {
     if (this.#failure !== null) return;
     this.#failure = error;
     this.#logger.error({ error: String(error) }, "the streams application has stopped");
+    const { applicationId } = this.#options;
+    // An error during the start rejects `start`.
+    if (this.#hasStarted && this.#listeners.length === 0 && !this.#hasHandler)
+      this.#unnoticed = new UnnoticedFailure(applicationId, error, this.#hasLogger);
     this.#setState("error");
     this.#ending ??= this.#end();
   }
@@ -390,7 +429,9 @@ export class KafkaStreams implements AsyncDisposable {
   #onChange(): void {
     if (this.#state !== "rebalancing" && this.#state !== "running") return;
     const busy = this.#threads.all.filter(({ isIdle }) => !isIdle);
-    this.#setState(busy.length > 0 && busy.every(({ state }) => state === "running") ? "running" : "rebalancing");
+    const deciding = busy.length > 0 ? busy : this.#threads.all;
+    const isRunning = deciding.length > 0 && deciding.every(({ state }) => state === "running");
+    this.#setState(isRunning ? "running" : "rebalancing");
   }
 
   #setState(state: StreamsState): void {

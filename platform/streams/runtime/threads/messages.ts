@@ -28,6 +28,8 @@ export interface ThreadReport {
 
 export type ToWorker =
   | { readonly type: "close" }
+  /** The time for closing is over. */
+  | { readonly type: "giveUp" }
   | { readonly type: "pause"; readonly isPaused: boolean }
   /** The thread may use the task's files now. */
   | { readonly type: "taken"; readonly task: string }

@@ -38,6 +38,7 @@ const ownOptions: ReadonlySet<string> = new Set(["logger", "streamThreads", "unc
 const sharedOptions: ReadonlySet<string> = new Set([
   "applicationId",
   "applicationServer",
+  "queryLogin",
   "stateCleanupDelayMs",
   "stateDirectory",
 ]);

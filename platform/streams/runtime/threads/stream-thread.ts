@@ -1,7 +1,6 @@
 // A thread of an application: a member of the group, and the loop that runs its tasks.
 import type { StreamsStatus } from "@blumfeld/client";
 import type { Clock, Logger } from "@blumfeld/core/base";
-import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
 import { StreamsError, TopologyError } from "../../errors.ts";
 import type { StateStore } from "../../stores/api.ts";
@@ -17,6 +16,7 @@ import { DamagedFiles, mayPass } from "../passing-errors.ts";
 import { pause, settledOrAborted } from "../pause.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 import { type RunningTask, taskName } from "../running-task.ts";
+import { storeMetrics } from "../store-metrics.ts";
 import { readStore } from "../store-reads.ts";
 import {
   type ApplicationThread,
@@ -26,6 +26,7 @@ import {
   type ThreadListener,
   type ThreadMetadata,
 } from "./application-thread.ts";
+import { configureGroup } from "./thread-group.ts";
 import { type ThreadParts, type ThreadPlace, threadParts } from "./thread-parts.ts";
 
 /** How long a fetch waits for records. Meanwhile the thread runs no timers and starts no new tasks, so these are delayed by up to this time. */
@@ -33,6 +34,11 @@ const pollMs = 100;
 /** How long a fetch waits for records while asynchronous functions are under way, because their results must be passed on soon. */
 const waitingPollMs = 5;
 const retryMs = 500;
+/** If processing has held the event loop for this long, the thread waits up to `heartbeatWaitMsMax` for a heartbeat that is due. */
+const slowTurnMs = 200;
+const heartbeatWaitMsMax = 1000;
+/** How often a thread without tasks asks whether the group is still dividing them. */
+const settledEveryMs = 250;
 
 export class StreamThread implements ApplicationThread {
   readonly name: string;
@@ -41,6 +47,10 @@ export class StreamThread implements ApplicationThread {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #stop = new AbortController();
+  /** Aborts when the time for closing is over. */
+  readonly #givenUp = new AbortController();
+  /** When a thread without tasks next asks whether the group has settled. Infinity while it is asking. */
+  #nextSettledMs = 0;
   readonly #meter: ThreadMeter;
   readonly #damagedFiles = new DamagedFiles();
   #state: StreamsState = "created";
@@ -58,7 +68,11 @@ export class StreamThread implements ApplicationThread {
     this.#parts = threadParts(topology, options, place);
     this.#listener = listener;
     this.#clock = options.ports?.clock ?? systemClock;
-    this.#logger = options.logger ?? silentLogger;
+    this.#logger = place.logger;
+    // Records that wait for a missing topic would hold up `close` for a minute, and could not be committed anyway.
+    this.#parts.missingTopics.onStuck = () => {
+      if (this.#stop.signal.aborted) this.#parts.commits.abandon();
+    };
     this.#meter = new ThreadMeter(this.#clock);
   }
 
@@ -112,16 +126,14 @@ export class StreamThread implements ApplicationThread {
     return (shared === undefined ? own : [...own, shared]).map(openedStore);
   }
 
-  async answer(
-    store: string,
-    { args, includesStandby = false, method, partition }: StoreQuestion,
-  ): Promise<StoreAnswer> {
+  async answer(store: string, question: StoreQuestion): Promise<StoreAnswer> {
+    const { includesStandby = false, partition } = question;
     const { globalTables, running, standbys } = this.#parts;
     const tasks = includesStandby ? [...running.tasks, ...standbys.tasks] : running.tasks;
     const found =
       globalTables.stores.get(store) ??
       tasks.find(({ id, task }) => id.partition === partition && task.stores.has(store))?.task.stores.get(store);
-    return found === undefined ? null : { result: readStore(openedStore(found), method, args) };
+    return found === undefined ? null : { result: readStore(openedStore(found), question) };
   }
 
   clientInstanceIds(timeoutMs: number): Promise<NamedId[]> {
@@ -154,7 +166,8 @@ export class StreamThread implements ApplicationThread {
         ["active-buffer-count", task.waitingTotal],
       ]),
     );
-    return [...own, ...tasks];
+    const stores = [...running.tasks, ...this.#parts.standbys.tasks].flatMap((task) => storeMetrics(task, this.name));
+    return [...own, ...tasks, ...stores];
   }
 
   async storePositions(): Promise<StorePosition[]> {
@@ -188,16 +201,24 @@ export class StreamThread implements ApplicationThread {
     if (this.#state !== "error" && this.#state !== "closed") this.#setState("stopping");
     this.#stop.abort(new StreamsError("the application was closed"));
     this.#parts.group.finish?.();
+    if (this.#parts.missingTopics.isStuck) this.#parts.commits.abandon();
     this.#running ??= this.#end();
     await this.#running;
     if (this.#state === "stopping") this.#setState("closed");
   }
 
+  giveUp(): void {
+    this.#givenUp.abort();
+    this.#parts.commits.abandon();
+  }
+
   async #join(signal: AbortSignal): Promise<void> {
-    const { commits, globalTables, group, parts, tasks } = this.#parts;
+    const { admin, commits, globalTables, group, missingTopics, outputTopics, parts, streams, tasks } = this.#parts;
+    void missingTopics.look([...this.#sourceTopics(), ...globalTables.topics, ...outputTopics]);
     await globalTables.fill(signal);
     await parts.update(signal);
     await commits.ready(signal);
+    await configureGroup(group, streams, { admin, logger: this.#logger, signal });
     signal.throwIfAborted();
     // While no broker answers, the attempt to join the group does not end by itself. So `close` must end it.
     const leave = () => void group.close();
@@ -207,7 +228,10 @@ export class StreamThread implements ApplicationThread {
         onTasks: (assigned) => tasks.assign(assigned),
         onEndpoints: (endpoints) => this.#listener.onEndpoints(endpoints),
         onStatus: (status) => this.#onStatus(status),
-        onError: (error) => this.#fail(error),
+        onError: (error) => {
+          commits.abandon();
+          this.#fail(error);
+        },
       });
     } catch (error) {
       signal.throwIfAborted();
@@ -219,58 +243,91 @@ export class StreamThread implements ApplicationThread {
   }
 
   async #run(): Promise<void> {
+    try {
+      // The loop may be waiting for a broker or for a function of the program. Its error no longer counts then.
+      await settledOrAborted(this.#loop(), this.#givenUp.signal);
+    } catch (error) {
+      this.#fail(error);
+    }
+    await this.#end();
+  }
+
+  async #loop(): Promise<void> {
     const { signal } = this.#stop;
-    const { commits, consumer, globalTables, inputs, options, processedRecords, running, tasks } = this.#parts;
+    const { commits, globalTables, options, processedRecords, retention, running, tasks } = this.#parts;
     const { commitIntervalMs, repartitionPurgeIntervalMs } = options;
     const meter = this.#meter;
     let nextCommitMs = this.#clock.monotonicMs() + commitIntervalMs;
     let nextPurgeMs = this.#clock.monotonicMs() + repartitionPurgeIntervalMs;
     let hasMore = false;
-    try {
-      while (!signal.aborted) {
-        try {
-          await this.#updateTasks();
-          await commits.ready(signal);
-          if (await globalTables.update(signal)) hasMore = true;
-          if (this.#isPaused) await pause(pollMs, signal);
-          else {
-            const waitMs = hasMore ? 0 : running.isWaiting || inputs.isPreparing ? waitingPollMs : pollMs;
-            const polledMs = meter.now();
-            const fetched = await consumer.poll(waitMs, { signal });
-            meter.polled(polledMs, fetched.length);
-            inputs.deliver(fetched);
-            const processMs = meter.now();
-            const before = running.processedCount;
-            hasMore = running.process();
-            meter.processed(processMs, running.processedCount - before);
-            if (!hasMore && running.isHeld) hasMore = await running.oneEnded(waitingPollMs);
-          }
-          await commits.output.room();
-          if (this.#clock.monotonicMs() < nextCommitMs && !running.needsCommit) continue;
-          // The thread no longer counts as failing if it has committed something, or if no records are left to process.
-          const commitMs = meter.now();
-          const hasCommitted = await running.commit();
-          if (hasCommitted) meter.committed(commitMs);
-          if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) this.#failingSinceMs = null;
-          const now = this.#clock.monotonicMs();
-          nextCommitMs = now + commitIntervalMs;
-          if (now < nextPurgeMs) continue;
-          processedRecords.delete();
-          nextPurgeMs = now + repartitionPurgeIntervalMs;
-        } catch (error) {
-          if (signal.aborted && running.isWhole) break;
-          if (!this.#mayTryAgain(error)) throw error;
-          await this.#beginAgain(error);
-          hasMore = false;
-        }
+    while (!signal.aborted) {
+      try {
+        if (await globalTables.isTooOld(retention)) await this.#refillGlobalTables();
+        await this.#updateTasks();
+        await commits.ready(signal);
+        if (await globalTables.update(signal)) hasMore = true;
+        if (this.#isPaused) await pause(pollMs, signal);
+        else hasMore = await this.#processTurn(hasMore);
+        await commits.output.room();
+        this.#givenUp.signal.throwIfAborted();
+        if (this.#clock.monotonicMs() < nextCommitMs && !running.needsCommit) continue;
+        // The thread no longer counts as failing if it has committed something, or if no records are left to process.
+        const commitMs = meter.now();
+        const hasCommitted = await running.commit();
+        if (hasCommitted) meter.committed(commitMs);
+        if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) this.#failingSinceMs = null;
+        const now = this.#clock.monotonicMs();
+        nextCommitMs = now + commitIntervalMs;
+        if (now < nextPurgeMs) continue;
+        processedRecords.delete();
+        nextPurgeMs = now + repartitionPurgeIntervalMs;
+      } catch (error) {
+        if (this.#givenUp.signal.aborted || (signal.aborted && running.isWhole)) break;
+        if (!this.#mayTryAgain(error)) throw error;
+        await this.#beginAgain(error);
+        hasMore = false;
       }
-      // If the membership was lost, other instances may have the tasks, so nothing is committed.
-      if (this.#failure === null && !tasks.isLost) await this.#commitLast();
-    } catch (error) {
-      this.#fail(error);
-    } finally {
-      await this.#end();
     }
+    // If the membership was lost, other instances may have the tasks, so nothing is committed.
+    if (this.#failure === null && !tasks.isLost && !this.#givenUp.signal.aborted) await this.#commitLast();
+  }
+
+  /** Fetches records, and processes them for a short while. `hasMore`, and the result: whether more are ready. */
+  async #processTurn(hasMore: boolean): Promise<boolean> {
+    const { signal } = this.#stop;
+    const { consumer, group, inputs, lostInput, running } = this.#parts;
+    const meter = this.#meter;
+    const waitMs = hasMore ? 0 : running.isWaiting || inputs.isPreparing ? waitingPollMs : pollMs;
+    const polledMs = meter.now();
+    const fetched = await consumer.poll(waitMs, { signal }).catch(async (error: unknown) => {
+      await lostInput.skip(error, signal);
+      return [];
+    });
+    meter.polled(polledMs, fetched.length);
+    inputs.deliver(fetched);
+    const processMs = meter.now();
+    const before = running.processedCount;
+    const isReady = running.process();
+    meter.processed(processMs, running.processedCount - before);
+    if (meter.now() - processMs < slowTurnMs) return isReady || (running.isHeld && running.oneEnded(waitingPollMs));
+    // A heartbeat needs several rounds of the event loop, and each further turn would delay one of them.
+    if (group.lease.isValid) await pause(1, signal);
+    else await settledOrAborted(group.lease.renewed(), AbortSignal.timeout(heartbeatWaitMsMax));
+    return isReady;
+  }
+
+  /** Reads the global tables anew. The tasks use their stores, so they are committed, and opened again afterwards. */
+  async #refillGlobalTables(): Promise<void> {
+    const { globalTables, running, standbys, tasks } = this.#parts;
+    this.#setState("rebalancing");
+    if (!tasks.isLost) await running.commit();
+    await tasks.beginAgain();
+    await standbys.closeCopies();
+    await globalTables.fill(this.#stop.signal);
+  }
+
+  #sourceTopics(): string[] {
+    return this.#parts.parts.list.flatMap(({ sources }) => [...sources.keys()]);
   }
 
   /**
@@ -295,8 +352,16 @@ export class StreamThread implements ApplicationThread {
     const { group, tasks } = this.#parts;
     if (tasks.hasNewAssignment) this.#setState("rebalancing");
     const isComplete = await tasks.update();
-    const { active, standby } = group.tasks;
-    if (isComplete && !tasks.hasNewAssignment && active.length + standby.length > 0) this.#setState("running");
+    if (!isComplete || tasks.hasNewAssignment || this.#state === "running") return;
+    if (!this.isIdle) return this.#setState("running");
+    if (this.#clock.monotonicMs() < this.#nextSettledMs) return;
+    this.#nextSettledMs = Number.POSITIVE_INFINITY;
+    // If the coordinator does not answer, the thread is not ready, and asks again.
+    const asked = group.isSettled().catch(() => false);
+    void asked.then((isSettled) => {
+      this.#nextSettledMs = this.#clock.monotonicMs() + settledEveryMs;
+      if (isSettled && this.isIdle) this.#setState("running");
+    });
   }
 
   #mayTryAgain(error: unknown): boolean {
@@ -325,9 +390,16 @@ export class StreamThread implements ApplicationThread {
       else if (name === "incorrectly-partitioned-topics") void this.#refusePartitions(detail);
       else {
         this.#logger.warn({ status: name, detail }, "the streams group has no tasks to give yet");
-        if (name === "missing-source-topics") this.#parts.tasks.onMissingTopic();
+        if (name === "missing-source-topics") this.#onMissingSources(detail);
       }
     }
+  }
+
+  #onMissingSources(detail: string): void {
+    if (this.isIdle) this.#setState("rebalancing");
+    this.#parts.tasks.onMissingTopic();
+    const error = this.#parts.missingTopics.onMissingSources(this.#sourceTopics(), detail);
+    if (error !== null) this.#fail(error);
   }
 
   /** Ends the application because joined topics have different numbers of partitions: records with equal keys would not meet in the joins. */
@@ -338,6 +410,7 @@ export class StreamThread implements ApplicationThread {
 
   #fail(error: unknown): void {
     if (this.#failure !== null) return;
+    if (this.#parts.missingTopics.isStuck) this.#parts.commits.abandon();
     this.#failure = error;
     this.#logger.error({ error: String(error), thread: this.name }, "a thread of the streams application has stopped");
     this.#setState("error");
@@ -347,17 +420,20 @@ export class StreamThread implements ApplicationThread {
 
   async #end(): Promise<void> {
     const { closing, commits, group, tasks } = this.#parts;
-    if (this.#failure !== null) await commits.rollBack().catch(() => {});
-    if (await this.#endsApplication) await group.shutdownApplication().catch((error) => this.#warn(error));
-    await tasks.close().catch((error) => this.#fail(error));
+    const inTime = (work: Promise<void>) => settledOrAborted(work, this.#givenUp.signal);
+    if (this.#failure !== null) await inTime(commits.rollBack()).catch(() => {});
+    if (await this.#endsApplication) await inTime(group.shutdownApplication()).catch((error) => this.#warn(error));
+    // Without time, the clients are closed at once, which also ends what the tasks still wait for.
+    const closed = tasks.close().catch((error) => this.#fail(error));
+    await inTime(closed);
     // The tasks are committed and closed by now. Closing the other parts also ends this thread's membership in the group, so that other members get the tasks.
+    const closings = [closed];
     for (const part of closing) {
-      try {
-        await part.close();
-      } catch (error) {
-        this.#fail(error);
-      }
+      closings.push((async () => part.close())().catch((error) => this.#fail(error)));
+      await inTime(closings.at(-1)!);
     }
+    await Promise.all(closings);
+    this.#parts.directory.close();
   }
 
   #setState(state: StreamsState): void {
@@ -365,6 +441,7 @@ export class StreamThread implements ApplicationThread {
     // An assignment may still be under way while the application is being closed. It must no longer change the application's state to "rebalancing" or
     // "running".
     if (this.#stop.signal.aborted && (state === "rebalancing" || state === "running")) return;
+    if (state === "running") this.#parts.missingTopics.onSourcesFound();
     this.#state = state;
     this.#listener.onChange();
   }

@@ -50,6 +50,11 @@ export class ThreadList {
     await Promise.all([...this.#threads, ...this.#leaving].map((thread) => thread.close()));
   }
 
+  /** Makes the threads that are being closed end without their last commit. */
+  giveUp(): void {
+    for (const thread of [...this.#threads, ...this.#leaving]) thread.giveUp();
+  }
+
   droppedRecords(): DroppedRecords[] {
     return totalsOf([this.#dropped, ...[...this.#threads, ...this.#leaving].map((thread) => thread.droppedRecords())]);
   }

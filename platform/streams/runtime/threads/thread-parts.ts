@@ -1,20 +1,20 @@
 // Creates the objects that a stream thread consists of, such as its consumer, its tasks and its membership in the group, and connects them.
 import { randomUUID } from "node:crypto";
-import { Admin, ClassicStreamsMember, Consumer, StreamsMember } from "@blumfeld/client";
+import { Admin, Consumer } from "@blumfeld/client";
+import type { Logger } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, temporaryDirectory } from "@blumfeld/host/process";
-import { TopologyError } from "../../errors.ts";
 import { cacheBytesDefault } from "../../options.ts";
 import { RecordCache } from "../../stores/record-cache.ts";
 import { type SentRecord, UnwrittenRecords } from "../../task/unwritten-records.ts";
-import type { TopologyDefinition } from "../../topology/definition.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { consumerSettings } from "../client-settings.ts";
 import { AtLeastOnce, type Commits, ExactlyOnce } from "../commits.ts";
 import { GlobalTables } from "../global-tables.ts";
 import { groupTopology, type TaskPart } from "../group-topology.ts";
 import { InputOffsets } from "../input-offsets.ts";
+import { LostInput } from "../lost-input.ts";
+import { MissingTopics } from "../missing-topics.ts";
 import { clientOptionsOf, type KafkaStreamsOptions, type ResolvedOptions, resolveOptions } from "../options.ts";
 import { ProcessedRecords } from "../processed-records.ts";
 import { RecordPreparation } from "../record-preparation.ts";
@@ -25,17 +25,20 @@ import type { TellStoreEvent } from "../store-listeners.ts";
 import type { TaskGroup } from "../task-group.ts";
 import { TaskInputs } from "../task-inputs.ts";
 import { TaskManager } from "../task-manager.ts";
-import { patternSources, TaskParts } from "../task-parts.ts";
+import { TaskParts } from "../task-parts.ts";
 import { TaskSet } from "../task-set.ts";
 import { TaskStates } from "../task-states.ts";
 import { TombstoneRetention } from "../tombstone-retention.ts";
 import type { TaskClaims } from "./task-claims.ts";
+import { threadGroup } from "./thread-group.ts";
 
 /**
  * How many bytes of a partition a consumer fetches at once, unless the program sets `partitionBytesMax`. This is a quarter of a plain consumer's default:
  * fetched bytes that wait long for their task are freed only by a full garbage collection, and would take much of a small application's memory.
  */
 const partitionBytesMax = 256 * 1024;
+/** The producer waits for a missing topic for `taskTimeoutMs`, within these bounds. */
+const blockMsRange = [2000, 60_000] as const;
 
 /** How a thread differs from the other threads of the application. */
 export interface ThreadPlace {
@@ -48,12 +51,20 @@ export interface ThreadPlace {
   /** Whether this is a worker thread, which shares the folder for the state with other threads. */
   readonly isWorker: boolean;
   readonly claims: TaskClaims;
+  readonly logger: Logger;
   /** Reports an event to the program's listeners, such as a `StateRestoreListener`. */
   readonly tell: TellStoreEvent;
 }
 
 export interface ThreadParts {
   readonly options: ResolvedOptions;
+  readonly streams: KafkaStreamsOptions;
+  readonly admin: Admin;
+  readonly lostInput: LostInput;
+  readonly missingTopics: MissingTopics;
+  readonly retention: TombstoneRetention;
+  /** The topics that the program writes and that the brokers do not create, as far as they are known in advance. */
+  readonly outputTopics: readonly string[];
   readonly group: TaskGroup;
   /** Reads the inputs of all tasks. */
   readonly consumer: Consumer;
@@ -75,7 +86,8 @@ export interface ThreadParts {
 
 export function threadParts(topology: Topology, streams: KafkaStreamsOptions, place: ThreadPlace): ThreadParts {
   const options = resolveOptions(streams, temporaryDirectory());
-  const { applicationId, cacheBytesMax = cacheBytesDefault, logger = silentLogger, ports } = streams;
+  const { applicationId, cacheBytesMax = cacheBytesDefault, ports } = streams;
+  const { logger } = place;
   const { bufferedRecordsMax, commitIntervalMs, isExactlyOnce, stateCleanupDelayMs, stateDirectory } = options;
   const clock = ports?.clock ?? systemClock;
   const client = clientOptionsOf(streams);
@@ -91,46 +103,46 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     onChange: (changed) => group.updateTopology?.(topologyOf(changed)),
   });
   const topologyOf = (list: readonly TaskPart[]) => groupTopology(list, streams.replicationFactor);
-  const membership = {
-    ...client,
-    endpoint: streams.applicationServer,
-    groupId: applicationId,
-    processId: place.processId,
+  const group = threadGroup({
+    definition,
+    streams,
     topology: topologyOf(parts.list),
-  };
-  const copiedOffsets = () => new Map(standbys.tasks.map((task) => [task.name, task.changelogOffsetSum]));
-  const isClassic = groupProtocolOf(streams.groupProtocol, definition) === "classic";
-  if (!isClassic && streams.standbyReplicas !== undefined)
-    logger.warn(
-      { standbyReplicas: streams.standbyReplicas },
-      `standbyReplicas has no effect with the group protocol "streams": set streams.num.standby.replicas of the group ${applicationId} instead`,
-    );
-  const group: TaskGroup = isClassic
-    ? new ClassicStreamsMember({ ...membership, standbyReplicas: streams.standbyReplicas, copiedOffsets })
-    : new StreamsMember(membership);
-  const isolationLevel = isExactlyOnce ? "read_committed" : "read_uncommitted";
+    name: place.name,
+    processId: place.processId,
+    copiedOffsets: () => standbys.offsetSums(),
+    clock,
+    logger,
+  });
   const newConsumer = (kind: Parameters<typeof consumerSettings>[1]) => {
-    const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(clients, kind) };
+    const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(streams, kind) };
     // The consumer keeps only one fetch response per partition in advance, and not two, because bytes that wait long are freed late.
     own.partitionBufferBytes ??= own.partitionBytesMax;
-    return new Consumer({ ...client, ...own, isolationLevel, autoOffsetReset: "earliest" });
+    // `LostInput` moves the consumer of the inputs, so that no record is skipped unnoticed.
+    return new Consumer({ ...client, ...own, autoOffsetReset: kind === "mainConsumer" ? "none" : "earliest" });
   };
   const consumer = newConsumer("mainConsumer");
   const [reader, standbyReader] = [newConsumer("restoreConsumer"), newConsumer("restoreConsumer")];
-  const ends = new Consumer({ ...client, ...consumerSettings(clients, "restoreConsumer") });
+  const ends = new Consumer({ ...client, ...consumerSettings(streams, "restoreConsumer"), isolationLevel: undefined });
   const unwritten = new UnwrittenRecords(streams);
   const onNoPartition = (record: SentRecord) => unwritten.onNoPartition(record);
-  const producing = { ...client, ...clients?.producer };
+  const { taskTimeoutMs } = options;
+  const missingTopics = new MissingTopics({ admin, clock, logger, taskTimeoutMs });
+  const blockMsMax = Math.min(Math.max(taskTimeoutMs, blockMsRange[0]), blockMsRange[1]);
+  const producing = { client: { blockMsMax, ...client, ...clients?.producer }, group, missingTopics, onNoPartition };
   const commits = isExactlyOnce
-    ? new ExactlyOnce(producing, group, `${applicationId}-${randomUUID()}-1`, commitIntervalMs, onNoPartition)
-    : new AtLeastOnce(producing, group, onNoPartition, (record, error) => unwritten.onRefused(record, error));
+    ? new ExactlyOnce(producing, `${applicationId}-${randomUUID()}-1`, commitIntervalMs)
+    : new AtLeastOnce(producing, (record, error) => unwritten.onRefused(record, error));
   const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const processedRecords = new ProcessedRecords(admin, new Set(repartitionTopics), logger);
   const { claims, isWorker, tell } = place;
   const directory = new StateDirectory(stateDirectory, applicationId, new FileDisk(), isWorker ? place.name : null);
-  const globalTables = new GlobalTables(definition, streams, newConsumer("globalConsumer"), directory, clock, tell);
+  const ofGlobal = streams.handlesGlobalErrors === false ? { ...streams, processingErrorHandler: undefined } : streams;
+  const globalTables = new GlobalTables(definition, ofGlobal, newConsumer("globalConsumer"), directory, clock, tell);
   const inputs = new TaskInputs(consumer, clock, bufferedRecordsMax, new RecordPreparation(definition, streams));
-  const running = new TaskSet(clock, inputs, commits, processedRecords);
+  const running = new TaskSet(clock, inputs, commits, processedRecords, group.lease);
+  const { autoOffsetReset } = options;
+  const lostInput = new LostInput({ consumer, ends, group, running, autoOffsetReset, logger });
+  const retention = new TombstoneRetention(admin);
   const cache = cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax);
   const states = new TaskStates({
     newTask: (id, isRebuilt) =>
@@ -148,7 +160,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
         onClosed: () => claims.release(taskName(id)),
       }),
     directory,
-    retention: new TombstoneRetention(admin),
+    retention,
     clock,
     claims,
   });
@@ -156,7 +168,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const tasks = new TaskManager({
     group,
     parts,
-    inputOffsets: new InputOffsets({ group, consumer, clock, autoOffsetReset: options.autoOffsetReset }),
+    inputOffsets: new InputOffsets({ group, consumer, clock, autoOffsetReset }),
     consumer,
     running,
     standbys,
@@ -170,9 +182,15 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     stateCleanupDelayMs,
     metadataAgeMsMax: streams.metadataAgeMsMax ?? 300_000,
   });
-  const closing = [group, commits, processedRecords, globalTables, consumer, reader, ends, admin, directory];
+  const closing = [group, commits, processedRecords, globalTables, consumer, reader, ends, admin];
   return {
     options,
+    streams,
+    admin,
+    lostInput,
+    missingTopics,
+    retention,
+    outputTopics: outputTopics(definition, streams),
     group,
     consumer,
     restoreConsumer: reader,
@@ -190,18 +208,9 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   };
 }
 
-/**
- * Returns the protocol of the application's group. The brokers cannot yet assign tasks for topics that match a pattern. So an application that reads topics by
- * a pattern uses the classic protocol. Throws a TopologyError if such an application has asked for the protocol `streams`.
- */
-function groupProtocolOf(
-  chosen: KafkaStreamsOptions["groupProtocol"],
-  topology: TopologyDefinition,
-): "streams" | "classic" {
-  const [source] = patternSources(topology);
-  if (source === undefined) return chosen ?? "streams";
-  if (chosen !== "streams") return "classic";
-  throw new TopologyError(
-    `${source.name} reads topics by the pattern ${source.topics}, which the group protocol "streams" does not support: leave out groupProtocol, or set it to "classic"`,
+function outputTopics({ nodes, repartitionTopics }: Topology["definition"], streams: KafkaStreamsOptions): string[] {
+  const sinks = [...nodes.values()].flatMap((node) => (node.kind === "sink" ? [node.topic] : []));
+  return [...sinks, streams.deadLetterTopic, streams.droppedRecordsTopic].filter(
+    (topic): topic is string => typeof topic === "string" && !repartitionTopics.has(topic),
   );
 }

@@ -44,7 +44,7 @@ export async function runWorker(topology: Topology, own: Partial<KafkaStreamsOpt
   const thread = new StreamThread(
     topology,
     options,
-    { name, processId, isWorker: true, claims, tell },
+    { name, processId, isWorker: true, claims, tell, logger: options.logger },
     {
       onChange: report,
       onEndpoints: (endpoints) => send({ type: "endpoints", endpoints }),
@@ -74,6 +74,7 @@ export async function runWorker(topology: Topology, own: Partial<KafkaStreamsOpt
   parent.onMessage((given) => {
     const message = given as ToWorker;
     if (message.type === "close") void end();
+    else if (message.type === "giveUp") thread.giveUp();
     else if (message.type === "pause") thread.setPaused(message.isPaused);
     else if (message.type === "taken") taken.get(message.task)?.();
     else if (message.type === "wanted") thread.giveUpCopy(message.task);

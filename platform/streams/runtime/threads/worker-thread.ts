@@ -10,12 +10,13 @@ import type { KafkaStreamsOptions } from "../options.ts";
 import { fromPackedJson, toPackedJson } from "../packed-json.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 import type { StoreListeners } from "../store-listeners.ts";
-import type {
-  ApplicationThread,
-  StorePosition,
-  StreamsState,
-  ThreadListener,
-  ThreadMetadata,
+import {
+  type ApplicationThread,
+  giveUpMsMax,
+  type StorePosition,
+  type StreamsState,
+  type ThreadListener,
+  type ThreadMetadata,
 } from "./application-thread.ts";
 import { type FromWorker, receivedError, type ThreadReport, type ToWorker, type WorkerData } from "./messages.ts";
 import type { AllClaims } from "./task-claims.ts";
@@ -144,6 +145,13 @@ export class WorkerThread implements ApplicationThread {
       this.#send({ type: "close" });
       await this.#ended;
     }
+  }
+
+  giveUp(): void {
+    this.#send({ type: "giveUp" });
+    // A function of the program may keep the worker from reading the message.
+    const timer = setTimeout(() => void this.#worker?.end(), giveUpMsMax);
+    void this.#ended.then(() => clearTimeout(timer));
   }
 
   /** Resolves with the worker's answer, or with null if the worker has ended. */
