@@ -136,3 +136,32 @@ test("every setting of Kafka Streams is converted, refused, or named as one with
     expect([name, outcome]).toEqual([name, true]);
   }
 });
+
+test("the settings of consumers and producers need no prefix, and one with a prefix goes first", () => {
+  const { ignored, options } = streamsOptionsFromProperties(`
+isolation.level=read_committed
+global.consumer.isolation.level=read_uncommitted
+session.timeout.ms=10000
+main.consumer.session.timeout.ms=20000
+consumer.group.instance.id=first
+client.rack=east
+max.poll.records=7
+max.request.size=5000000
+linger.ms=1
+producer.linger.ms=2
+`);
+  expect(options).toEqual({
+    isolationLevel: "read_committed",
+    sessionTimeoutMs: 20_000,
+    groupInstanceId: "first",
+    rack: "east",
+    clients: {
+      consumer: { pollRecordsMax: 7 },
+      globalConsumer: { isolationLevel: "read_uncommitted" },
+      producer: { requestBytesMax: 5_000_000, lingerMs: 2 },
+    },
+  });
+  expect(ignored).toEqual(["session.timeout.ms", "linger.ms"]);
+  const exactlyOnce = "processing.guarantee=exactly_once_v2\nconsumer.isolation.level=read_uncommitted";
+  expect(streamsOptionsFromProperties(exactlyOnce).ignored).toEqual(["consumer.isolation.level"]);
+});

@@ -17,8 +17,8 @@ import {
   uuid,
 } from "@blumfeld/client";
 import { resolvePlaceholders } from "@blumfeld/host/security";
-import { hasPrefix, prefixedSettings } from "./client-properties.ts";
-import { TopologyError } from "./errors.ts";
+import { hasPrefix, isOfClient, prefixedSettings } from "./client-properties.ts";
+import { checkRule, ruleOf } from "./other-settings.ts";
 import type { KafkaStreamsOptions } from "./runtime/options.ts";
 
 type Convert = (text: string, name: string) => unknown;
@@ -27,29 +27,42 @@ const wholeNumber: Convert = (text, name) => {
   if (/^\s*-?\d+\s*$/.test(text)) return Number(text);
   throw new TypeError(`${name}=${text} must be a whole number`);
 };
+/** Java programs write the largest long for "never". A timer of Node.js waits for 24 days at most. */
+const timerMs: Convert = (text, name) => Math.min(wholeNumber(text, name) as number, 2 ** 31 - 1);
+const trueOrFalse: Convert = (text, name) => {
+  if (/^\s*(true|false)\s*$/i.test(text)) return /true/i.test(text);
+  throw new TypeError(`${name}=${text} must be true or false`);
+};
 const plain: Convert = (text) => text.trim();
 const lowerCase: Convert = (text) => text.trim().toLowerCase();
 
 const mapping: Readonly<Record<string, readonly [option: keyof KafkaStreamsOptions, convert: Convert]>> = {
+  "acceptable.recovery.lag": ["acceptableRecoveryLag", wholeNumber],
   "application.id": ["applicationId", plain],
   "application.server": ["applicationServer", addressOf],
   "buffered.records.per.partition": ["bufferedRecordsMax", wholeNumber],
   "cache.max.bytes.buffering": ["cacheBytesMax", wholeNumber],
+  "client.rack": ["rack", (text) => text.trim() || undefined],
   "commit.interval.ms": ["commitIntervalMs", wholeNumber],
+  "consumer.isolation.level": ["isolationLevel", lowerCase],
   "default.deserialization.exception.handler": ["deserializationErrorHandler", handlerOf],
   "default.dsl.store": ["defaultStoreType", storeTypeOf],
   "default.key.serde": ["defaultKeySerde", serdeOf],
   "default.production.exception.handler": ["productionErrorHandler", handlerOf],
   "default.value.serde": ["defaultValueSerde", serdeOf],
   "deserialization.exception.handler": ["deserializationErrorHandler", handlerOf],
-  "dsl.store.format": ["defaultStoreFormat", lowerCase],
+  "dsl.store.format": ["defaultStoreFormat", (text) => text.trim().toLowerCase().replace("default", "timestamped")],
   "dsl.store.suppliers.class": ["defaultStoreType", storeTypeOf],
   "errors.dead.letter.queue.topic.name": ["deadLetterTopic", plain],
   "group.protocol": ["groupProtocol", lowerCase],
+  "isolation.level": ["isolationLevel", lowerCase],
   "max.task.idle.ms": ["maxTaskIdleMs", wholeNumber],
+  "max.warmup.replicas": ["warmupReplicasMax", wholeNumber],
   "num.standby.replicas": ["standbyReplicas", wholeNumber],
   "num.stream.threads": ["streamThreads", wholeNumber],
+  "probing.rebalance.interval.ms": ["probingRebalanceIntervalMs", timerMs],
   "processing.exception.handler": ["processingErrorHandler", handlerOf],
+  "processing.exception.handler.global.enabled": ["handlesGlobalErrors", trueOrFalse],
   "processing.guarantee": ["processingGuarantee", plain],
   "production.exception.handler": ["productionErrorHandler", handlerOf],
   "repartition.purge.interval.ms": ["repartitionPurgeIntervalMs", wholeNumber],
@@ -62,44 +75,36 @@ const mapping: Readonly<Record<string, readonly [option: keyof KafkaStreamsOptio
 
 /** For some settings: other settings that take precedence if they are given too, as in Kafka Streams. */
 const replacedBy: Readonly<Record<string, readonly string[]>> = {
-  "auto.offset.reset": ["consumer.auto.offset.reset", "main.consumer.auto.offset.reset"],
   "cache.max.bytes.buffering": ["statestore.cache.max.bytes"],
-  "consumer.auto.offset.reset": ["main.consumer.auto.offset.reset"],
   "default.deserialization.exception.handler": ["deserialization.exception.handler"],
   "default.dsl.store": ["dsl.store.suppliers.class"],
   "default.production.exception.handler": ["production.exception.handler"],
+  "isolation.level": ["consumer.isolation.level"],
 };
 
-/**
- * Settings that would change results or names, but are no options of `KafkaStreams`. They are refused with a text that says what to do instead, unless they
- * have Java's default value.
- */
-const elsewhere: Readonly<Record<string, readonly [harmless: RegExp, instead: string]>> = {
-  "default.timestamp.extractor": [/\.FailOnInvalidTimestamp$/, "give the sources a timestampExtractor"],
-  "default.client.supplier": [/\.DefaultKafkaClientSupplier$/, "remove it: the application makes its own clients"],
-  "ensure.explicit.internal.resource.naming": [/^false$/i, "use new StreamsBuilder({ ensureExplicitNames: true })"],
-  "processor.wrapper.class": [/\.NoOpProcessorWrapper$/, "write it as the option processorWrapper"],
-  "task.assignor.class": [/\.HighAvailabilityTaskAssignor$/, "remove it: the group divides the tasks"],
-  "topology.optimization": [/^none$/i, 'use new StreamsBuilder({ topologyOptimization: "all" })'],
-  "upgrade.from": [
-    /^(3\.[4-9]|4\.\d+)$/,
-    "remove it, and upgrade the application's instances in Java to Kafka Streams 3.4 or later first",
-  ],
-  "windowstore.changelog.additional.retention.ms": [
-    /^86400000$/,
-    'set the retention of the store\'s topic, as logging: { "retention.ms": "…" }',
-  ],
+/** Settings of the consumer of the inputs that are options of the application here, with or without its prefixes. */
+const ofMainConsumer: typeof mapping = {
+  "auto.offset.reset": ["autoOffsetReset", resetOf],
+  "group.instance.id": ["groupInstanceId", (text) => text.trim() || undefined],
+  "heartbeat.interval.ms": ["heartbeatIntervalMs", wholeNumber],
+  "max.poll.interval.ms": ["rebalanceTimeoutMs", wholeNumber],
+  "session.timeout.ms": ["sessionTimeoutMs", wholeNumber],
 };
+const mainPrefixes = ["", "consumer.", "main.consumer."];
 
-/** Settings that have no effect here: they tune RocksDB, Java's metrics and log, or how instances in Java divide the tasks. */
-const withoutEffect: ReadonlySet<string> = new Set([
-  ...["acceptable.recovery.lag", "max.warmup.replicas", "probing.rebalance.interval.ms", "rocksdb.config.setter"],
-  ...["rack.aware.assignment.non_overlap_cost", "rack.aware.assignment.strategy", "rack.aware.assignment.tags"],
-  ...["rack.aware.assignment.traffic_cost", "built.in.metrics.version", "log.summary.interval.ms", "poll.ms"],
-  ...["metric.reporters", "metrics.num.samples", "metrics.recording.level", "metrics.sample.window.ms", "retries"],
-  ...["default.list.key.serde.inner", "default.list.key.serde.type", "default.list.value.serde.inner"],
-  ...["default.list.value.serde.type", "window.size.ms", "windowed.inner.class.serde"],
-]);
+const mappedOf = (name: string) => mapping[name] ?? ofMainConsumer[name.replace(/^(main\.)?consumer\./, "")];
+
+/** Whether other settings decide instead of this one, as in Kafka Streams. */
+function isOverridden(name: string, texts: ReadonlyMap<string, string>): boolean {
+  const has = (other: string, value: string) => texts.get(other)?.trim().toLowerCase() === value;
+  const bare = name.replace(/^(\w+\.)?consumer\./, "");
+  if (bare === "isolation.level" && has("processing.guarantee", "exactly_once_v2")) return true;
+  // Brokers have no static members in streams groups. That changes only how soon tasks move.
+  if (bare === "group.instance.id" && has("group.protocol", "streams")) return true;
+  const stronger = mainPrefixes.slice(mainPrefixes.indexOf(name.slice(0, -bare.length)) + 1);
+  const others = bare in ofMainConsumer ? stronger.map((prefix) => `${prefix}${bare}`) : replacedBy[name];
+  return others?.some((other) => texts.has(other)) === true;
+}
 
 /**
  * Converts the properties of a Java application: the text of a file, or names and values. Settings of the clients, such as those for TLS and SASL, are
@@ -112,30 +117,29 @@ export function streamsOptionsFromProperties(source: PropertiesSource): FromProp
   const others = new Map<string, string>();
   const prefixed = new Map<string, string>();
   const texts = propertyTexts(source);
-  const isOwn = (name: string) => name in mapping || name in elsewhere || hasPrefix(name);
+  const isKnown = (name: string) =>
+    name in mapping || ruleOf("", name)?.kind === "refused" || hasPrefix(name) || isOfClient(name);
+  // The placeholders in the settings of all clients are resolved by the client, which knows its secrets.
+  const isOwn = (name: string) => !settingsFor("admin", { [name]: "" }).settings.has(name) && isKnown(name);
   const own = new Map([...texts].filter(([name]) => isOwn(name)));
   const { pairs, problems } = resolvePlaceholders(own, { declarations: texts, isSecret: () => false });
   if (problems.length > 0) throw new TypeError(problems.map(({ message }) => message).join("; "));
   for (const [name, given] of texts) {
     const text = pairs.get(name) ?? given;
-    const mapped = mapping[name];
-    const refused = elsewhere[name];
-    if (replacedBy[name]?.some((other) => texts.has(other))) ignored.push(name);
+    const mapped = mappedOf(name);
+    const rule = hasPrefix(name) ? null : ruleOf("", name);
+    if (isOverridden(name, texts)) ignored.push(name);
     else if (mapped !== undefined) options[mapped[0]] = mapped[1](text, name);
-    else if (refused !== undefined) {
-      const [harmless, instead] = refused;
-      if (!harmless.test(text.trim()))
-        throw new TopologyError(`${name}=${text} is not a setting of KafkaStreams here: ${instead}`);
-    } else if (/^((main\.)?consumer\.)?auto\.offset\.reset$/.test(name)) options.autoOffsetReset = resetOf(text);
+    else if (rule?.kind === "withoutEffect") ignored.push(name);
+    else if (rule !== null) checkRule(rule, name, text);
     else if (hasPrefix(name)) prefixed.set(name, text);
-    else if (withoutEffect.has(name)) ignored.push(name);
     else others.set(name, text);
   }
   const { settings } = settingsFor("admin", others);
   const client = adminOptionsFromProperties(settings);
-  ignored.push(...[...others.keys()].filter((name) => !settings.has(name)), ...client.ignored);
-  const { ignored: unused, ...forClients } = prefixedSettings(prefixed, others);
-  ignored.push(...unused);
+  const unshared = new Map([...others].filter(([name]) => !settings.has(name)));
+  const { ignored: unused, ...forClients } = prefixedSettings(prefixed, unshared, settings);
+  ignored.push(...client.ignored, ...unused);
   Object.assign(options, forClients);
   return { options: { ...client.options, ...options } as unknown as KafkaStreamsOptions, ignored };
 }

@@ -42,7 +42,7 @@ type Table = Readonly<Record<string, Definition & { readonly text: string }>>;
 const notAboutData = /jmx|metric|^dos\.filter\.|^access\.control\.skip\.options$|^kafkastore\.topic\.skip\.validation$/;
 const withoutEffect = /^Accepted and (without effect|ignored)\b[:.]? ?/;
 
-const lists = new Map([...optionLists()].filter(([name]) => !name.startsWith("sql:")));
+const lists = new Map([...optionLists()].filter(([name]) => !/^(sql|streams):/.test(name)));
 
 const tables = new Map<string, Table>([
   ["every-source", sourceConnectorSettings],
