@@ -14,7 +14,7 @@ const commands: Readonly<Record<string, string>> = {
   schedules: "random schedules of groups, share groups and transactions",
   sim: "simulated quorums, clusters and Connect workers",
   soak: "the client's heap stays flat under a steady load",
-  "streams-kills": "a Streams application counts exactly once while it is killed",
+  "streams-kills": "a Streams application loses no record while it and its broker are killed and paused",
   types: "every column type through every source, converter and sink",
 };
 

@@ -88,7 +88,7 @@ export const longRuns: readonly LongRun[] = [
     name: "streams-kills",
     folders: ["platform/streams", "platform/state", "platform/flow"],
     full: check("streams-kills"),
-    slice: check("streams-kills --orders 30000 --kills 3 --minutes 5"),
+    slice: check("streams-kills --orders 12000 --instances 2 --partitions 4 --kills 4 --kill-every 0.3 --minutes 5"),
     seconds: 60,
   },
   {

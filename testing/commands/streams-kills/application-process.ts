@@ -1,17 +1,12 @@
-// An instance of the streams application that the test kills. If an error stops the application, the process prints the error and ends, and the test starts the
-// process again.
+// An instance of the streams application that the check kills and pauses. If an error stops the application, the process
+// prints the error and ends, and the check starts it again.
 import { KafkaStreams } from "@blumfeld/streams";
-import { type ApplicationPlan, applicationId, regionsTopology } from "./plan.ts";
+import { type ApplicationPlan, applicationId, heartbeatIntervalMs, regionsTopology, sessionTimeoutMs } from "./plan.ts";
 
 const plan = JSON.parse(process.argv[2]!) as ApplicationPlan;
-const app = new KafkaStreams(regionsTopology(), {
+await new KafkaStreams(regionsTopology(), {
   ...plan,
+  ...(plan.groupProtocol === "classic" ? { heartbeatIntervalMs, sessionTimeoutMs } : {}),
   applicationId,
-  processingGuarantee: "exactly_once_v2",
-  // Without a cache, the application sends a new result for every order that it counts. So the test can check that each order was counted once.
-  cacheBytesMax: 0,
-});
-app.onStateChange((state) => {
-  if (state === "error") process.stdout.write(`${String(app.failure)}\n`, () => process.exit(1));
-});
-await app.start();
+  clients: { producer: { transactionTimeoutMs: plan.processingGuarantee === "exactly_once_v2" ? 5000 : undefined } },
+}).start();

@@ -1,20 +1,41 @@
-// Fills the topics, kills instances of the application while they work, and checks that each order was counted once. The seed decides about orders and kills,
-// but not what the instances do at that moment.
+// Writes orders while instances of the application and the broker are killed and paused, and checks that no order is
+// lost and, with exactly once, that none is counted twice. The seed decides about orders and faults, but not what the
+// processes do at that moment.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
-import { startBroker } from "blumfeld";
+import type { ProcessingGuarantee } from "@blumfeld/streams";
+import { freePort } from "../compat/runner/process.ts";
 import { Bundles, Restarting } from "../exactly-once/processes.ts";
-import { type ApplicationPlan, customersTopic, ordersTopic, totalsTopic } from "./plan.ts";
+import { Orders } from "./orders.ts";
+import {
+  type ApplicationPlan,
+  type BrokerPlan,
+  customersTopic,
+  lastOrdersTopic,
+  ordersTopic,
+  sessionTimeoutMs,
+  totalsTopic,
+} from "./plan.ts";
+
+export const allFaults = ["kill", "pause", "kill-broker", "pause-broker"] as const;
+export type Fault = (typeof allFaults)[number];
 
 export interface KillsOptions {
   readonly orders: number;
   readonly instances: number;
   readonly partitions: number;
+  /** Default: "exactly_once_v2". */
+  readonly guarantee?: ProcessingGuarantee;
+  /** Default: "streams". */
+  readonly protocol?: ApplicationPlan["groupProtocol"];
+  /** The faults to choose from. Each is used once before any is used again. Default: instances are killed. */
+  readonly faults?: readonly Fault[];
+  /** The time after a fault in which there is no other one. */
   readonly killEveryMs: number;
-  /** After this many kills, no instance is killed any more, and the application counts the remaining orders. */
+  /** The number of faults. An equal share of the orders is written before each. */
   readonly killsMax: number;
   readonly minutesMax: number;
   readonly seed: number;
@@ -22,124 +43,119 @@ export interface KillsOptions {
 }
 
 export interface KillsOutcome {
+  /** The number of faults. */
   readonly kills: number;
+  /** The sum of the counts. With at least once it may be above the number of orders. */
   readonly counted: number;
-  /** What is wrong with the results. Empty if each order was counted exactly once. */
+  /** What is wrong with the results. Empty if the guarantee has held. */
   readonly findings: readonly string[];
-  /** What the instances printed before they ended by themselves, without having been killed. */
+  /** What the processes have printed, such as the error with which one has ended by itself. */
   readonly complaints: readonly string[];
 }
 
-const customerCount = 5000;
-const regionCount = 40;
-const chunk = 10_000;
-const program = "streams-kills/application-process";
-const regionOf = (customer: number): string => `region-${customer % regionCount}`;
+const programs = ["streams-kills/application-process", "streams-kills/broker-process"] as const;
+
+interface Processes {
+  readonly bootstrapServers: string;
+  readonly broker: Restarting;
+  readonly instances: readonly Restarting[];
+  /** Kills all instances, and starts them with empty folders. */
+  readonly loseFiles: () => void;
+}
 
 export async function runKills(options: KillsOptions): Promise<KillsOutcome> {
+  const { guarantee = "exactly_once_v2", protocol = "streams" } = options;
   const directory = mkdtempSync(join(tmpdir(), "blumfeld-streams-kills-"));
-  const broker = await startBroker({
-    storage: "memory",
-    port: 0,
-    properties: {
-      "group.streams.min.session.timeout.ms": 1000,
-      "group.streams.session.timeout.ms": 1500,
-      "group.streams.min.heartbeat.interval.ms": 100,
-      "group.streams.heartbeat.interval.ms": 200,
-      "group.streams.initial.rebalance.delay.ms": 0,
-    },
-  });
-  const bundles = await Bundles.create([program]);
+  const brokerPlan: BrokerPlan = { dataDirectory: join(directory, "broker"), port: await freePort() };
+  const bootstrapServers = `127.0.0.1:${brokerPlan.port}`;
+  const bundles = await Bundles.create(programs);
   const complaints: string[] = [];
-  const instances = Array.from({ length: options.instances }, (_, index) => {
-    const plan: ApplicationPlan = {
-      bootstrapServers: broker.bootstrap,
-      stateDirectory: join(directory, `instance-${index}`),
-    };
-    return new Restarting(
-      `instance ${index}`,
-      bundles.file(program),
-      () => plan,
-      (line) => complaints.push(line),
-    );
+  const restarting = (name: string, program: string, plan: () => unknown) =>
+    new Restarting(name, bundles.file(program), plan, (line) => complaints.push(`${name}: ${line}`));
+  const broker = restarting("broker", programs[1], () => brokerPlan);
+  let folders = "first";
+  const planOf = (index: number): ApplicationPlan => ({
+    bootstrapServers,
+    stateDirectory: join(directory, `${folders}-${index}`),
+    processingGuarantee: guarantee,
+    groupProtocol: protocol,
+    commitIntervalMs: guarantee === "exactly_once_v2" ? 100 : 500,
+    // Without a cache there is a result for every order. With one, a paused instance has old values to flush.
+    cacheBytesMax: guarantee === "exactly_once_v2" || index === 1 ? 0 : undefined,
   });
+  const instances = Array.from({ length: options.instances }, (_, index) =>
+    restarting(`instance ${index}`, programs[0], () => planOf(index)),
+  );
+  const loseFiles = () => {
+    folders = "second";
+    for (const instance of instances) instance.kill();
+  };
   try {
-    const expected = await fill(broker.bootstrap, options);
-    for (const instance of instances) instance.start();
-    return { ...(await watch(broker.bootstrap, options, instances, expected)), complaints };
+    broker.start();
+    return { ...(await disturb({ bootstrapServers, broker, instances, loseFiles }, options)), complaints };
   } finally {
-    await Promise.all(instances.map((instance) => instance.stop()));
-    await broker.close();
+    await Promise.all([...instances, broker].map((each) => each.stop()));
     bundles.remove();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-/** Writes customers and orders. Returns how many orders each region has. */
-async function fill(
-  bootstrapServers: string,
-  { orders, partitions, seed }: KillsOptions,
-): Promise<Map<string, number>> {
-  await using admin = new Admin({ bootstrapServers });
-  await admin.createTopics([customersTopic, ordersTopic, totalsTopic].map((name) => ({ name, partitions })));
-  await using producer = new Producer({ bootstrapServers, compression: "lz4" });
-  const random = seededRandom(seed);
-  const expected = new Map<string, number>();
-  // The customers have an earlier timestamp than all orders, so the application reads them first.
-  await producer.send(
-    Array.from({ length: customerCount }, (_, customer) => {
-      return { topic: customersTopic, key: `c${customer}`, value: regionOf(customer), timestamp: 1 };
-    }),
-  );
-  for (let done = 0; done < orders; done += chunk) {
-    const records = Array.from({ length: Math.min(chunk, orders - done) }, (_, at) => {
-      const customer = random.below(customerCount);
-      const region = regionOf(customer);
-      expected.set(region, (expected.get(region) ?? 0) + 1);
-      return { topic: ordersTopic, key: `c${customer}`, value: `order ${done + at}`, timestamp: 2 + done + at };
-    });
-    await producer.send(records);
-  }
-  return expected;
-}
-
-/** Reads the results while instances are killed. Each region must be counted 1, 2, 3 and so on, up to the number of its orders. */
-async function watch(
-  bootstrapServers: string,
-  { killEveryMs, killsMax, minutesMax, onProgress, orders, seed }: KillsOptions,
-  instances: readonly Restarting[],
-  expected: ReadonlyMap<string, number>,
-): Promise<Omit<KillsOutcome, "complaints">> {
-  await using consumer = new Consumer({ bootstrapServers, isolationLevel: "read_committed" });
-  await consumer.assignTopics([totalsTopic], "beginning");
-  const random = seededRandom(seed + 1);
-  const counts = new Map<string, number>();
-  const findings: string[] = [];
+async function disturb(processes: Processes, options: KillsOptions): Promise<Omit<KillsOutcome, "complaints">> {
+  const { bootstrapServers, broker, instances } = processes;
+  const { faults = ["kill"], guarantee, killEveryMs, killsMax, minutesMax, onProgress, partitions, seed } = options;
+  const isExactlyOnce = guarantee !== "at_least_once";
   const endMs = performance.now() + minutesMax * 60_000;
-  let nextKillMs = performance.now() + killEveryMs;
-  let counted = 0;
+  await using admin = new Admin({ bootstrapServers });
+  const topics = [customersTopic, ordersTopic, totalsTopic, lastOrdersTopic];
+  await admin.createTopics(topics.map((name) => ({ name, partitions })));
+  await using producer = new Producer({ bootstrapServers, compression: "lz4" });
+  await using consumer = new Consumer({ bootstrapServers, isolationLevel: "read_committed" });
+  await consumer.assignTopics([totalsTopic, lastOrdersTopic], "beginning");
+  const orders = new Orders(producer, Math.min(5000, Math.ceil(options.orders / 10)), seed, isExactlyOnce);
+  const { findings } = orders;
   let kills = 0;
-  while (counted < orders && findings.length === 0) {
-    const now = performance.now();
-    if (now > endMs) findings.push(`only ${counted} of ${orders} orders were counted in ${minutesMax} minutes`);
-    if (now > nextKillMs && kills < killsMax) {
-      instances[random.below(instances.length)]!.kill();
-      kills++;
-      nextKillMs = now + killEveryMs;
+  /** Judges results until the condition holds or something is wrong. */
+  const readUntil = async (isDone: () => boolean) => {
+    while (findings.length === 0 && !isDone()) {
+      for (const message of await consumer.poll(20)) orders.judge(message);
+      onProgress(orders.counted, kills);
+      if (performance.now() > endMs) findings.push(`no end in ${minutesMax} minutes`, ...orders.missing);
     }
-    for (const { key, value } of await consumer.poll(100)) {
-      const region = String(key);
-      const count = Number(value!.readBigInt64BE());
-      const before = counts.get(region) ?? 0;
-      if (count !== before + 1) findings.push(`${region}: ${before} was followed by ${count}`);
-      counts.set(region, count);
-      counted++;
-    }
-    onProgress(counted, kills);
+  };
+  const readFor = (milliseconds: number) => {
+    const untilMs = performance.now() + milliseconds;
+    return readUntil(() => performance.now() >= untilMs);
+  };
+  await orders.writeCustomers();
+  for (const instance of instances) instance.start();
+  const random = seededRandom(seed + 1);
+  const share = Math.floor((options.orders - orders.customerCount) / killsMax / 3);
+  const unused: Fault[] = [];
+  for (; kills < killsMax && findings.length === 0; kills++) {
+    if (unused.length === 0) unused.push(...faults);
+    const [fault] = unused.splice(random.below(unused.length), 1);
+    const victim = fault!.endsWith("broker") ? broker : instances[random.below(instances.length)]!;
+    // The first orders show that the application works again. The next ones are under way when the fault comes.
+    await orders.write(share);
+    await readUntil(() => orders.missing.length === 0);
+    await orders.write(share);
+    await readFor(random.below(100));
+    if (fault!.startsWith("kill")) victim.kill();
+    else victim.pause();
+    // A paused instance must find that others have gone on, so these orders are processed before it is resumed.
+    const written = orders.write(share);
+    if (fault === "pause" && instances.length > 1) await readUntil(() => orders.missing.length === 0);
+    else if (fault!.startsWith("pause")) await readFor(sessionTimeoutMs / 2 + random.below(sessionTimeoutMs));
+    victim.resume();
+    await written;
+    await readFor(killEveryMs);
   }
-  // All results are there. Wait a little longer: any result that arrives now is wrong.
-  for (const { key } of await consumer.poll(2000)) findings.push(`${key} has another result after the last order`);
-  for (const [region, count] of expected)
-    if (counts.get(region) !== count) findings.push(`${region}: ${counts.get(region) ?? 0} instead of ${count}`);
-  return { kills, counted, findings };
+  await orders.write(options.orders - orders.customerCount - orders.count);
+  // The last order of each customer meets the state as the changelogs have it.
+  if (faults.includes("pause")) processes.loseFiles();
+  await orders.write(orders.customerCount, (index) => index);
+  await readUntil(() => orders.missing.length === 0);
+  // Any result that arrives now is one too many.
+  if (isExactlyOnce) await readFor(2000);
+  return { kills, counted: orders.counted, findings };
 }
