@@ -9,6 +9,7 @@ import { serviceFetch } from "../connection/service-login.ts";
 import { namedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";
+import { createCheckCommand } from "../sql/check-command.ts";
 import { gatewayDefault, gatewayOf, gatewayVariable } from "../sql/gateway-address.ts";
 import { openGatewaySession } from "../sql/gateway-session.ts";
 import { createJobsCommand } from "../sql/jobs-command.ts";
@@ -30,6 +31,7 @@ Examples:
   blum sql --file job.sql --detach             the same in the gateway of blum start, where its jobs keep running
   blum sql --file job.sql --gateway http://localhost:8083
                                                the same on a Flink cluster
+  blum sql check job.sql                       what of it will not run there, or may give other results
   blum sql start                               the SQL gateway, for Flink's clients
   blum sql jobs                                its jobs, with rates, lag, watermarks and state sizes`;
 
@@ -58,6 +60,7 @@ export function createSqlCommand(io: CliIo): Command {
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect, [])
     .addCommand(start!)
     .addCommand(createJobsCommand(io))
+    .addCommand(createCheckCommand(io))
     .addHelpText("after", examples)
     .action((statements: string | undefined, flags: SqlFlags) => run(io, statements, flags));
 }

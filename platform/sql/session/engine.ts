@@ -17,6 +17,8 @@ import { valueForms } from "../plan/build/object-forms.ts";
 import type { Statement } from "../syntax/statements.ts";
 import { discoverTopics } from "./discover.ts";
 import type { StatementRunner } from "./execution.ts";
+import { checkForFlink } from "./flink-check/check.ts";
+import type { FlinkFinding } from "./flink-check/finding.ts";
 import { isOfProgram } from "./job-script.ts";
 import { LocalRunner, type LocalRunnerOptions, type SessionJobs } from "./local-runner.ts";
 import { plannerFor } from "./planner.ts";
@@ -130,6 +132,11 @@ export class SqlEngine {
         : { discover: (statement: Statement, session: Session) => discoverTopics(topics, statement, session) };
     const connectors = this.#connectors;
     return new LocalRunner({ ...this.#options, jobs: this.jobs, connectors, planner, settings, ...discover, ...more });
+  }
+
+  /** Lists what of these statements will not run on a Flink cluster, or may give other results there. Runs none of them. */
+  checkForFlink(statements: readonly Statement[]): FlinkFinding[] {
+    return checkForFlink(statements, this.#connectors);
   }
 
   /** Ends all jobs, each after a last checkpoint. */

@@ -1,5 +1,6 @@
 export * from "./engine.ts";
 export * from "./execution.ts";
+export type { FlinkFinding } from "./flink-check/finding.ts";
 export * from "./result.ts";
 export * from "./session.ts";
 export type { SessionState } from "./state.ts";

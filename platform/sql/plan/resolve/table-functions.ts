@@ -44,10 +44,11 @@ export function resolveTableFunction(
   return { node: found.later === undefined ? node : { ...node, later: found.later } };
 }
 
-/** If UNNEST has only one column, an alias without a list of columns names that column too. */
+/** If UNNEST or VALUES has only one column, an alias without a list of columns names that column too. */
 export function namedByAlias(table: TableNode, columns: readonly VisibleColumn[]): readonly VisibleColumn[] {
-  if (table.kind !== "alias" || table.columns !== null || table.table.kind !== "unnest" || columns.length !== 1)
-    return columns;
+  if (table.kind !== "alias" || table.columns !== null || columns.length !== 1) return columns;
+  const { table: inner } = table;
+  if (inner.kind !== "unnest" && (inner.kind !== "subquery" || inner.query.body.kind !== "values")) return columns;
   return [{ ...columns[0]!, name: table.name, otherName: columns[0]!.name }];
 }
 

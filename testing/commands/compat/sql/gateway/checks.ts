@@ -11,6 +11,7 @@ import type { Check } from "../../runner/checks.ts";
 import { javaCommand } from "../../runner/kafka.ts";
 import { run } from "../../runner/process.ts";
 import { type FlinkGateway, javaArguments } from "./flink-gateway.ts";
+import { movedScripts } from "./moved-scripts.ts";
 import { jdbcStatements, refusedStatement, shellStatements } from "./statements.ts";
 
 const jobMsMax = 180_000;
@@ -31,6 +32,7 @@ export async function gatewayChecks(surroundings: Surroundings): Promise<Check[]
   const checks: Check[] = [];
   for (const name of sqlExampleNames) checks.push(await exampleCheck(name, surroundings));
   checks.push(...(await answerChecks(flink.url, ours.url)));
+  checks.push(await movedScriptsCheck(flink.url));
   checks.push(await stoppedQueryCheck(flink));
   checks.push(await jdbcCheck(flink.url, ours.url, folder));
   return checks;
@@ -67,6 +69,20 @@ async function answerChecks(flinkUrl: string, ourUrl: string): Promise<Check[]> 
     sameAsFlink("blum sql prints the same with both gateways", flink.out, ours.out),
     sameAsFlink("blum sql prints the same without a gateway", withoutInserts(flink.out), withoutInserts(local.out)),
   ];
+}
+
+async function movedScriptsCheck(flinkUrl: string): Promise<Check> {
+  const wrong: string[] = [];
+  for (const script of movedScripts) {
+    const flink = await blumSql(script, "--gateway", flinkUrl);
+    const check = await runBlumWith({ input: script }, "sql", "check", "-");
+    if (flink.code !== check.code) wrong.push(`${script}\nFlink: ${flink.error}\nblum sql check: ${check.out}`);
+  }
+  return {
+    name: "blum sql check fails for the scripts that Flink refuses",
+    ok: wrong.length === 0,
+    why: wrong.join("\n"),
+  };
 }
 
 /** What Ctrl+C does at the prompt: the client stops reading, while its session goes on. */

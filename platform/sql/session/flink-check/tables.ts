@@ -1,0 +1,52 @@
+// The connectors, formats and options of a table that Flink lacks, or for which it needs a JAR file.
+import type { Place } from "../../errors.ts";
+import { type FlinkFinding, fails, finding } from "./finding.ts";
+
+/** The connectors and formats that exist only here, each with what to use on Flink. */
+const onlyHere: ReadonlyMap<string, string> = new Map([
+  ["connect", "Use one of Flink's connectors, or a topic that Kafka Connect fills or reads."],
+  ["json-confluent", "Write the topic as json or avro-confluent."],
+  ["protobuf-confluent", "Write the topic as protobuf or avro-confluent."],
+  ["debezium-confluent", "Use debezium-avro-confluent, with REPLICA IDENTITY FULL in PostgreSQL."],
+]);
+
+/** The options that exist only here, by connector or format. tools/surface/sql-options.test.ts holds them against the code. */
+export const ownOptions: Readonly<Record<string, readonly string[]>> = {};
+
+const jars: ReadonlyMap<string, string> = new Map([
+  ["kafka", "flink-sql-connector-kafka"],
+  ["upsert-kafka", "flink-sql-connector-kafka"],
+  ["jdbc", "flink-connector-jdbc and the database's JDBC driver"],
+  ["postgres-cdc", "flink-sql-connector-postgres-cdc"],
+  ["mysql-cdc", "flink-sql-connector-mysql-cdc and MySQL's JDBC driver"],
+  ["elasticsearch-7", "flink-sql-connector-elasticsearch7"],
+  ["faker", "flink-faker"],
+  ["avro", "flink-sql-avro"],
+  ["avro-confluent", "flink-sql-avro-confluent-registry"],
+  ["debezium-avro-confluent", "flink-sql-avro-confluent-registry"],
+  ["parquet", "flink-sql-parquet and Hadoop's client"],
+  ["protobuf", "flink-sql-protobuf and the message's compiled Java class"],
+]);
+
+export function optionFindings(options: ReadonlyMap<string, string>, at: Place): FlinkFinding[] {
+  const parts = ["connector", "format", "value.format", "key.format"].flatMap((option) => {
+    const name = options.get(option);
+    if (name === undefined) return [];
+    return [{ name, prefix: option === "connector" ? "" : `${option.replace("format", "")}${name}.`, option }];
+  });
+  return parts.flatMap(({ name, option, prefix }) => {
+    const instead = onlyHere.get(name);
+    if (instead !== undefined) return [fails(at, `'${option}' = '${name}' exists only in Blumfeld. ${instead}`)];
+    const own = (Object.hasOwn(ownOptions, name) ? ownOptions[name]! : []).filter((each) => options.has(prefix + each));
+    const jar = jars.get(name);
+    return [
+      ...own.map((each) => fails(at, `The option '${prefix}${each}' exists only in Blumfeld.`)),
+      ...(jar === undefined ? [] : [finding("needs")(at, `The cluster needs the JAR files of ${jar}.`)]),
+      ...(name.endsWith("avro-confluent") &&
+      !options.has(`${prefix}url`) &&
+      !options.has(`${prefix}schema-registry.url`)
+        ? [fails(at, `Flink has no default Schema Registry. Add the option '${prefix}url'.`)]
+        : []),
+    ];
+  });
+}
