@@ -36,6 +36,8 @@ const systemApart = [
 
 /** Many tests wait for timers and sockets, so there are more workers than cores. */
 const workers = (more: number): number => Math.min(availableParallelism() + more, 12);
+/** Some system tests take 45 s on a quiet machine. */
+const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
 const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
 
 // Each project has its own `groupOrder`. If the files of two projects took turns, each would end the other's workers.
@@ -59,8 +61,9 @@ const projects = [
     exclude: [...excluded, ...systemApart],
     isolate: false,
     maxWorkers: workers(2),
+    ...systemTimeouts,
   },
-  { name: "system-apart", include: systemApart, exclude: excluded, maxWorkers: workers(2) },
+  { name: "system-apart", include: systemApart, exclude: excluded, maxWorkers: workers(2), ...systemTimeouts },
   ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [{ name: "long", include: long, exclude: excluded }] : []),
 ];
 

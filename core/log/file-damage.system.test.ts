@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { cutEverywhere, flipBits, makeDamageSubject, staleSectors } from "../../testing/support/log/file-damage.ts";
 
-describe("a directory with a damaged file", { timeout: 60_000 }, () => {
+describe("a directory with a damaged file", () => {
   test("opens wherever a file is cut, with all before the cut", async () => {
     const report = await cutEverywhere(await makeDamageSubject(1), 397);
     expect(report.findings).toEqual([]);

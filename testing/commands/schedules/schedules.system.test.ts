@@ -7,7 +7,7 @@ for (const suite of suites) {
     for (const [kind, schedule] of Object.entries(suite.schedules)) {
       test(`${kind}, ${testScheduleCount} schedules`, async () => {
         await runSchedules(schedule, { name: `${suite.name} ${kind}`, count: testScheduleCount, seed: 1 });
-      }, 120_000);
+      }, 600_000);
     }
   });
 }

@@ -15,7 +15,7 @@ import { silentLogger } from "../../../support/connect/connector-lab.ts";
 import { databasePassword } from "../connect/databases.ts";
 import { type Fields, PostgresRuns, run, shown } from "./postgres-runs.ts";
 
-describe("PostgresCdc on a real database", { timeout: 120_000 }, () => {
+describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
   let runs: PostgresRuns;
   let client: pg.Client;
   const connected = (user: string, password: string): Promise<pg.Client> => runs.connect(user, password);
