@@ -95,6 +95,7 @@ test("a failed task starts again as often as is stated; a system that is away is
   const states = worker.reports.filter(({ task }) => task === "broken-0");
   expect(states.map(({ state }) => state)).toEqual(["RUNNING", "FAILED", "RUNNING", "FAILED", "RUNNING", "FAILED"]);
   expect(states[1]!.trace).toContain("restart 1 of 2 (blumfeld.task.restarts.max)");
+  expect(states[2]!.trace).toMatch(/^The task was restarted after this failure: .*broken/);
   expect(JSON.stringify(states)).not.toContain("sesame");
   let attempts = 0;
   source.beforePoll = () => {

@@ -2,7 +2,9 @@
 //
 //   RUNNING  it has started                        PAUSED   it has started and waits to be resumed
 //   FAILED   it has thrown. The trace says whether and when the worker starts it again
-import type { Clock, Logger, Timers } from "@blumfeld/core/base";
+//
+// A task that has just been restarted may be about to fail again, so its trace keeps the failure for a while.
+import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
 import { type Config, RecordFailure } from "../../api/connector.ts";
 import { pause, type TaskControl, TaskSuperseded } from "../base/task-control.ts";
 import { inConnectTerms } from "../config/client-terms.ts";
@@ -24,6 +26,9 @@ export interface ManagedTaskOptions {
   run(control: TaskControl): Promise<void>;
 }
 
+/** How long a restarted task has to run before its status forgets the failure. */
+const failureShownMs = 60_000;
+
 export class ManagedTask implements TaskControl {
   readonly #options: ManagedTaskOptions;
   readonly #stop = new AbortController();
@@ -35,6 +40,9 @@ export class ManagedTask implements TaskControl {
   /** Aborted when the task has ended, or has not ended in time. From then on, the worker is not told of the task's state any more. */
   readonly #giveUp = new AbortController();
   #wake: (() => void)[] = [];
+  #waitReason: string | null = null;
+  #lastFailure: string | null = null;
+  #forgetFailure: TimerHandle | null = null;
 
   constructor(options: ManagedTaskOptions, isPaused: boolean) {
     this.#options = options;
@@ -59,6 +67,7 @@ export class ManagedTask implements TaskControl {
    */
   async stop(timeoutMs: number): Promise<void> {
     this.#stop.abort(new Error("the task has to end"));
+    this.#forgetFailure?.cancel();
     this.#wakeAll();
     const { id, logger, timers } = this;
     const late = new AbortController();
@@ -112,11 +121,19 @@ export class ManagedTask implements TaskControl {
   started(): void {
     this.#isStarted = true;
     this.logger.info(this.id, "the task has started");
-    this.#tell(this.#isPaused ? "PAUSED" : "RUNNING", null);
+    this.#waitReason = null;
+    this.#tell(this.#isPaused ? "PAUSED" : "RUNNING", this.#lastFailure);
+    if (this.#lastFailure === null || this.signal.aborted) return;
+    this.#forgetFailure = this.timers.after(failureShownMs, () => {
+      this.#lastFailure = null;
+      this.waiting(this.#waitReason);
+    });
   }
 
   waiting(reason: string | null): void {
-    if (this.#isStarted && !this.#isPaused) this.#tell("RUNNING", reason === null ? null : this.secrets.hide(reason));
+    this.#waitReason = reason;
+    if (this.#isStarted && !this.#isPaused)
+      this.#tell("RUNNING", reason === null ? this.#lastFailure : this.secrets.hide(reason));
   }
 
   onTopicUsed(topic: string): void {
@@ -137,12 +154,14 @@ export class ManagedTask implements TaskControl {
         return;
       } catch (error) {
         this.#isStarted = false;
+        this.#forgetFailure?.cancel();
         if (this.#isOver(error)) return;
         const restart = error instanceof RecordFailure ? null : restarts.failed(clock.monotonicMs() - beganMs);
         const next = error instanceof RecordFailure ? "" : restarts.describe(restart);
         this.logger.error({ ...this.id, err: error }, `the task has failed. ${next}`.trimEnd());
         this.#tell("FAILED", [this.secrets.trace(error), next].filter((text) => text !== "").join("\n"));
         if (restart === null) return;
+        this.#lastFailure = `The task was restarted after this failure: ${this.secrets.trace(error)}`;
         await pause(timers, restart.delayMs, this.signal);
       }
     }

@@ -1,7 +1,7 @@
 // The SQL dialect of PostgreSQL. Values are sent and received as text, which PostgreSQL itself converts to and from the column's type, so nothing is rounded.
 import type { Schema } from "@blumfeld/connect";
 import type { Client, FieldDef } from "pg";
-import { dateText, type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
+import { dateMsMax, dateText, type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
 import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import {
@@ -367,5 +367,5 @@ function amountOf(text: string | null, digits: number): string | null {
 
 /** `infinity` becomes the last day that a Date of JavaScript can hold. */
 function endOfTime(text: string): string {
-  return dateText(text.startsWith("-") ? -8.64e15 : 8.64e15);
+  return dateText(text.startsWith("-") ? -dateMsMax : dateMsMax);
 }
