@@ -194,6 +194,7 @@ export {
   uuid,
 } from "./serde/serde.ts";
 export { type Topic, type TopicSerdes, type TypedMessage, topic } from "./serde/topic.ts";
+export { list, type SerdeWrapping, wrapSerde } from "./serde/wrappers.ts";
 export type { AcknowledgementOutcome, ShareConsumerOptions } from "./share/options.ts";
 export { ShareConsumer, type ShareReadOptions } from "./share/share-consumer.ts";
 export { ShareMessage } from "./share/share-message.ts";

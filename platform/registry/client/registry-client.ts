@@ -1,5 +1,7 @@
 // A client for a Schema Registry: Confluent's, or another one with the same API.
+
 import type { ResolvedReference, SchemaReference, SchemaType } from "@blumfeld/schemas";
+import { type MockRegistry, mockRegistryAt } from "./mock-registry.ts";
 import { RecentMap } from "./recent-map.ts";
 import { RegistryCallError } from "./registry-call-error.ts";
 import { type RegistryConnection, RegistryHttp } from "./registry-http.ts";
@@ -44,16 +46,26 @@ const referenceCountMax = 1000;
 const keptAnswersMax = 1000;
 
 export class RegistryClient {
-  readonly #http: RegistryHttp;
+  /** The registry in memory, if the address is `mock://NAME`. @internal */
+  readonly mock: MockRegistry | null;
+  /** The same for two clients of the same registry. It has no login. @internal */
+  readonly address: string;
+  readonly #http: Pick<RegistryHttp, "ask">;
   /** Cached responses by path. */
   readonly #kept = new RecentMap<string, Promise<unknown>>(keptAnswersMax);
 
   constructor(connection: RegistryConnection) {
-    this.#http = new RegistryHttp(connection);
+    this.mock = mockRegistryAt(connection.url);
+    const http = this.mock === null ? new RegistryHttp(connection) : null;
+    this.address = http?.addresses.join() ?? String(connection.url);
+    this.#http = http ?? {
+      ask: (method, path) => Promise.reject(new RegistryCallError(`a mock registry does not answer ${method} ${path}`)),
+    };
   }
 
   /** The names of the subjects that begin with the prefix. */
   async subjects(prefix = ""): Promise<readonly string[]> {
+    if (this.mock !== null) return this.mock.subjects(prefix);
     const query = prefix === "" ? "" : `?subjectPrefix=${encodeURIComponent(prefix)}`;
     const subjects = (await this.#http.ask("GET", `/subjects${query}`)) as readonly string[];
     // Some registries ignore the parameter `subjectPrefix` and return all subjects.
@@ -62,10 +74,12 @@ export class RegistryClient {
 
   /** The subject's version numbers. Empty if there is no such subject. */
   async versions(subject: string): Promise<readonly number[]> {
+    if (this.mock !== null) return this.mock.versions(subject);
     return (await this.#unless(40401, this.#http.ask("GET", `${pathOf(subject)}/versions`), [])) as readonly number[];
   }
 
   async version(subject: string, version: number | "latest"): Promise<SchemaVersion> {
+    if (this.mock !== null) return this.mock.version(subject, version);
     return schemaOf(await this.#http.ask("GET", `${pathOf(subject)}/versions/${version}`)) as SchemaVersion;
   }
 
@@ -80,6 +94,7 @@ export class RegistryClient {
 
   /** The schema with this id or GUID. Ids are unique only within a context, and the subject says which context is meant. */
   async schema(key: number | string, subject: string): Promise<StoredSchema> {
+    if (this.mock !== null) return this.mock.schema(key);
     const path = typeof key === "number" ? `ids/${key}?subject=${encodeURIComponent(subject)}` : `guids/${key}`;
     return schemaOf(await this.#askOnce(`/schemas/${path}`));
   }
@@ -129,17 +144,30 @@ export class RegistryClient {
   }
 
   /** Registers the schema, unless the subject has it already. */
-  register(subject: string, schema: NewSchema, { normalize = false }: RegisterOptions = {}): Promise<RegisteredSchema> {
-    return this.#post(subject, `/versions?normalize=${normalize}`, schema);
+  async register(
+    subject: string,
+    schema: NewSchema,
+    { normalize = false }: RegisterOptions = {},
+  ): Promise<RegisteredSchema> {
+    return (
+      this.mock?.register(subject, schema) ?? (await this.#post(subject, `/versions?normalize=${normalize}`, schema))
+    );
   }
 
   /** Finds the schema among the subject's versions. Rejects if the subject does not have it. */
-  lookUp(subject: string, schema: NewSchema, { normalize = false }: RegisterOptions = {}): Promise<RegisteredSchema> {
-    return this.#post(subject, `?normalize=${normalize}&deleted=false`, schema);
+  async lookUp(
+    subject: string,
+    schema: NewSchema,
+    { normalize = false }: RegisterOptions = {},
+  ): Promise<RegisteredSchema> {
+    return (
+      this.mock?.lookUp(subject, schema) ?? (await this.#post(subject, `?normalize=${normalize}&deleted=false`, schema))
+    );
   }
 
   /** The schemas that the references lead to, directly or indirectly. Each comes before the first schema that uses it. */
   async resolve(references: readonly SchemaReference[]): Promise<readonly ResolvedReference[]> {
+    if (this.mock !== null) return this.mock.resolve(references);
     const found = new Map<string, ResolvedReference>();
     const seen = new Set<string>();
     const visit = async ({ name, subject, version }: SchemaReference): Promise<void> => {

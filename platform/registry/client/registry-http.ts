@@ -18,7 +18,7 @@ export interface RegistryLogin {
 export interface RegistryConnection {
   /**
    * The registry's address, for example `http://host:8081`. For several instances of one registry: a list, or a text with commas. A URL may contain a login
-   * before the host.
+   * before the host. `mock://NAME` is a registry in memory, for tests.
    */
   readonly url: string | readonly string[];
   /** The login for HTTP Basic authentication. */
@@ -47,7 +47,7 @@ const excerptLengthMax = 200;
 export const answerBytesMax = 64 * 1024 * 1024;
 
 export class RegistryHttp {
-  readonly #addresses: readonly string[];
+  readonly addresses: readonly string[];
   readonly #login: RegistryLogin | undefined;
   readonly #connection: RegistryConnection;
   readonly #fetch: HttpFetch;
@@ -63,7 +63,7 @@ export class RegistryHttp {
     this.#login =
       connection.login ??
       (named && { user: decodeURIComponent(named.username), password: decodeURIComponent(named.password) });
-    this.#addresses = addresses.map((address) => {
+    this.addresses = addresses.map((address) => {
       address.username = "";
       address.password = "";
       return address.href.replace(/\/+$/, "");
@@ -78,7 +78,7 @@ export class RegistryHttp {
     const { retryCount = 3 } = this.#connection;
     for (let count = 0; ; count++) {
       const failures: RegistryCallError[] = [];
-      for (const address of this.#addresses) {
+      for (const address of this.addresses) {
         try {
           return await this.#askOnce(address, method, path, body);
         } catch (error) {

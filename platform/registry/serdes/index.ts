@@ -49,6 +49,7 @@ export interface AvroSerdeOptions extends SchemaSerdeOptions {
 export function avro<Value>({ logicalTypes = true, ...options }: AvroSerdeOptions): Serde<Value> {
   return schemaSerde<Value>("avro", options, {
     format: avroFormat,
+    valuesKeepSchemas: true,
     recordName: (schema) => recordName(schema, []),
     writer(schema) {
       const codec = (schema as AvroSchema).codec({ logicalTypes });
@@ -82,6 +83,7 @@ export interface JsonSchemaSerdeOptions extends SchemaSerdeOptions {
 export function jsonSchema<Value>({ checkFormats = false, ...options }: JsonSchemaSerdeOptions): Serde<Value> {
   return schemaSerde<Value>("JSON Schema", options, {
     format: jsonSchemaFormat,
+    valuesKeepSchemas: true,
     recordName: (schema) => recordName(schema, []),
     writer(schema) {
       const codec = schema.codec({ areFormatsChecked: checkFormats });
