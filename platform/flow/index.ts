@@ -1,4 +1,5 @@
 // The stream engine under Kafka Streams' DSL and SQL: pure and synchronous. docs/design/streams.md tells how its parts fit.
+export { comparableKey, viewBeforeChanges } from "./changes-under-way.ts";
 export { type ChangelogMode, connectGraph, type GraphNode, type NodeOutput } from "./graph.ts";
 export type { IdleOptions } from "./idle-clock.ts";
 export type { KeptTime } from "./kept-time.ts";
@@ -30,6 +31,7 @@ export {
   VisitRecords,
 } from "./operators/stream.ts";
 export {
+  type JoinRecords,
   JoinStreamSide,
   KeepForJoin,
   StreamJoin,
@@ -45,7 +47,13 @@ export {
   RegroupTable,
   TableToRecords,
 } from "./operators/table.ts";
-export { JoinedView, JoinTableSide, MergeTableSides, type TableJoinSide } from "./operators/table-join.ts";
+export {
+  JoinedView,
+  JoinTableSide,
+  MergeTableSides,
+  RecentResults,
+  type TableJoinSide,
+} from "./operators/table-join.ts";
 export { AggregateTimeWindows } from "./operators/time-windows.ts";
 export type { FinalResults, WindowedAggregateOptions } from "./operators/windowed-aggregate.ts";
 export { TableOperator, type TableOptions } from "./table-operator.ts";

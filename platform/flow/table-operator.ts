@@ -1,4 +1,5 @@
 // The base of operators whose result is a table. The table may be stored or not.
+import { type ChangesUnderWay, changesUnderWay } from "./changes-under-way.ts";
 import { type Headers, Operator } from "./operator.ts";
 import type { TableState } from "./table-state.ts";
 
@@ -14,14 +15,16 @@ export abstract class TableOperator extends Operator {
   protected readonly sendsOld: boolean;
   /** Whether the store of this table combines several changes of a row into one, and calls back when the combined change is to be sent. */
   readonly #isDeferred: boolean;
+  readonly #underWay: ChangesUnderWay | null;
 
   constructor({ sendsOld, state }: TableOptions) {
     super();
     this.state = state;
     this.sendsOld = sendsOld;
+    this.#underWay = state && changesUnderWay(state);
     this.#isDeferred =
       state?.onChange(
-        (key, value, old, time, headers) => this.forwardChange(key, value, sendsOld ? old : null, time, headers, true),
+        (key, value, old, time, headers) => this.#send(key, value, sendsOld ? old : null, time, headers, true),
         sendsOld,
       ) ?? false;
   }
@@ -42,6 +45,17 @@ export abstract class TableOperator extends Operator {
     if (state === null) return this.forwardChange(key, value, old, time, headers, isLatest);
     const outcome = state.put(key, value, time);
     if (outcome === "expired" || this.#isDeferred) return;
-    this.forwardChange(key, value, old, time, headers, outcome === "latest");
+    this.#send(key, value, old, time, headers, outcome === "latest");
+  }
+
+  #send(key: unknown, value: unknown, old: unknown, time: number, headers: Headers, isLatest: boolean): void {
+    const { changes, isWatched } = this.#underWay!;
+    if (!isWatched) return this.forwardChange(key, value, old, time, headers, isLatest);
+    changes.push({ key, old });
+    try {
+      this.forwardChange(key, value, old, time, headers, isLatest);
+    } finally {
+      changes.pop();
+    }
   }
 }

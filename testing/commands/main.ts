@@ -15,6 +15,9 @@ const commands: Readonly<Record<string, string>> = {
   sim: "simulated quorums, clusters and Connect workers",
   soak: "the client's heap stays flat under a steady load",
   "streams-kills": "a Streams application loses no record while it and its broker are killed and paused",
+
+  "streams-restarts": "the golden cases of Streams on disk, with restarts and with the cache",
+  "streams-tables": "random joins and aggregates of Streams against a plain computation",
   types: "every column type through every source, converter and sink",
 };
 
@@ -24,7 +27,7 @@ if (Object.hasOwn(commands, name)) {
   process.argv[1] = fileURLToPath(program);
   await import(program.href);
 } else {
-  const rows = Object.entries(commands).map(([command, summary]) => `  ${command.padEnd(15)}${summary}\n`);
+  const rows = Object.entries(commands).map(([command, summary]) => `  ${command.padEnd(18)}${summary}\n`);
   const usage = `npm run check -- NAME [OPTIONS], or npm run NAME -- [OPTIONS]\n${rows.join("")}`;
   if (name === "--help") process.stdout.write(usage);
   else {

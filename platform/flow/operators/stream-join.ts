@@ -72,8 +72,8 @@ export class StreamJoin {
   streamTime = -1;
   /**
    * Usually the time of the oldest record that waits for a match. `#release` looks at the waiting records only if a record with this time can no longer find a
-   * match. It then sets this field to the time of the last record that it has looked at, as Kafka Streams does. Null if it is not known: the time is then read from
-   * the store.
+   * match. It then sets this field to the time of the last record that it has looked at, as Kafka Streams does. Null if it is not
+   * known: the time is then read from the store.
    */
   oldestWaiting: number | null = null;
   /**

@@ -1,5 +1,6 @@
 // Joins two tables by their keys. For each side, one operator takes its changes and looks up the other side's row. A third operator takes the results of both
 // sides, and stores them if the joined table is to be stored.
+import { comparableKey } from "../changes-under-way.ts";
 import { type Headers, Operator } from "../operator.ts";
 import { TableOperator } from "../table-operator.ts";
 import type { TableView } from "../table-state.ts";
@@ -21,6 +22,32 @@ export interface TableJoinSide {
   /** Whether there is a result only for keys that have a row on the other side. */
   readonly needsOther: boolean;
   readonly sendsOld: boolean;
+  /**
+   * Set if old values are sent and one change may reach both sides, as when a table is joined with itself. `otherBefore`
+   * reads the other side without that change.
+   */
+  readonly related?: { readonly otherBefore: TableView; readonly results: RecentResults };
+}
+
+/** The results that both sides of a join have sent for the current record. Each is the old value of the next one. */
+export class RecentResults {
+  readonly #results = new Map<unknown, unknown>();
+  readonly #recordNumber: () => number;
+  #number = -1;
+
+  constructor(recordNumber: () => number) {
+    this.#recordNumber = recordNumber;
+  }
+
+  /** Notes the new result of a key. Returns the one before it, or undefined if there is none. */
+  replace(key: unknown, result: unknown): unknown {
+    if (this.#number !== this.#recordNumber()) this.#results.clear();
+    this.#number = this.#recordNumber();
+    const id = comparableKey(key);
+    const before = this.#results.get(id);
+    this.#results.set(id, result ?? null);
+    return before;
+  }
 }
 
 /** Joins the changes of one side with the rows of the other one. A result has the later time of the two rows. */
@@ -42,21 +69,29 @@ export class JoinTableSide extends Operator {
   ): void {
     if (key === null) return this.drop("nullKey");
     if (!isLatest) return this.drop("outdated");
-    const { needsOther, other, sendsOld } = this.#side;
+    const { needsOther, other, related, sendsOld } = this.#side;
     const otherValue = other.get(key);
+    const resultTime = otherValue === null ? time : Math.max(time, other.time);
+    if (related !== undefined) {
+      const result = this.#join(value, otherValue, key);
+      let before = related.results.replace(key, result);
+      if (before === undefined) before = this.#join(old, related.otherBefore.get(key), key);
+      if (result !== null || before !== null) this.forwardChange(key, result, before, resultTime, headers, true);
+      return;
+    }
     // Usually there was no result before, and there is none now, so nothing is sent.
     if (otherValue === null && (needsOther || (value === null && old === null))) {
       if (value === null && needsOther && this.#side.mayHaveHadOther(key))
         this.forwardChange(key, null, null, time, headers, true);
       return;
     }
-    const resultTime = otherValue === null ? time : Math.max(time, other.time);
     const oldResult = sendsOld ? this.#join(old, otherValue, key) : null;
     this.forwardChange(key, this.#join(value, otherValue, key), oldResult, resultTime, headers, true);
   }
 
   #join(own: unknown, other: unknown, key: unknown): unknown {
-    const { join, needsOwn } = this.#side;
+    const { join, needsOther, needsOwn } = this.#side;
+    if (other === null && needsOther) return null;
     return own === null && (needsOwn || other === null) ? null : join(own, other, key);
   }
 }

@@ -12,7 +12,7 @@ import {
   ReceiveSubscriptions,
   type SubscriptionStore,
 } from "../foreign-join/right-side.ts";
-import { StoreSerde } from "../stores/formats.ts";
+
 import type { TaskContext } from "../task/context.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { StreamPartitioner } from "../topology/extractors.ts";
@@ -203,10 +203,10 @@ export class ForeignJoin extends PlanNode {
     const topic = context.fullTopicName(names.registrationTopic);
     const [leftSerdes, rightSerdes] = [left, right].map((side) => context.serdesOf({ name, ...side }));
     return {
-      primaryKey: new StoreSerde(leftSerdes!.key, name, `${topic}-pk`, "key"),
-      foreignKey: new StoreSerde(rightSerdes!.key, name, `${topic}-fk`, "key"),
-      leftValue: new StoreSerde(leftSerdes!.value, name, `${topic}-vh`, "value"),
-      rightValue: new StoreSerde(rightSerdes!.value, name, context.fullTopicName(names.responseTopic), "value"),
+      primaryKey: context.storeSerde(leftSerdes!.key, name, `${topic}-pk`, "key"),
+      foreignKey: context.storeSerde(rightSerdes!.key, name, `${topic}-fk`, "key"),
+      leftValue: context.storeSerde(leftSerdes!.value, name, `${topic}-vh`, "value"),
+      rightValue: context.storeSerde(rightSerdes!.value, name, context.fullTopicName(names.responseTopic), "value"),
     };
   }
 }

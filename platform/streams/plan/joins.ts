@@ -1,6 +1,7 @@
 // Joins in the plan: of two streams, and of two tables by their keys.
 
 import {
+  type JoinRecords,
   JoinStreamSide,
   JoinTableSide,
   JoinWithSelf,
@@ -8,6 +9,7 @@ import {
   MergeTableSides,
   type Operator,
   PassThrough,
+  RecentResults,
   StreamJoin,
   type StreamJoinOptions,
   type TableJoinSide,
@@ -68,7 +70,7 @@ export class StreamJoinNode extends PlanNode {
     const keep =
       ({ store }: { readonly store: StoreDefinition }): Create =>
       (context) =>
-        new KeepForJoin(context.stores.get(store.name) as never);
+        new KeepForJoin(recordsIn(context, store));
     add(left.window, [leftParent], [left.store.name], keep(left));
     add(right.window, [rightParent], [right.store.name], keep(right));
     const shared = new WeakMap<TaskContext, StreamJoin>();
@@ -93,7 +95,7 @@ export class StreamJoinNode extends PlanNode {
     topology.addStore(store);
     topology.addNode({ ...common, name: window, parents: [parent], create: () => new PassThrough() });
     const create: Create = (context) =>
-      awaitingResults(context, joiner, new JoinWithSelf(options, context.stores.get(store.name) as never));
+      awaitingResults(context, joiner, new JoinWithSelf(options, recordsIn(context, store)));
     topology.addNode({ ...common, name, parents: [window], create });
   }
 
@@ -107,16 +109,29 @@ export class StreamJoinNode extends PlanNode {
     };
     if (unmatched === null) return { ...options, unmatched };
     const { name } = unmatched;
-    const topic = context.changelogTopic(name);
-    const leftSerdes = context.serdesOf(left.store);
-    const serdes = {
-      key: new StoreSerde(leftSerdes.key, name, topic, "key"),
-      left: new StoreSerde(leftSerdes.value, name, topic, "value"),
-      right: new StoreSerde(context.serdesOf(right.store).value, name, topic, "value"),
+    const serdeOf = ({ store }: { readonly store: StoreDefinition }, part: "key" | "value") => {
+      const serde = context.serdesOf(store)[part];
+      // A registry would refuse the schemas of both sides under one subject, so each side uses that of its own store.
+      const topic = context.changelogTopic(serde.prepareWrite === undefined ? name : store.name);
+      return new StoreSerde(serde, name, topic, part);
     };
+    const serdes = { key: serdeOf(left, "key"), left: serdeOf(left, "value"), right: serdeOf(right, "value") };
     const store: UnmatchedStore = new StoredUnmatchedRecords(context.stores.get(name) as never, serdes);
     return { ...options, unmatched: store };
   }
+}
+
+/**
+ * In Kafka Streams, a record without a value moves the time of a store in memory, and so deletes older records. The
+ * changelog does not have that time, so these records would be back after a restart. A store on disk ignores such a record.
+ */
+function recordsIn({ differences, stores }: TaskContext, { name }: StoreDefinition): JoinRecords {
+  const store = stores.get(name) as unknown as JoinRecords;
+  if (!differences.timesSurviveRestarts) return store;
+  return {
+    put: (key, value, time) => (value === null ? undefined : store.put(key, value, time)),
+    fetch: (key, from, to) => store.fetch(key, from, to),
+  };
 }
 
 type Create = (context: TaskContext) => Operator;
@@ -137,6 +152,7 @@ export class JoinedTable extends TableNode {
   readonly #sides: readonly [left: TableNode, right: TableNode];
   readonly #readers: readonly [left: TableReader, right: TableReader];
   readonly #plan: TableJoinPlan;
+  readonly #results = new WeakMap<TaskContext, RecentResults>();
 
   constructor(left: TableNode, right: TableNode, plan: TableJoinPlan) {
     super(plan.name, [left, right]);
@@ -222,16 +238,28 @@ export class JoinedTable extends TableNode {
   }
 
   /** How one side of the join reads the other. */
-  #otherSide(context: TaskContext, reader: TableReader): Pick<TableJoinSide, "other" | "mayHaveHadOther"> {
+  #otherSide(context: TaskContext, reader: TableReader): Pick<TableJoinSide, "other" | "mayHaveHadOther" | "related"> {
     const { joinsDeleteRowsThatAreGone, replacedValuesAreExact } = context.differences;
-    const isExact = this.sendsOld && replacedValuesAreExact;
-    // An old result must be one that was sent, so it must be made of rows whose changes the join has seen.
-    const other = reader.open(context, isExact ? "sent" : joinsDeleteRowsThatAreGone ? "promised" : undefined);
-    if (!joinsDeleteRowsThatAreGone) return { other, mayHaveHadOther: () => false };
-    // If both sides come from one store, a change of it has reached both views before it reaches either side.
-    const [left, right] = this.#readers;
-    if (left.stores.some((store) => right.stores.includes(store))) return { other, mayHaveHadOther: () => true };
+    const ofLeft = ancestorsOf(this.#sides[0]);
+    const areRelated = [...ancestorsOf(this.#sides[1])].some((node) => ofLeft.has(node));
+    if (this.sendsOld && replacedValuesAreExact) {
+      // An old result must be one that was sent, so it must be made of rows whose changes the join has seen.
+      const exact = { other: reader.open(context, "sent"), mayHaveHadOther: () => false };
+      if (!areRelated) return exact;
+      const results = this.#results.get(context) ?? new RecentResults(() => context.processedCount);
+      this.#results.set(context, results);
+      return { ...exact, related: { otherBefore: reader.open(context, "before"), results } };
+    }
+    if (!joinsDeleteRowsThatAreGone) return { other: reader.open(context), mayHaveHadOther: () => false };
+    // If both sides come from one table, its change may have reached both views before it reaches either side.
     const sent = reader.open(context, "sent");
-    return { other, mayHaveHadOther: (key) => sent.get(key) !== null };
+    return { other: reader.open(context, "promised"), mayHaveHadOther: (key) => areRelated || sent.get(key) !== null };
   }
+}
+
+/** The operation and all from which it gets its input. */
+function ancestorsOf(node: PlanNode): ReadonlySet<PlanNode> {
+  const all = new Set([node]);
+  for (const each of all) for (const parent of each.parents) all.add(parent);
+  return all;
 }

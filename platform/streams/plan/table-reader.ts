@@ -1,6 +1,6 @@
 // How operations read the rows of a table that another operation makes: from the table's store, or, if the table is not stored, from the tables that it is made
 // of.
-import { JoinedView, type TableView, type ValueFunction, type ViewKind } from "@blumfeld/flow";
+import { JoinedView, type TableView, type ValueFunction, type ViewKind, viewBeforeChanges } from "@blumfeld/flow";
 import type { TaskContext } from "../task/context.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 
@@ -9,8 +9,8 @@ export interface TableReader {
   readonly stores: readonly string[];
   /** How far back old versions of a row can be read. Null: only the latest version is kept. */
   readonly historyMs: number | null;
-  /** Without `kind`, the view has the latest rows. */
-  open(context: TaskContext, kind?: ViewKind): TableView;
+  /** Without `kind`, the view has the latest rows. "before": like "sent", but without the changes under way. */
+  open(context: TaskContext, kind?: ViewKind | "before"): TableView;
 }
 
 export function storeReader(store: StoreDefinition): TableReader {
@@ -19,6 +19,7 @@ export function storeReader(store: StoreDefinition): TableReader {
     historyMs: store.kind === "versioned" ? store.historyRetentionMs : null,
     open: (context, kind) => {
       const state = context.tableState(store.name);
+      if (kind === "before") return viewBeforeChanges(state);
       return kind === undefined ? state : state.view(kind);
     },
   };

@@ -148,7 +148,8 @@ export class SuppressedTable extends TableNode {
     return {
       stores: [name, ...table.stores],
       historyMs: null,
-      open: (context, kind) => new SuppressedView(name, context, table.open(context, kind && "sent")),
+      open: (context, kind) =>
+        new SuppressedView(name, context, table.open(context, kind === "promised" ? "sent" : kind)),
     };
   }
 

@@ -1,6 +1,6 @@
 // Gives records new values by an asynchronous function of the program, such as a call of another service. Many calls may be under way at the same time. Their
 // results go on in the order that the program has chosen.
-import { type Headers, Operator } from "@blumfeld/flow";
+import { comparableKey, type Headers, Operator } from "@blumfeld/flow";
 import { StreamsError, TopologyError } from "../errors.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { PendingWork, TaskContext } from "../task/context.ts";
@@ -126,7 +126,7 @@ export class MapValuesAsync extends Operator implements PendingWork {
     const waiting: Call[] = [];
     const waitingKeys = new Set<unknown>();
     for (const call of this.#calls) {
-      const key = order === "key" ? comparable(call.key) : null;
+      const key = order === "key" ? comparableKey(call.key) : null;
       const mustWait = order === "all" ? waiting.length > 0 : order === "key" && waitingKeys.has(key);
       if (call.outcome === null || mustWait) {
         waiting.push(call);
@@ -149,7 +149,7 @@ export function inTurnsByKey(action: (key: unknown, value: unknown) => unknown) 
   const lastCalls = new Map<unknown, Promise<unknown>>();
   return async (value: unknown, key: unknown): Promise<void> => {
     if (key === null) return void (await action(key, value));
-    const id = comparable(key);
+    const id = comparableKey(key);
     const call = async () => action(key, value);
     const own = lastCalls.get(id)?.then(call, call) ?? call();
     lastCalls.set(id, own);
@@ -159,10 +159,4 @@ export function inTurnsByKey(action: (key: unknown, value: unknown) => unknown) 
       if (lastCalls.get(id) === own) lastCalls.delete(id);
     }
   };
-}
-
-/** Converts a key to a form in which equal keys can be found: keys that are objects are equal if their JSON is equal. */
-function comparable(key: unknown): unknown {
-  if (typeof key !== "object" || key === null) return key;
-  return JSON.stringify(key, (_name, part) => (typeof part === "bigint" ? String(part) : part));
 }

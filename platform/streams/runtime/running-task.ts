@@ -102,6 +102,7 @@ export class RunningTask {
       throw error;
     }
     const { task } = this;
+    for (const store of task.stores.keys()) output.storeNames.set(task.changelogTopic(store), store);
     this.loggedStores = [...task.stores].flatMap(([store, own]) => {
       const source = task.sourceChangelog(store);
       const hasChangelog = source !== null || topology.stores.get(store)!.logging !== false;

@@ -1,4 +1,5 @@
 // Collects the records that the tasks write, and sends them in lists. So there is one promise for each list, and not for each record.
+
 import {
   KafkaError,
   type Partitioner,
@@ -11,6 +12,7 @@ import { noTimestamp } from "../stores/context.ts";
 import type { EncodedPart, RecordCollector } from "../task/sink-operator.ts";
 import type { SentRecord } from "../task/unwritten-records.ts";
 import { mayPass } from "./passing-errors.ts";
+import { namingRecord } from "./refused-record.ts";
 import { type ChangelogOffsets, TaskRecord, WaitingRecords } from "./task-record.ts";
 
 /** Converts a record that is written in the place of another one. Its key determines its partition. */
@@ -50,6 +52,8 @@ export interface ChosenPartitions {
 }
 
 export class TaskOutput {
+  /** The names of the stores by their changelog topics, for messages. */
+  readonly storeNames = new Map<string, string>();
   readonly #send: SendRecords;
   readonly #chosen: ChosenPartitions;
   readonly #onRefused: OnRefused | null;
@@ -143,7 +147,12 @@ export class TaskOutput {
   }
 
   async #sendNow(records: readonly TaskRecord[]): Promise<void> {
-    const written = await this.#send(records).catch((error) => this.#withoutRefused(records, error));
+    const written = await this.#send(records).catch((error) =>
+      this.#withoutRefused(
+        records,
+        namingRecord(records, error, (topic) => this.storeNames.get(topic)),
+      ),
+    );
     for (let index = 0; index < written.length; index++) {
       const { changelog, topic } = records[index]!;
       // If a broker already had the batch, its answer has no offset. The offset that was noted before is then kept, and after a restart a little more of the

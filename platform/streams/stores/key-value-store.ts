@@ -95,6 +95,13 @@ export class TaskKeyValueStore<K, V> extends BaseStore<K, K, V> implements KeyVa
     this.updates.add(key, value, before);
   }
 
+  /** Removes an entry without telling the next operators, for which the row still exists. */
+  protected evict(key: Buffer): void {
+    this.updates.evict(key);
+    this.#lastKey = null;
+    this.bytes.delete(key);
+  }
+
   #read(stored: Buffer | null): V | null {
     return stored === null ? null : this.format.read(stored);
   }

@@ -37,7 +37,7 @@ export class LeastRecentlyUsedStore<K, V> extends TaskKeyValueStore<K, V> {
     super.putBytes(key, value);
     if (value === null) this.#used.delete(key.toString("latin1"));
     else this.#use(key);
-    for (const forgotten of this.#forgotten()) super.putBytes(forgotten, null);
+    for (const forgotten of this.#forgotten()) this.evict(forgotten);
   }
 
   #use(key: Buffer): void {

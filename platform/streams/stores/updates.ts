@@ -93,6 +93,12 @@ export class Updates<K, V> {
     if (isLarge) this.flush();
   }
 
+  /** Deletes a key in the changelog only, because the store has no room for it. The key's last update is passed on first. */
+  evict(key: Buffer): void {
+    if (this.#waiting.promise(key)) this.flush();
+    this.#log(key, null, null);
+  }
+
   /** Removes all updates from the cache without writing them. */
   discard(): void {
     this.#options.context.cache?.removed(this.#bytes);

@@ -1,9 +1,11 @@
 // What a task offers to the operators that it creates.
 
+import type { Serde } from "@blumfeld/client";
 import type { OperatorHost, TableState, TableView, Timers } from "@blumfeld/flow";
 import type { Differences } from "../differences.ts";
 import type { StateStore } from "../stores/api.ts";
 import type { RecordContext } from "../stores/context.ts";
+import type { StoreSerde } from "../stores/formats.ts";
 import type { InputRecord } from "./input-queue.ts";
 import type { OwnSerdes, UsedSerdes } from "./task-nodes.ts";
 
@@ -57,6 +59,8 @@ export interface TaskContext extends Pick<OperatorHost, "onFailure"> {
   during(record: RecordContext, action: () => void, input?: InputRecord | null): void;
   /** Returns the serdes that a node or a store uses: its own, or else the application's defaults. */
   serdesOf(own: OwnSerdes): UsedSerdes;
+  /** Returns a serde for bytes that an operator encodes itself. The task lets it fetch its schema before it begins. */
+  storeSerde(serde: Serde<unknown>, store: string, topic: string, part: "key" | "value"): StoreSerde<unknown>;
   /** The name of a topic on the cluster, where the names of the application's own topics begin with the application's id. */
   fullTopicName(topic: string): string;
   /** The name of a store's changelog topic. The store's serdes get this name even if there is no changelog. */

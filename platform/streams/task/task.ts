@@ -7,6 +7,7 @@
 //   const offsets = task.flush();     // then wait until the collector's records are written, and commit the offsets
 //   task.commit(changelogOffsets);
 
+import type { Serde } from "@blumfeld/client";
 import {
   connectGraph,
   type DropReason,
@@ -25,6 +26,7 @@ import type { Differences } from "../differences.ts";
 import { StreamsError } from "../errors.ts";
 import { promiseTimeoutOf } from "../options.ts";
 import type { ChangelogRecord, RecordContext, StoreContext } from "../stores/context.ts";
+import { StoreSerde } from "../stores/formats.ts";
 import type { StoreType } from "../stores/options.ts";
 import type { RecordCache } from "../stores/record-cache.ts";
 import type { NodeDefinition, TopologyDefinition } from "../topology/definition.ts";
@@ -58,8 +60,10 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
   readonly #sources: TaskSources;
   readonly #leftOut: LeftOutRecords;
   readonly #record = new CurrentRecord();
+  readonly #tables = new Map<string, TableState>();
   readonly #operators: readonly Operator[];
   readonly #pending: PendingWork[] = [];
+  readonly #ownWrites: (() => Promise<void> | null)[] = [];
   /** How many records the task has processed so far. */
   processedCount = 0;
   #hasBegun = false;
@@ -193,7 +197,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
    * with a MissingSchemaError.
    */
   async prepare(signal?: AbortSignal): Promise<void> {
-    await Promise.all(this.#nodes.sinks.map(prepareWrites));
+    await Promise.all([...this.#nodes.sinks.map(prepareWrites), ...this.prepareOwnWrites()]);
     await this.#stores.prepare(signal);
   }
 
@@ -330,7 +334,9 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
   }
 
   tableState(storeName: string): TableState {
-    return this.#stores.tableIn(this.stores, storeName, this.#record);
+    const state = this.#tables.get(storeName) ?? this.#stores.tableIn(this.stores, storeName, this.#record);
+    this.#tables.set(storeName, state);
+    return state;
   }
 
   globalTable(storeName: string): TableView {
@@ -339,6 +345,16 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
 
   fullTopicName(topic: string): string {
     return this.#nodes.fullTopicName(topic);
+  }
+
+  storeSerde(serde: Serde<unknown>, store: string, topic: string, part: "key" | "value"): StoreSerde<unknown> {
+    if (serde.prepareWrite !== undefined) this.#ownWrites.push(() => serde.prepareWrite!(null, { topic, part }));
+    return new StoreSerde(serde, store, topic, part);
+  }
+
+  /** Lets the serdes of `storeSerde` fetch what they need. */
+  prepareOwnWrites(): (Promise<void> | null)[] {
+    return this.#ownWrites.map((prepare) => prepare());
   }
 
   serdesOf(own: OwnSerdes): UsedSerdes {

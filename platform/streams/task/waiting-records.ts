@@ -9,7 +9,7 @@ import {
 } from "../codecs/buffered-value.ts";
 import { timeBytes } from "../codecs/reading.ts";
 import type { KeyValueStore } from "../stores/api.ts";
-import { StoreSerde } from "../stores/formats.ts";
+import type { StoreSerde } from "../stores/formats.ts";
 import type { TaskContext } from "./context.ts";
 import type { OwnSerdes } from "./task-nodes.ts";
 
@@ -31,8 +31,8 @@ export class StoredWaitingRecords implements WaitingRecords {
     const topic = context.changelogTopic(name);
     this.#context = context;
     this.#store = context.stores.get(name) as KeyValueStore<Uint8Array, Uint8Array>;
-    this.#keys = new StoreSerde(key, name, topic, "key");
-    this.#values = new StoreSerde(value, name, topic, "value");
+    this.#keys = context.storeSerde(key, name, topic, "key");
+    this.#values = context.storeSerde(value, name, topic, "value");
   }
 
   resume(): number {

@@ -63,12 +63,13 @@ export class DriverSchemas {
         return own.kind === "custom" ? [] : [{ topic: task.changelogTopic(name), own }];
       }),
     );
-    return allOf(
-      [...sinks, ...logs].flatMap(({ own, topic }) => {
+    return allOf([
+      ...tasks.flatMap((task) => task.prepareOwnWrites()),
+      ...[...sinks, ...logs].flatMap(({ own, topic }) => {
         const serdes = this.#nodes.serdesOf(own);
         return parts.map((part) => serdes[part].prepareWrite?.(null, { topic, part }));
       }),
-    );
+    ]);
   }
 
   /** What the source of this topic is missing to read the record. */

@@ -11,9 +11,9 @@ export type Way = (typeof ways)[number];
 
 export interface Verdict {
   readonly way: Way;
-  /** Why the case cannot have the same results in this way. Null if it was compared. */
+  /** Why the results differ by design. Null if they are the same, or if there is no such reason. */
   readonly exemption: string | null;
-  /** The two outcomes if they differ. */
+  /** The two outcomes if they differ without a reason. */
   readonly difference: { readonly plain: unknown; readonly other: unknown } | null;
 }
 
@@ -24,26 +24,29 @@ export interface Files {
 
 /** The last value of each key in each topic, and the rows of the stores. */
 function finalResults({ error, out = [], stores = {} }: Outcome): unknown {
-  const last = new Map<string, unknown>();
-  for (const { k, topic, v } of out) {
-    const key = JSON.stringify([topic, k]);
-    if (v === null) last.delete(key);
-    else last.set(key, v);
-  }
-  // The time of a row is that of the last change that has reached it, and a cache leaves changes out.
-  const rows = Object.entries(stores).map(([name, all]) => [
-    name,
-    Array.isArray(all) ? all.map((row: unknown[]) => row.slice(0, 2)) : (all as { buffered: number }).buffered,
-  ]);
-  return { last: Object.fromEntries(last), stores: Object.fromEntries(rows), hasError: error !== undefined };
+  // A group of a table whose rows came and went between two commits has no count, instead of the count 0.
+  const isThere = (value: unknown) => value !== null && value !== 0;
+  const last = new Map(out.map(({ k, topic, v }) => [JSON.stringify([topic, k]), v]));
+  const rows = Object.entries(stores).map(([name, all]) => {
+    if (!Array.isArray(all)) return [name, "changes that wait"];
+    // A row's time, and the instruction in a subscription, are those of the last change, and a cache leaves changes out.
+    const kept = (all as unknown[][]).filter(([, value]) => isThere(value));
+    return [name, kept.map(([key, value]) => JSON.stringify([key, value]).replace(/instruction=\w+/, ""))];
+  });
+  const values = [...last].filter(([, value]) => isThere(value));
+  return { last: Object.fromEntries(values), stores: Object.fromEntries(rows), hasError: error !== undefined };
 }
 
 /** State that a program keeps outside of logged stores is lost at a restart, as the manual says. */
-function restartExemption({ topology }: GoldenCase): string | null {
+function restartExemption({ config = {}, topology }: GoldenCase, losesFiles: boolean): string | null {
+  const isInMemory = config["default.dsl.store"] === "in_memory";
+  const isLost = (operation: string) =>
+    operation.includes('"logging":false') && (losesFiles || isInMemory || /"memory"|"suppress"/.test(operation));
+  if (topology.some((operation) => isLost(JSON.stringify(operation)))) return "a store has neither changelog nor files";
   const text = JSON.stringify(topology);
-  if (text.includes('"logging":false')) return "a store has no changelog";
   if (/\["(set|cancel)",/.test(text)) return "a processor keeps state in its fields";
-  if (text.includes('"by":"wall"')) return "a timer by the wall clock begins anew";
+  if (text.includes('"by":"wall"') || Number(config["max.task.idle.ms"]) > 0)
+    return "a wait by the wall clock begins anew";
   return text.includes('"max":') ? "a changelog does not have the order in which keys were read" : null;
 }
 
@@ -58,11 +61,11 @@ function cacheExemption({ expect, topology }: GoldenCase, hasOneCommit: boolean)
     const isSource = ["stream", "table", "globalTable"].includes(op);
     const marks = new Set(isSource ? [] : [...own, ...partner]);
     const isJoin = op.toLowerCase().endsWith("join");
-    if (marks.has("changes") && !["to", "peek", "foreach", "repartition"].includes(op))
-      if (hasOneCommit || op !== "mapValues") return "the changes of a table are used as a stream";
-    if (op === "toStream" && operation.fn !== undefined) return "the changes of a table are used as a stream";
+    if (op === "suppress" && operation.limit !== undefined) return "a time limit counts from the changes that arrive";
+    const usesChanges = marks.has("changes") && !["to", "peek", "foreach", "repartition"].includes(op);
+    if (usesChanges || (op === "toStream" && operation.fn !== undefined))
+      return "the changes of a table are used as a stream";
     if (hasOneCommit) {
-      if (op === "suppress" && marks.has("table")) return "suppress takes its time from the changes that it gets";
       if (isJoin && !own.has("table") && partner.has("derived")) return "a stream reads a table that is behind a cache";
       if (op === "groupBy" && own.has("table")) marks.add("regrouped");
       if (marks.has("regrouped") && ["reduce", "aggregate"].includes(op)) return "an aggregate shows its subtractions";
@@ -90,9 +93,9 @@ export async function compareWays(recorded: GoldenCase, files: Files): Promise<V
   const nothing = async () => {};
   const runs: Record<Way, readonly [exemption: string | null, run: () => Promise<Outcome>]> = {
     "on disk": [null, () => runCaseWith(given, onDisk, nothing)],
-    restarts: [restartExemption(given), () => runCaseWith(given, onDisk, (driver) => driver.restart())],
+    restarts: [restartExemption(given, false), () => runCaseWith(given, onDisk, (driver) => driver.restart())],
     "restarts without files": [
-      restartExemption(given),
+      restartExemption(given, true),
       () => runCaseWith(given, onDisk, (driver) => driver.restart({ losesFiles: true })),
     ],
     cache: [cacheExemption(given, false), () => runCaseWith(given, options(cached), nothing)],
@@ -103,8 +106,9 @@ export async function compareWays(recorded: GoldenCase, files: Files): Promise<V
     const [exemption, run] = runs[way];
     // Without a cache, not only the final results are the same, but every record, every read and every drop.
     const form = way.startsWith("cache") ? finalResults : comparable;
-    const both = exemption === null ? { plain: form(plain), other: form(await run()) } : null;
-    verdicts.push({ way, exemption, difference: both && !isDeepStrictEqual(both.plain, both.other) ? both : null });
+    const both = { plain: form(plain), other: form(await run()) };
+    if (isDeepStrictEqual(both.plain, both.other)) verdicts.push({ way, exemption: null, difference: null });
+    else verdicts.push({ way, exemption, difference: exemption === null ? both : null });
   }
   return verdicts;
 }

@@ -92,6 +92,20 @@ export const longRuns: readonly LongRun[] = [
     seconds: 60,
   },
   {
+    name: "streams-restarts",
+    folders: ["platform/streams", "platform/state", "platform/flow"],
+    full: check("streams-restarts"),
+    slice: check("streams-restarts --share 0.3 --memory-disk"),
+    seconds: 30,
+  },
+  {
+    name: "streams-tables",
+    folders: ["platform/streams", "platform/flow"],
+    full: check("streams-tables --count 200000"),
+    slice: check("streams-tables --count 4000"),
+    seconds: 30,
+  },
+  {
     name: "chaos",
     folders: [...replication, "core/quorum"],
     full: check("chaos --minutes 20"),
