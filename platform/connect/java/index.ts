@@ -6,3 +6,4 @@ export { dateFormatter } from "./format-date.ts";
 export { dateParser } from "./parse-date.ts";
 export { parseInstant } from "./parse-instant.ts";
 export { javaRegExp, PatternError } from "./regular-expression.ts";
+export { offsetText, readZone } from "./time-zones.ts";

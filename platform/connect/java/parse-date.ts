@@ -96,7 +96,8 @@ class DateReader {
   }
 
   ms(): number {
-    const hours = this.#valueOf("H", 0) + this.#valueOf("K", 0) + this.#valueOf("a", 0) * 12;
+    // AM and PM belong to the 12-hour clock only: `23:30 PM` is 23:30.
+    const hours = this.#values.get("H") ?? this.#valueOf("K", 0) + this.#valueOf("a", 0) * 12;
     const minutes = hours * 60 + this.#valueOf("m", 0);
     const seconds = minutes * 60 + this.#valueOf("s", 0);
     return this.#days() * dayMs + seconds * 1000 + this.#valueOf("S", 0) - this.#valueOf("Z", 0);

@@ -42,3 +42,19 @@ export function readZone(text: string, isIso: boolean): { readonly offsetMs: num
   if (name === undefined || !Object.hasOwn(hours, name.toUpperCase())) return null;
   return { offsetMs: hours[name.toUpperCase()]! * hourMs, length: name.length };
 }
+
+/** Writes an offset from UTC as the letters of a DateTimeFormatter pattern do: `X` to `XXXXX`, and likewise x, Z and O. */
+export function offsetText(offsetMs: number, letters: string): string {
+  const sign = offsetMs < 0 ? "-" : "+";
+  const size = Math.abs(offsetMs);
+  const [hour, minute, second] = [size / hourMs, (size / 60_000) % 60, (size / 1000) % 60].map((part) =>
+    String(Math.floor(part)).padStart(2, "0"),
+  );
+  if (letters === "O") return size === 0 ? "GMT" : `GMT${sign}${Number(hour)}${minute === "00" ? "" : `:${minute}`}`;
+  if (letters === "OOOO" || letters === "ZZZZ") return size === 0 ? "GMT" : `GMT${sign}${hour}:${minute}`;
+  if (size === 0 && (letters.startsWith("X") || letters === "ZZZZZ")) return "Z";
+  const count = letters.startsWith("Z") && letters.length < 4 ? 2 : letters.length;
+  if (count === 1 && minute === "00") return `${sign}${hour}`;
+  const colon = count === 3 || count === 5 ? ":" : "";
+  return `${sign}${hour}${colon}${minute}${count > 3 && second !== "00" ? `${colon}${second}` : ""}`;
+}

@@ -23,6 +23,8 @@ const faults: readonly RegExp[] = [
   /^ARRAY_UNION\(a, NULL\): is \[\[null\],/,
   /^JSON\(j\): is .*, and does not fail in the stage plan/,
   /^OBJECT_OF\(.* = OBJECT_OF\(.*: fails in the stage validate, not plan/,
+  // Flink has no code for the difference between a TIMESTAMP_LTZ and a TIMESTAMP.
+  /^TIMESTAMPDIFF\(HOUR, z, TIMESTAMP '2020-03-08 12:00:00'\): is .*, and does not fail in the stage plan/,
 ];
 
 function check(each: ExpressionCase): void {

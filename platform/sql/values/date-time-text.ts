@@ -4,8 +4,9 @@ import type { Whole } from "./value.ts";
 
 const two = (value: number): string => (value < 10 ? `0${value}` : String(value));
 
-/** Writes the last four digits of a year, with a minus if it is before 0. As in Flink, the others are left out: the year 12020 becomes 2020. */
-const four = (year: number): string => (year < 0 ? "-" : "") + String((Math.abs(year) % 10_000) + 10_000).slice(1);
+/** Writes a year as ISO 8601 does: `0987`, `-0001`, `+12020`. Flink keeps only the last four digits. */
+const four = (year: number): string =>
+  (year < 0 ? "-" : year > 9999 ? "+" : "") + String(Math.abs(year)).padStart(4, "0");
 
 /** Writes a date: `2020-02-29`. */
 export function dateText(days: number): string {

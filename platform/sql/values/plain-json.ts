@@ -2,8 +2,8 @@
 // too, TIMESTAMP_LTZ in UTC. Bytes are hexadecimal. A MAP is a list of pairs, sorted by their JSON text.
 import type { SqlType } from "../types/index.ts";
 import { Bitmap } from "./bitmap.ts";
-import { dateOf, dayMs, dayOf, momentOf, timestampOf } from "./calendar.ts";
-import { parseTime, parseTimestamp, timestampText, timeText } from "./date-time-text.ts";
+import { dayOf, timestampOf } from "./calendar.ts";
+import { dateText, parseTime, parseTimestamp, timestampText, timeText } from "./date-time-text.ts";
 import { decimalText, parseDecimal } from "./decimal.ts";
 import { hexOf } from "./print.ts";
 import type { MapValue, Value, Whole } from "./value.ts";
@@ -11,20 +11,6 @@ import { parseVariant } from "./variant.ts";
 import { whole } from "./whole.ts";
 
 export type PlainJson = null | boolean | number | string | readonly PlainJson[];
-
-const four = (year: number): string =>
-  year > 9999 ? `+${year}` : year < 0 ? `-${String(-year).padStart(4, "0")}` : String(year).padStart(4, "0");
-
-/** Writes a date with its whole year. A year beyond 9999 has a plus before it. */
-function fullDate(days: number): string {
-  const { day, month, year } = dateOf(days);
-  return `${four(year)}-${String(month).padStart(2, "0")}-${String(day).padStart(2, "0")}`;
-}
-
-function fullTimestamp(value: Whole, precision: number): string {
-  const text = timestampText(value, precision);
-  return fullDate(Math.floor(momentOf(value, precision).ms / dayMs)) + text.slice(text.indexOf(" "));
-}
 
 export function toPlainJson(value: Value, type: SqlType): PlainJson {
   if (value === null) return null;
@@ -38,13 +24,13 @@ export function toPlainJson(value: Value, type: SqlType): PlainJson {
     case "DECIMAL":
       return decimalText(value as Whole, type.scale);
     case "DATE":
-      return fullDate(value as number);
+      return dateText(value as number);
     case "TIME":
       return `${timeText(value as number, 0)}.${String((((value as number) % 1000) + 1000) % 1000).padStart(3, "0")}`;
     case "TIMESTAMP":
-      return fullTimestamp(value as Whole, type.precision);
+      return timestampText(value as Whole, type.precision);
     case "TIMESTAMP_LTZ":
-      return `${fullTimestamp(value as Whole, type.precision)}Z`;
+      return `${timestampText(value as Whole, type.precision)}Z`;
     case "BINARY":
     case "VARBINARY":
       return hexOf(value as Uint8Array);

@@ -217,7 +217,9 @@ function valueDifference(answer: Answer, { rows, steps, texts, types }: Found): 
   const type = types[0]!;
   const expectedTexts = (type.kind !== "FLOAT" && type.kind !== "DOUBLE" && answer.text) || texts;
   const isWrong = areWrong.includes(true);
-  if (!isWrong && isDeepStrictEqual(texts, expectedTexts)) return null;
+  // Flink prints only the last four digits of a year after 9999.
+  const asFlink = texts.map((each) => each?.replace(/^\+\d+(\d{4}-\d\d-\d\d)/, "$1") ?? each);
+  if (!isWrong && (isDeepStrictEqual(texts, expectedTexts) || isDeepStrictEqual(asFlink, expectedTexts))) return null;
   const text = isWrong ? valuesText : `is printed as ${JSON.stringify(texts)}, not ${JSON.stringify(expectedTexts)}`;
   if (answer.types !== undefined || texts.length !== expectedTexts.length) return { text };
   const differing = [...found.keys()].filter((row) => areWrong[row] || texts[row] !== expectedTexts[row]);

@@ -1,7 +1,8 @@
 // Dates and times in the formats `json` and `csv`. These read only the form that they write, unlike CAST: `2020-01-31`, `12:30:00.5` or
 // `2020-01-31 12:30:00.5`. TIMESTAMP_LTZ is in UTC and has a `Z` at the end.
 import type { SqlType } from "../../types/index.ts";
-import { dateOf, dayMs, dayOf, isDate, momentOf, timestampOf } from "../../values/calendar.ts";
+import { dayMs, dayOf, isDate, momentOf, timestampOf } from "../../values/calendar.ts";
+import { dateText } from "../../values/date-time-text.ts";
 import type { Value, Whole } from "../../values/value.ts";
 
 /** `SQL` has a space between the date and the time, `ISO-8601` a `T`. */
@@ -82,10 +83,7 @@ function readWithOffset(text: string, precision: number): Value | undefined {
 
 const padded = (number: number, length = 2): string => String(number).padStart(length, "0");
 
-export function writeDate(days: number): string {
-  const { day, month, year } = dateOf(days);
-  return `${padded(year, 4)}-${padded(month)}-${padded(day)}`;
-}
+export const writeDate = dateText;
 
 /** Writes a time of day, with as many digits after the second as it needs: `12:30:00.5`. */
 export function writeTime(ms: number, nanos = 0): string {

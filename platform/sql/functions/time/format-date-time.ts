@@ -1,6 +1,8 @@
 // Writes a local date and time with a pattern, as Java's DateTimeFormatter does, in English. Weeks begin on Sunday, and week 1 is the one with 1 January in it.
 import { dateOf, dayMs, dayOf, weekdayOf } from "../../values/calendar.ts";
+import type { TimeZone } from "../../values/time-zone.ts";
 import { dayNames, type Element, monthNames, parsePattern } from "./format-pattern.ts";
+import { isZoneLetter, zoneFieldText } from "./zone-fields.ts";
 
 interface Moment {
   readonly days: number;
@@ -10,17 +12,21 @@ interface Moment {
   /** Whole milliseconds since midnight. `nanos` are the nanoseconds after them. */
   readonly ms: number;
   readonly nanos: number;
+  readonly zone: TimeZone;
+  /** Milliseconds since 1970 in UTC. */
+  readonly instant: number;
 }
 
 /**
- * Makes the function that writes a local time by this pattern. It takes the milliseconds since 1970 and the nanoseconds after them. Throws an SqlError if the
+ * Makes the function that writes an instant in `zone` by this pattern. It takes the milliseconds since 1970 and the nanoseconds after them. Throws an SqlError if the
  * pattern is wrong.
  */
-export function dateTimeWriter(pattern: string): (ms: number, nanos: number) => string {
+export function dateTimeWriter(pattern: string, zone: TimeZone): (instant: number, nanos: number) => string {
   const elements = parsePattern(pattern);
-  return (ms, nanos) => {
+  return (instant, nanos) => {
+    const ms = zone.toLocal(instant);
     const days = Math.floor(ms / dayMs);
-    const moment = { days, ...dateOf(days), ms: ms - days * dayMs, nanos };
+    const moment = { days, ...dateOf(days), ms: ms - days * dayMs, nanos, zone, instant };
     return written(elements, moment);
   };
 }
@@ -96,7 +102,9 @@ function fieldText(letter: string, count: number, moment: Moment): string {
     case "c":
       return count > 2 ? nameText(dayNames[weekdayOf(days)]!, count) : digits(weekdayOf(days) + 1, count);
     default:
-      return clockText(letter, count, moment);
+      return isZoneLetter(letter)
+        ? zoneFieldText(letter.repeat(count), moment.zone, moment.instant)
+        : clockText(letter, count, moment);
   }
 }
 

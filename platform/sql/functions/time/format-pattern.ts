@@ -36,6 +36,12 @@ const countMax: Readonly<Record<string, number>> = {
   A: 19,
   n: 19,
   N: 19,
+  X: 5,
+  x: 5,
+  Z: 5,
+  O: 4,
+  z: 4,
+  V: 2,
 };
 
 const wrong = (pattern: string, reason: string): SqlError => new SqlError("run", `the pattern '${pattern}' ${reason}`);
@@ -72,6 +78,7 @@ function field(pattern: string, token: string): Element {
   if (max === 0)
     throw wrong(pattern, `has the letter ${letter}, which means nothing for a date and time; write text in quotes`);
   if (token.length > max) throw wrong(pattern, `has ${token.length} times ${letter}; at most ${max} are allowed`);
+  if (/^(?:V|OO|OOO)$/.test(token)) throw wrong(pattern, `has ${token}; write VV, O or OOOO`);
   return { kind: "field", letter, count: token.length };
 }
 

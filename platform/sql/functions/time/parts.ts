@@ -227,6 +227,12 @@ function subtracted(call: Call): TypedExpression {
   if (call.args.length !== 2 || size === undefined || !isDateTime(from!.type) || !isDateTime(to!.type))
     throw misfit(call, ["TIMESTAMPDIFF(unit, from, to)"]);
   const [, isMonths] = size;
+  // Flink refuses this pair. As in a comparison, the TIMESTAMP is a local time of the session's zone.
+  const local = call.args.find(({ type }) => type.kind === "TIMESTAMP");
+  if (local?.type.kind === "TIMESTAMP" && call.args.some(({ type }) => type.kind === "TIMESTAMP_LTZ")) {
+    const instant = converted(local, { ...local.type, kind: "TIMESTAMP_LTZ" });
+    return subtracted({ ...call, args: call.args.map((each) => (each === local ? instant : each)) });
+  }
   for (const kind of isMonths ? (["TIMESTAMP_LTZ"] as const) : (["TIMESTAMP_LTZ", "TIME"] as const))
     if ((from!.type.kind === kind) !== (to!.type.kind === kind))
       throw new SqlError(

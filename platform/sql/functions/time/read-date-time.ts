@@ -1,41 +1,56 @@
 // Reads a local date and time with a pattern, as Java's DateTimeFormatter does, in English. Fields that the pattern does not have are taken from 1970-01-01
 // 00:00.
 import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "../../values/calendar.ts";
+import type { TimeZone } from "../../values/time-zone.ts";
 import { dayNames, type Element, monthNames, parsePattern } from "./format-pattern.ts";
+import { isZoneLetter, readZoneField } from "./zone-fields.ts";
 
 export interface LocalTime {
   readonly ms: number;
   readonly nanos: number;
+  /** The time zone that the text names. It is not applied to `ms`. */
+  readonly zone?: TimeZone | undefined;
+}
+
+/** What was read so far: the numbers by their letters, and the time zone. */
+interface Fields {
+  values: Map<string, number>;
+  zone: TimeZone | undefined;
 }
 
 /** Makes the function that reads texts by this pattern. It returns null for a text that does not fit. Throws an SqlError if the pattern is wrong. */
 export function dateTimeReader(pattern: string): (text: string) => LocalTime | null {
   const elements = parsePattern(pattern);
   return (text) => {
-    const values = new Map<string, number>();
-    const end = readAll(elements, text, 0, values);
-    return end === text.length ? resolved(values) : null;
+    const fields: Fields = { values: new Map(), zone: undefined };
+    return readAll(elements, text, 0, fields) === text.length ? resolved(fields) : null;
   };
 }
 
 /**
- * Reads the elements of a pattern from position `from` of the text on, and puts the numbers found into `values`. Returns the position after the last element,
+ * Reads the elements of a pattern from position `from` of the text on, and puts what it finds into `fields`. Returns the position after the last element,
  * or −1 if the text does not fit.
  */
-function readAll(elements: readonly Element[], text: string, from: number, values: Map<string, number>): number {
+function readAll(elements: readonly Element[], text: string, from: number, fields: Fields): number {
   let at = from;
   for (const [index, element] of elements.entries()) {
     if (element.kind === "text") {
       if (!text.startsWith(element.text, at)) return -1;
       at += element.text.length;
     } else if (element.kind === "optional") {
-      const own = new Map(values);
+      const own = { values: new Map(fields.values), zone: fields.zone };
       const end = readAll(element.elements, text, at, own);
       if (end < 0) continue;
-      for (const [letter, value] of own) values.set(letter, value);
+      Object.assign(fields, own);
       at = end;
+    } else if (isZoneLetter(element.letter)) {
+      const found = readZoneField(element.letter, text, at);
+      if (found === null) return -1;
+      // In `+01:00[Europe/Paris]`, the offset is the more exact of the two.
+      fields.zone ??= found.zone;
+      at = found.end;
     } else {
-      at = readField(element.letter, element.count, text, at, values, widthBehind(elements, index));
+      at = readField(element.letter, element.count, text, at, fields.values, widthBehind(elements, index));
       if (at < 0) return -1;
     }
   }
@@ -45,6 +60,7 @@ function readAll(elements: readonly Element[], text: string, from: number, value
 const numeric = (element: Element | undefined): element is Element & { readonly kind: "field" } =>
   element?.kind === "field" &&
   !"GEa".includes(element.letter) &&
+  !isZoneLetter(element.letter) &&
   !("MLQqec".includes(element.letter) && element.count > 2);
 
 const isFixed = ({ count, letter }: Element & { readonly kind: "field" }): boolean =>
@@ -55,7 +71,7 @@ function widthBehind(elements: readonly Element[], index: number): number {
   let width = 0;
   for (let at = index + 1; ; at++) {
     const element = elements[at];
-    if (!numeric(element) || !isFixed(element) || element.letter === "S") return width;
+    if (!numeric(element) || !isFixed(element)) return width;
     width += element.count;
   }
 }
@@ -118,7 +134,7 @@ const ranges: Readonly<Record<string, readonly [min: number, max: number]>> = {
   s: [0, 59],
 };
 
-function resolved(values: ReadonlyMap<string, number>): LocalTime | null {
+function resolved({ values, zone }: Fields): LocalTime | null {
   for (const [letter, value] of values) {
     const range = ranges[letter];
     if (range !== undefined && (value < range[0] || value > range[1])) return null;
@@ -132,11 +148,8 @@ function resolved(values: ReadonlyMap<string, number>): LocalTime | null {
     ? dayOf(year, 1, get("D", 1))
     : dayOf(year, month, Math.min(get("d", 1), daysOfMonth(year, month)));
   const half = values.get("K") ?? (values.has("h") ? get("h", 12) % 12 : undefined);
-  const hour = get(
-    "H",
-    values.has("k") ? get("k", 24) % 24 : half !== undefined && values.has("a") ? half + get("a", 0) * 12 : 0,
-  );
+  const hour = get("H", values.has("k") ? get("k", 24) % 24 : (half ?? 0) + get("a", 0) * 12);
   const nanos = get("S", get("n", 0));
   const ms = get("A", hour * hourMs + get("m", 0) * minuteMs + get("s", 0) * 1000 + Math.floor(nanos / 1_000_000));
-  return { ms: day * dayMs + ms, nanos: nanos % 1_000_000 };
+  return { ms: day * dayMs + ms, nanos: nanos % 1_000_000, zone };
 }

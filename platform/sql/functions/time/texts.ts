@@ -23,7 +23,8 @@ import { date, integer, integerOrNull, numberOrNull, takes, text, textOrNull, ti
 import { type Implementation, rememberLast } from "../base/strict.ts";
 import { toDouble } from "../cast/numbers.ts";
 import { dateTimeWriter } from "./format-date-time.ts";
-import { dateTimeReader } from "./read-date-time.ts";
+import { dateTimeReader, type LocalTime } from "./read-date-time.ts";
+import { zoneFieldText } from "./zone-fields.ts";
 
 const define = (name: string, declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
   simpleFunction(name, { ...declared, group: "time" });
@@ -39,6 +40,18 @@ const namedZone = (name: string): TimeZone => timeZone(name) ?? utc;
 const oldWriters = (): ((pattern: string) => (ms: number) => string) => rememberLast(checked(dateFormatter));
 const oldReaders = (context: RunContext): ((pattern: string) => (text: string) => number | null) =>
   rememberLast(checked((pattern) => dateParser(pattern, new Date(context.now()).getUTCFullYear())));
+
+const namesZone = (pattern: string): boolean => /[zZX]/.test(pattern.replace(/'[^']*'/g, ""));
+
+/** Replaces the zone fields in a pattern of SimpleDateFormat by their values, because its writer knows only UTC. */
+function withZone(pattern: string, zone: TimeZone, instant: number): string {
+  const literal = (token: string): string =>
+    token.startsWith("'") ? token.slice(1, -1) || "''" : zoneFieldText(token[0] === "Z" ? "Z" : token, zone, instant);
+  // Neighbouring literals become one, because two quotes in a row would stand for a quote.
+  return pattern.replace(/(?:'[^']*'|[zZX])+/g, (run) =>
+    namesZone(run) ? `'${run.replace(/'(?:[^']|'')*'|z+|Z+|X+/g, literal)}'` : run,
+  );
+}
 
 function checked<Result>(make: (pattern: string) => Result): (pattern: string) => Result {
   return (pattern) => {
@@ -65,23 +78,26 @@ function formatted([type]: readonly SqlType[], context: RunContext): Implementat
     const write = oldWriters();
     return (days: number, pattern: string) => write(pattern)(days * dayMs);
   }
-  const write = rememberLast(dateTimeWriter);
+  const write = rememberLast((pattern: string) => dateTimeWriter(pattern, type!.kind === "TIMESTAMP_LTZ" ? zone : utc));
   const precision = "precision" in type! ? type.precision : 3;
   return (value: Whole, pattern: string) => {
     const { ms, nanos } = momentOf(value, precision);
-    return write(pattern)(type!.kind === "TIMESTAMP_LTZ" ? zone.toLocal(ms) : ms, nanos);
+    return write(pattern)(ms, nanos);
   };
 }
 
-/** TO_TIMESTAMP. A text that does not fit the pattern is read once more in the usual form, `2020-02-29 13:14:15`. */
-function toTimestamp(precision: number): () => (value: string, pattern?: string) => Value {
-  return () => {
-    const reader = rememberLast(dateTimeReader);
-    return (value, pattern) => {
-      const found =
-        pattern === undefined ? parseTimestamp(value) : (reader(pattern)(value) ?? parseTimestamp(value.trim()));
-      return found === null ? null : timestampOf(found.ms, found.nanos, precision);
-    };
+/** A text that does not fit the pattern is read once more in the usual form, `2020-02-29 13:14:15`. */
+function localTimeReader(): (value: string, pattern?: string) => LocalTime | null {
+  const reader = rememberLast(dateTimeReader);
+  return (value, pattern) =>
+    pattern === undefined ? parseTimestamp(value) : (reader(pattern)(value) ?? parseTimestamp(value.trim()));
+}
+
+function toTimestamp(): (value: string, pattern?: string) => Value {
+  const read = localTimeReader();
+  return (value, pattern) => {
+    const found = read(value, pattern);
+    return found === null ? null : timestampOf(found.ms, found.nanos, 3);
   };
 }
 
@@ -110,9 +126,9 @@ function finerMoment(value: bigint, precision: number, digits: number): Value {
   return timestampOf(Number((nanos - rest) / 1_000_000n), Number(rest), digits);
 }
 
-/** TO_TIMESTAMP_LTZ of a text. Without a third argument, the text is a time in UTC, whatever the time zone of the session is. */
+/** TO_TIMESTAMP_LTZ of a text. The zone is the one in the text, else the third argument, else UTC: never the session's. */
 function momentOfText(result: SqlType): Implementation {
-  const read = toTimestamp(9)();
+  const read = localTimeReader();
   const precision = "precision" in result ? result.precision : 3;
   return (value: string, pattern?: string, zoneName?: string) => {
     const local = read(value, pattern);
@@ -122,10 +138,8 @@ function momentOfText(result: SqlType): Implementation {
         `TO_TIMESTAMP_LTZ cannot read '${value.slice(0, 60)}'; with a pattern as its second argument it gives NULL instead`,
       );
     if (local === null) return null;
-    const zone = zoneName === undefined ? utc : timeZone(zoneName);
-    if (zone === null) return null;
-    const { ms, nanos } = momentOf(local as Whole, 9);
-    return timestampOf(zone.fromLocal(ms), nanos, precision);
+    const zone = local.zone ?? (zoneName === undefined ? utc : timeZone(zoneName));
+    return zone === null ? null : timestampOf(zone.fromLocal(local.ms), local.nanos, precision);
   };
 }
 
@@ -174,16 +188,16 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
   }),
   define("TO_TIMESTAMP", {
     forms: ["TO_TIMESTAMP(text[, pattern])"],
-    about: "Reads a local date and time. Null if the text is none.",
+    about: "Reads a local date and time. Null if the text is none. A time zone in the text is read, but not applied.",
     takes: [takes([text, text], 1)],
     gives: timestampType(3),
     nullable: "always",
-    make: toTimestamp(3),
+    make: toTimestamp,
   }),
   define("TO_TIMESTAMP_LTZ", {
     forms: ["TO_TIMESTAMP_LTZ(number[, precision])", "TO_TIMESTAMP_LTZ(text[, pattern[, zone]])"],
     about:
-      "The moment so many milliseconds after 1970, or seconds with the precision 0, microseconds with 6; or that of a text.",
+      "The moment so many milliseconds after 1970, or seconds with the precision 0, microseconds with 6; or that of a text. A time zone in the text is applied.",
     takes: [takes([textOrNull, textOrNull, textOrNull], 2), takes([numberOrNull, integerOrNull], 1)],
     gives: ltzType,
     nullable: "always",
@@ -198,9 +212,12 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
     make: (_types, _result, context) => {
       const zone = zoneOf(context);
       const write = oldWriters();
+      const hasZone = rememberLast(namesZone);
       return (seconds: Whole, pattern = standard) => {
-        const ms = zone.toLocal(Number(wrapLong(multiplyWhole(seconds, 1000))));
-        return Math.abs(ms) <= distanceMsMax ? write(pattern)(ms) : null;
+        const instant = Number(wrapLong(multiplyWhole(seconds, 1000)));
+        const ms = zone.toLocal(instant);
+        if (Math.abs(ms) > distanceMsMax) return null;
+        return write(zone !== utc && hasZone(pattern) ? withZone(pattern, zone, instant) : pattern)(ms);
       };
     },
   }),
@@ -213,10 +230,13 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
     make: (_types, _result, context) => {
       const zone = zoneOf(context);
       const reader = oldReaders(context);
+      const hasZone = rememberLast(namesZone);
       return (value?: string, pattern = standard) => {
         if (value === undefined) return Math.floor(context.now() / 1000);
         const local = reader(pattern)(value);
-        return local === null ? int64Min : Math.trunc(zone.fromLocal(local, true) / 1000) + 0;
+        if (local === null) return int64Min;
+        // The reader has already applied a time zone that the text names.
+        return Math.trunc((hasZone(pattern) ? local : zone.fromLocal(local, true)) / 1000) + 0;
       };
     },
   }),
