@@ -114,7 +114,11 @@ export function checkWatermark(
 export const watermarkOf = ({ column, expression }: WatermarkNode): Watermark => ({ column: column.path, expression });
 
 /** Checks the constraints of a table, and returns its primary key, or null if there is none. */
-export function primaryKeyOf(constraints: readonly ConstraintNode[], columns: readonly Column[]): PrimaryKey | null {
+export function primaryKeyOf(
+  constraints: readonly ConstraintNode[],
+  columns: readonly Column[],
+  connector?: string,
+): PrimaryKey | null {
   const unique = constraints.find(({ kind }) => kind === "UNIQUE");
   if (unique !== undefined) throw invalid("UNIQUE is not supported. A PRIMARY KEY is unique.", unique.at);
   const [key, second] = constraints;
@@ -124,7 +128,8 @@ export function primaryKeyOf(constraints: readonly ConstraintNode[], columns: re
       second.at,
     );
   if (key === undefined) return null;
-  if (key.isEnforced !== false)
+  // A database checks its keys itself, so its table may be declared as it is there.
+  if (key.isEnforced === true || (key.isEnforced !== false && connector !== "jdbc"))
     throw invalid("Write PRIMARY KEY … NOT ENFORCED: the keys of a topic or file cannot be checked.", key.at);
   const names = key.columns.map(({ path }) => path.join("."));
   for (const [i, { at }] of key.columns.entries()) {

@@ -34,7 +34,9 @@ export function createTable(
   const [watermarkNode] = schema.watermarks;
   const watermark = watermarkNode === undefined ? (base?.watermark ?? null) : watermarkOf(watermarkNode);
   const primaryKey =
-    schema.constraints.length === 0 ? (base?.primaryKey ?? null) : primaryKeyOf(schema.constraints, columns);
+    schema.constraints.length === 0
+      ? (base?.primaryKey ?? null)
+      : primaryKeyOf(schema.constraints, columns, new Map(node.options).get("connector"));
   if (watermark !== null) checkWatermark(watermark, watermarkNode?.column.at ?? null, columns, functions);
   return {
     kind: "table",

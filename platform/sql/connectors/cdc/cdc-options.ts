@@ -39,7 +39,9 @@ const tablesOf = (options: TableOptions, namespace: string): string =>
   `(?:${namespace})\\.(?:${options.required("table-name")})`;
 
 function postgresOptions(options: TableOptions, given: ReadonlyMap<string, string>): Own {
-  const slot = options.required("slot.name");
+  // The default differs between tables, because a slot serves one reader. PostgreSQL's names have at most 63 characters.
+  const names = ["table-name", "schema-name", "database-name"].map((name) => options.text(name));
+  const slot = options.text("slot.name") ?? `sql_${names.join("_")}`.toLowerCase().replace(/\W/g, "_").slice(0, 63);
   const config = {
     "database.port": `${options.number("port", 5432, 1, 65_535)}`,
     "database.dbname": options.required("database-name"),

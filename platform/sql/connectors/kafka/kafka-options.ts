@@ -64,7 +64,7 @@ function offsetsOf(options: TableOptions, name: string): readonly PartitionPlace
     });
 }
 
-function startOf(options: TableOptions): Place {
+function startOf(options: TableOptions, properties: ReadonlyMap<string, string>): Place {
   const names = ["group-offsets", "earliest-offset", "latest-offset", "timestamp", "specific-offsets"] as const;
   switch (options.choice("scan.startup.mode", names, "group-offsets")) {
     case "earliest-offset":
@@ -76,7 +76,9 @@ function startOf(options: TableOptions): Place {
     case "specific-offsets":
       return { at: "offsets", offsets: offsetsOf(options, "scan.startup.specific-offsets") };
     default:
-      return { at: "group" };
+      if (properties.has("group.id") || options.text("scan.startup.mode") !== null) return { at: "group" };
+      // A table that names neither a group nor a mode has no offsets to continue from.
+      return { at: properties.get("auto.offset.reset") === "latest" ? "latest" : "earliest" };
   }
 }
 
@@ -169,7 +171,7 @@ export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): Kaf
     topics,
     topicPattern,
     properties,
-    start: isUpsert ? { at: "earliest" } : startOf(options),
+    start: isUpsert ? { at: "earliest" } : startOf(options, properties),
     end: endOf(options),
     discoveryMs: options.duration("scan.topic-partition-discovery.interval", 5 * 60_000),
     watermarks: watermarkOptions(options),

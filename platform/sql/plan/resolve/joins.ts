@@ -23,6 +23,15 @@ const kinds: Readonly<Record<JoinTable["type"], JoinKind>> = {
   FULL: "full",
 };
 
+/** The time of FOR SYSTEM_TIME AS OF. A processing time is the same on both sides, so the right table's is taken too. */
+function timeOfJoin(asOf: ExpressionNode, left: From, right: From, scope: Scope): TypedExpression {
+  const name = asOf.kind === "name" && asOf.path.length === 1 ? asOf.path[0] : undefined;
+  const isOfRight =
+    !left.visible.some((column) => column.name === name) &&
+    right.node.columns.some((column) => column.name === name && column.time === "processing");
+  return isOfRight ? callFunction("PROCTIME", [], asOf.at) : typeExpression(asOf, scope);
+}
+
 export function resolveJoin(table: JoinTable, environment: Environment): From {
   refuseAsOf(table.left);
   const left = environment.resolveTable(table.left, environment);
@@ -42,7 +51,7 @@ export function resolveJoin(table: JoinTable, environment: Environment): From {
     rightNode,
     conditions.map((condition) => fromInner(condition, (index) => start + index)),
     {
-      asOf: asOf === null ? null : typeExpression(asOf, scopeOf(leftColumns, environment)),
+      asOf: asOf === null ? null : timeOfJoin(asOf, left, right, scopeOf(leftColumns, environment)),
       ttlMs: [ttlOf(left, environment), ttlOf(right, environment)],
       lookUp: hintOf(right, environment.lookUps),
     },
