@@ -4,6 +4,7 @@ import type { Logger, Timers } from "@blumfeld/core/base";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "@blumfeld/flow/rows";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import type { SqlType } from "../types/type.ts";
+import type { Value } from "../values/value.ts";
 import type { ScanFilter } from "./scan-filter.ts";
 
 /** A table as its connector sees it: without computed columns, and with the resolved SQL type of each other column. */
@@ -22,6 +23,8 @@ export interface ConnectedTable {
   readonly filter?: ScanFilter;
   /** For a table that is written: whether the query also updates or deletes rows. */
   readonly getsUpdates?: boolean;
+  /** Set for INSERT OVERWRITE: the constants of the statement's PARTITION clause, by column. */
+  readonly overwrites?: ReadonlyMap<string, Value> | undefined;
 }
 
 export interface ConnectedColumn {
@@ -48,6 +51,8 @@ export interface Abilities {
   readonly accepts: readonly RowKind[] | null;
   /** If `accepts` is null although the connector can write: what the table lacks for that. */
   readonly whyNotWritten?: string;
+  /** Whether INSERT OVERWRITE can replace the table's rows. Default: false. */
+  readonly canOverwrite?: boolean;
   /** Whether a running query can ask the table for the rows with certain values, as a lookup join does. */
   readonly hasLookUp: boolean;
   /** The metadata that a column can be declared with (METADATA FROM …), by its key. */

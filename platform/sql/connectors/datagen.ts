@@ -205,12 +205,12 @@ function dataGenOf({ columns, table }: ConnectedTable): DataGen {
 /** The rows of each second are delivered in this many portions, so that they come at an even rate. */
 const ticksPerSecond = 20;
 
-function sourceOf(
-  { generators, rowsMax, rowsPerSecond }: DataGen,
-  wanted: readonly number[],
+/** A source of made-up rows at a given rate. `makeRow` gets the number of the row, from 0. */
+export function pacedSource(
+  { rowsMax, rowsPerSecond }: Omit<DataGen, "generators">,
+  makeRow: (row: number) => Row,
   host: ConnectorHost,
 ): Source {
-  const made = wanted.map((column) => generators[column]!.generate);
   return {
     async run(output, signal) {
       const start = output.open("rows") ?? 0;
@@ -223,8 +223,7 @@ function sourceOf(
         const until = Math.min(due, row + 10_000);
         const from = row;
         await output.deliver("rows", until, (input) => {
-          for (let number = from; number < until; number++)
-            input.onRow(rowKinds.insert, made.map((generate) => generate(number, host)) as Row);
+          for (let number = from; number < until; number++) input.onRow(rowKinds.insert, makeRow(number));
         });
         row = until;
         if (row >= due && row < rowsMax)
@@ -237,5 +236,9 @@ function sourceOf(
 export const datagen: Connector = {
   name: "datagen",
   abilities: (table) => insertsOnly(Number.isFinite(dataGenOf(table).rowsMax)),
-  source: (table, columns, host) => sourceOf(dataGenOf(table), columns, host),
+  source(table, columns, host) {
+    const dataGen = dataGenOf(table);
+    const made = columns.map((column) => dataGen.generators[column]!.generate);
+    return pacedSource(dataGen, (row) => made.map((generate) => generate(row, host)), host);
+  },
 };

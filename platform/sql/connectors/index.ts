@@ -6,6 +6,7 @@ import { connectConnector } from "./connect/connect-connector.ts";
 import type { Connector } from "./connector.ts";
 import { datagen } from "./datagen.ts";
 import { elasticsearch } from "./elasticsearch/elasticsearch-connector.ts";
+import { fakerConnector } from "./faker/faker-connector.ts";
 import { fileConnector } from "./files/file-connector.ts";
 import { jdbc } from "./jdbc/jdbc-connector.ts";
 import { type FindFormat, kafkaConnector } from "./kafka/kafka-connector.ts";
@@ -28,6 +29,7 @@ export function builtInConnectors(
     elasticsearch,
     connectConnector(ofConnect),
     datagen,
+    fakerConnector,
     print,
     blackhole,
   ];

@@ -9,6 +9,7 @@ import type { Format } from "./format.ts";
 import { canalJson, debeziumJson, maxwellJson, oggJson } from "./json/change-formats.ts";
 import { jsonConfluent } from "./json/json-confluent.ts";
 import { jsonFormat } from "./json/json-format.ts";
+import { parquetFormat } from "./parquet/parquet-format.ts";
 import { protobufConfluent } from "./protobuf/protobuf-confluent.ts";
 import { protobufFormat } from "./protobuf/protobuf-format.ts";
 import { rawFormat } from "./raw-format.ts";
@@ -32,6 +33,7 @@ export const formatsWith = (registry: SessionRegistry): readonly Format[] => [
   protobufFormat,
   protobufConfluent(registry),
   jsonConfluent(registry),
+  parquetFormat,
 ];
 
 /** Returns the function that finds a format by its name, and throws an SqlError if there is none. */

@@ -5,6 +5,7 @@ import { type SqlType, typeText } from "../types/index.ts";
 import type { Value, Whole } from "../values/value.ts";
 import { whole } from "../values/whole.ts";
 import { FormatOptions } from "./base/options.ts";
+import { utf8Text } from "./base/records.ts";
 import type { Format, FormatTable } from "./format.ts";
 
 interface RawCodec {
@@ -14,11 +15,30 @@ interface RawCodec {
   write(value: Value): Uint8Array;
 }
 
-const charsets: Readonly<Record<string, BufferEncoding>> = {
-  "UTF-8": "utf8",
-  "US-ASCII": "latin1",
-  "ISO-8859-1": "latin1",
-  "UTF-16LE": "utf16le",
+/** A character set with one byte for each character. It refuses to write the characters that `missing` matches. */
+const oneByte = (name: string, missing: RegExp): RawCodec => ({
+  size: null,
+  read: (bytes) => bytes.toString("latin1"),
+  write(value) {
+    const found = missing.exec(value as string);
+    if (found !== null) throw new SqlError("run", `'raw.charset' = '${name}' has no '${found[0]}': use UTF-8`);
+    return Buffer.from(value as string, "latin1");
+  },
+});
+
+const charsets: Readonly<Record<string, (table: FormatTable) => RawCodec>> = {
+  "UTF-8": (table) => ({
+    size: null,
+    read: (bytes) => utf8Text(bytes, table),
+    write: (value) => Buffer.from(value as string),
+  }),
+  "US-ASCII": () => oneByte("US-ASCII", /\P{ASCII}/u),
+  "ISO-8859-1": () => oneByte("ISO-8859-1", /[\u{100}-\u{10ffff}]/u),
+  "UTF-16LE": () => ({
+    size: null,
+    read: (bytes) => bytes.toString("utf16le"),
+    write: (value) => Buffer.from(value as string, "utf16le"),
+  }),
 };
 
 /** The codec for numbers that always have `size` bytes. `isLittle` says whether the lowest byte comes first. */
@@ -59,17 +79,13 @@ function fixed(size: number, isLittle: boolean, kind: string): RawCodec {
 
 const sizes: Readonly<Record<string, number>> = { TINYINT: 1, SMALLINT: 2, INT: 4, BIGINT: 8, FLOAT: 4, DOUBLE: 8 };
 
-function codecOf(type: SqlType, encoding: BufferEncoding, isLittle: boolean): RawCodec {
+function codecOf(type: SqlType, text: RawCodec, isLittle: boolean): RawCodec {
   const size = sizes[type.kind];
   if (size !== undefined) return fixed(size, isLittle, type.kind);
   switch (type.kind) {
     case "CHAR":
     case "VARCHAR":
-      return {
-        size: null,
-        read: (bytes) => bytes.toString(encoding),
-        write: (value) => Buffer.from(value as string, encoding),
-      };
+      return text;
     case "BINARY":
     case "VARBINARY":
       return { size: null, read: (bytes) => Buffer.from(bytes), write: (value) => value as Uint8Array };
@@ -89,7 +105,7 @@ function codec(table: FormatTable): RawCodec {
     options.problem(`'raw.charset' = '${charset}' is not one of ${Object.keys(charsets).join(", ")}`);
   if (table.columns.length !== 1) options.problem(`the table must have one column for it, not ${table.columns.length}`);
   options.finish();
-  return codecOf(table.columns[0]!.type, encoding!, isLittle);
+  return codecOf(table.columns[0]!.type, encoding!(table), isLittle);
 }
 
 export const rawFormat: Format = {

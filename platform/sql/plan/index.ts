@@ -110,7 +110,10 @@ export function planInserts(nodes: readonly InsertNode[], context: PlanContext):
     refuseEndlessBatch(insert.query, context, "insert");
     const step = planSink(insert, planSteps(optimize(insert.query, context), context), context);
     const getsUpdates = !isInsertOnly(step.inputs[0]!.changes);
-    return { step, table: { ...connectedTable(insert.path, insert.table, "write"), getsUpdates } };
+    return {
+      step,
+      table: { ...connectedTable(insert.path, insert.table, "write"), getsUpdates, overwrites: insert.overwrites },
+    };
   });
   return planOf(outputs, context, false);
 }

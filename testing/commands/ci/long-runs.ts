@@ -209,5 +209,12 @@ export const longRuns: readonly LongRun[] = [
     seconds: 180,
     isAlone: true,
   },
+  {
+    name: "sql-files",
+    folders: ["platform/sql/connectors/files", "platform/sql/formats"],
+    full: "FILE_SEEDS=50000 npx vitest run platform/sql/connectors/files/saved-files.test.ts",
+    slice: "FILE_SEEDS=2000 npx vitest run platform/sql/connectors/files/saved-files.test.ts",
+    seconds: 20,
+  },
   { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 300, isAlone: true },
 ];

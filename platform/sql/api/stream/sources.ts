@@ -9,6 +9,7 @@ import { kafkaTableOptions } from "../../connectors/kafka/kafka-options.ts";
 import { KafkaSource } from "../../connectors/kafka/kafka-source.ts";
 import type { BatchReader } from "../../connectors/kafka/record-reader.ts";
 import { unlessAborted } from "../../connectors/waiting.ts";
+import { utf8Text } from "../../formats/base/records.ts";
 
 /** Something from which `fromSource` of the environment can make a stream. */
 export interface StreamSource<T> {
@@ -139,9 +140,19 @@ export function fileSource(path: string, { monitorMs = 0 }: FileSourceOptions = 
       new FileSource(
         files,
         {
-          read: lineReading({ read: (bytes, take) => take(rowKinds.insert, [bytes!.toString("utf8")]) }, -1),
+          read: lineReading({
+            style: "raw",
+            isBinary: false,
+            toleratesBytes: true,
+            isSkipped: (line) => line.length === 0,
+            open: () => ({
+              reader: { read: (bytes, take) => take(rowKinds.insert, [utf8Text(bytes!, host)]) },
+              isHeader: false,
+            }),
+            advice: () => null,
+          }),
           toRow: ([line]) => [line!, null],
-          partitionOf: () => [],
+          constantsOf: async () => [],
         },
         host,
       ),

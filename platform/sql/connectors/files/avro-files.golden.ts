@@ -109,7 +109,8 @@ test("a restarted job goes on after any block of a file", async () => {
   const file = join(folder, "blocks");
   const encode = avroEncoding(table)(file);
   // Avro writes a small whole number as one byte with twice its value.
-  for (const id of [1, 2, 3]) writeFileSync(file, Buffer.concat(await encode([Buffer.of(2 * id)])), { flag: "a" });
+  for (const id of [1, 2, 3])
+    writeFileSync(file, Buffer.concat(await encode([Buffer.of(2 * id)], false)), { flag: "a" });
   const read = async (start: number) => {
     const found: { readonly id: Value; readonly end: number }[] = [];
     for await (const { end, rows } of avroReading(table, [0])(file, start))

@@ -20,10 +20,10 @@ export type ReadFile = (file: string, start: number) => AsyncIterable<FilePiece>
 
 export interface FileReading {
   readonly read: ReadFile;
-  /** Makes a row with the columns that the query reads: `row` has those from the file, and `partition` has those from the names of its folders. */
-  readonly toRow: (row: Row, partition: readonly Value[]) => Row;
-  /** The values of the partition columns that the query reads. `texts` has, by column, what the names of the folders say. */
-  readonly partitionOf: (texts: ReadonlyMap<string, string | null>) => readonly Value[];
+  /** Makes a row with the columns that the query reads: `row` has those from the file, and `constants` has those from `constantsOf`. */
+  readonly toRow: (row: Row, constants: readonly Value[]) => Row;
+  /** The values of the partition and metadata columns that the query reads. `texts` has, by column, what the names of the folders say. */
+  readonly constantsOf: (file: string, texts: ReadonlyMap<string, string | null>) => Promise<readonly Value[]>;
 }
 
 export class FileSource implements Source {
@@ -41,7 +41,7 @@ export class FileSource implements Source {
     const { monitorMs } = this.#table;
     const done = new Set<string>();
     do {
-      for (const file of await this.#files()) {
+      for (const file of await filesOf(this.#table)) {
         if (done.has(file)) continue;
         done.add(file);
         await this.#read(file, output, signal);
@@ -51,34 +51,15 @@ export class FileSource implements Source {
     } while (monitorMs > 0 && !signal.aborted);
   }
 
-  async #files(): Promise<string[]> {
-    const { path, pattern } = this.#table;
-    const found = await stat(path).catch(() => null);
-    if (found === null) throw new SqlError("run", `there is no file or folder ${path}`);
-    if (found.isFile()) return [path];
-    const files: string[] = [];
-    const visit = async (folder: string): Promise<void> => {
-      for (const entry of await readdir(folder, { withFileTypes: true })) {
-        // Skip files that are still being written, whose names begin with a dot, and marker files such as `_SUCCESS`.
-        if (/^[._]/.test(entry.name)) continue;
-        const file = join(folder, entry.name);
-        if (entry.isDirectory()) await visit(file);
-        else if (pattern === null || pattern.test(file)) files.push(file);
-      }
-    };
-    await visit(path);
-    return files.sort();
-  }
-
   async #read(file: string, output: SourceOutput, signal: AbortSignal): Promise<void> {
     const { path } = this.#table;
     const split = relative(path, file) || basename(file);
-    const { partitionOf, read, toRow } = this.#reading;
+    const { constantsOf, read, toRow } = this.#reading;
     const start = output.open(split) ?? 0;
-    const partition = partitionOf(partitionTexts(split, this.#table.nullPartition));
+    const constants = await constantsOf(file, partitionTexts(split, this.#table.nullPartition));
     signal.throwIfAborted();
     for await (const { end, rows } of read(file, start)) {
-      await output.deliver(split, end, (input) => rows((kind, row) => input.onRow(kind, toRow(row, partition))));
+      await output.deliver(split, end, (input) => rows((kind, row) => input.onRow(kind, toRow(row, constants))));
       signal.throwIfAborted();
     }
     await output.end(split);
@@ -95,4 +76,23 @@ function partitionTexts(path: string, nullPartition: string): Map<string, string
     texts.set(folder.slice(0, equals), value === nullPartition ? null : value);
   }
   return texts;
+}
+
+/** The files that hold the rows of a table, or of one of its partitions, in the order of their names. */
+export async function filesOf({ path, pattern }: Pick<FileTable, "path" | "pattern">): Promise<string[]> {
+  const found = await stat(path).catch(() => null);
+  if (found === null) throw new SqlError("run", `there is no file or folder ${path}`);
+  if (found.isFile()) return [path];
+  const files: string[] = [];
+  const visit = async (folder: string): Promise<void> => {
+    for (const entry of await readdir(folder, { withFileTypes: true })) {
+      // Skip files that are still being written, whose names begin with a dot, and marker files such as `_SUCCESS`.
+      if (/^[._]/.test(entry.name)) continue;
+      const file = join(folder, entry.name);
+      if (entry.isDirectory()) await visit(file);
+      else if (pattern === null || pattern.test(file)) files.push(file);
+    }
+  };
+  await visit(path);
+  return files.sort();
 }

@@ -1,37 +1,117 @@
-// Divides a file into its records, one a line. In CSV files, line breaks between quotes are part of a value.
+// Divides the bytes of a file into records. In CSV files, a line break inside a quoted field is part of a value. The
+// rule for quotes is that of `formats/csv/line.ts`: a quote has a meaning only at the start of a field.
+import type { CsvStyle } from "../../formats/csv/line.ts";
 
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
 
+/** What ends a record besides LF and CRLF: nothing for `raw`, CR between two values for `json`, any unquoted CR for CSV. */
+export type LineStyle = "raw" | "json" | CsvStyle;
+
 export interface FoundLine {
   readonly bytes: Buffer;
-  /** Where the next line begins in the chunk: after this line and its line break. */
+  /** Where the next record begins in the chunk: after this one and its line break. */
   readonly end: number;
+  /** How many lines of the file the record takes. */
+  readonly count: number;
 }
 
-/**
- * Finds the line that begins at `from`. Null: the chunk ends before the line does. `quote` is the byte of the quote character: line breaks between two quotes
- * do not end a line. −1 if there are no quotes. With `isLast`, the rest of the chunk is a line even without a line break.
- */
-export function nextLine(chunk: Buffer, from: number, quote: number, isLast: boolean): FoundLine | null {
-  let end = chunk.indexOf(lineFeed, from);
-  // Most lines have no quotes, and end at the first line break. Only a line with quotes is searched byte by byte.
-  if (quote >= 0 && chunk.subarray(from, end < 0 ? chunk.length : end).includes(quote))
-    end = unquotedEnd(chunk, from, quote);
-  if (end < 0) {
-    if (!isLast || from >= chunk.length) return null;
-    end = chunk.length;
+/** The chunk ends before the record does. */
+const incomplete = -1;
+/** A quoted field is never closed, or text follows its closing quote. */
+const malformed = -2;
+
+/** A character as the bytes of its UTF-8, one to a character, as it appears in a chunk that is decoded as Latin-1. */
+const asBytes = (character: string | null): string | null =>
+  character === null ? null : Buffer.from(character).toString("latin1");
+
+/** The records of a chunk from `from` on. With `isLast`, the rest of the chunk is a record even without a line break. */
+export function splitLines(chunk: Buffer, from: number, style: LineStyle, isLast: boolean): FoundLine[] {
+  const text = chunk.toString("latin1");
+  const endOf = endFinder(text, style, isLast);
+  const lines: FoundLine[] = [];
+  for (let at = from; at < chunk.length; ) {
+    const { end, count } = endOf(at);
+    // A CR at the end of the chunk may be the first half of CRLF.
+    if (end === incomplete || (!isLast && end === chunk.length - 1 && chunk[end] === carriageReturn)) break;
+    const next = Math.min(chunk.length, end + (chunk[end] === carriageReturn && chunk[end + 1] === lineFeed ? 2 : 1));
+    lines.push({ bytes: chunk.subarray(at, end), end: next, count });
+    at = next;
   }
-  const isWindows = end > from && chunk[end - 1] === carriageReturn;
-  return { bytes: chunk.subarray(from, isWindows ? end - 1 : end), end: Math.min(end + 1, chunk.length) };
+  return lines;
 }
 
-function unquotedEnd(chunk: Buffer, from: number, quote: number): number {
-  let isQuoted = false;
-  for (let at = from; at < chunk.length; at++) {
-    const byte = chunk[at];
-    if (byte === quote) isQuoted = !isQuoted;
-    else if (byte === lineFeed && !isQuoted) return at;
+/** Returns the function that finds the next `part` in the text, or Infinity. Calls must not go backwards. */
+function finder(text: string, part: string | null): (from: number) => number {
+  let found = part === null ? Number.POSITIVE_INFINITY : -1;
+  return (from) => {
+    if (found < from) found = text.indexOf(part!, from);
+    if (found < 0) found = Number.POSITIVE_INFINITY;
+    return found;
+  };
+}
+
+function endFinder(text: string, style: LineStyle, isLast: boolean): (at: number) => { end: number; count: number } {
+  const [nextLf, nextCr] = [finder(text, "\n"), finder(text, "\r")];
+  const orLast = (end: number): number => (end < text.length ? end : isLast ? text.length : incomplete);
+  if (typeof style === "string") {
+    // In JSON, CR may also be white space inside a value.
+    const isBetweenValues = (at: number, cr: number): boolean =>
+      /(?:^|[}\]])\s*$/.test(text.slice(Math.max(at, cr - 80), cr)) && !/^\s*[,}\]]/.test(text.slice(cr, cr + 80));
+    const endsRecord = (at: number, cr: number): boolean =>
+      text[cr + 1] === "\n" || cr + 1 === text.length || (style === "json" && isBetweenValues(at, cr));
+    return (at) => {
+      const lf = nextLf(at);
+      let cr = nextCr(at);
+      while (cr < lf && !endsRecord(at, cr)) cr = nextCr(cr + 1);
+      return { end: orLast(Math.min(cr, lf)), count: 1 };
+    };
   }
-  return -1;
+  const marks = { delimiter: asBytes(style.delimiter)!, quote: asBytes(style.quote), escaping: asBytes(style.escape) };
+  const [nextQuote, nextEscape] = [finder(text, marks.quote), finder(text, marks.escaping)];
+  return (at) => {
+    const first = Math.min(nextLf(at), nextCr(at));
+    const isPlain = Math.min(nextQuote(at), nextEscape(at)) >= first;
+    if (isPlain || (style.hasComments && /^\s*#/.test(text.slice(at, first)))) return { end: orLast(first), count: 1 };
+    const end = csvEnd(text, at, marks, isLast);
+    // A malformed record ends with its first line. The format refuses that line, and the following ones are not lost.
+    if (end === malformed) return { end: orLast(first), count: 1 };
+    return { end, count: end > first ? text.slice(at, end).split(/\r\n?|\n/).length : 1 };
+  };
+}
+
+interface Marks {
+  readonly delimiter: string;
+  readonly quote: string | null;
+  readonly escaping: string | null;
+}
+
+function csvEnd(text: string, from: number, { delimiter, escaping, quote }: Marks, isLast: boolean): number {
+  let at = from;
+  const doubled = quote?.repeat(2) ?? null;
+  const takes = (mark: string | null): boolean => {
+    if (mark === null || !text.startsWith(mark, at)) return false;
+    at += mark.length;
+    return true;
+  };
+  const skipSpaces = (): void => {
+    while (text[at] === " " && delimiter !== " ") at++;
+  };
+  const isAtEnd = (): boolean => at >= text.length || text[at] === "\n" || text[at] === "\r";
+  do {
+    skipSpaces();
+    if (takes(quote)) {
+      for (;;) {
+        if (at >= text.length) return isLast ? malformed : incomplete;
+        if (takes(doubled)) continue;
+        if (takes(quote)) break;
+        takes(escaping);
+        at++;
+      }
+      skipSpaces();
+      if (!isAtEnd() && !text.startsWith(delimiter, at)) return isLast || at + 4 < text.length ? malformed : incomplete;
+    }
+    for (; !isAtEnd() && !text.startsWith(delimiter, at); at++) takes(escaping);
+  } while (takes(delimiter));
+  return at < text.length ? at : isLast ? text.length : incomplete;
 }

@@ -2,7 +2,7 @@
 import { rowKinds } from "@blumfeld/flow/rows";
 import type { Value } from "../../values/value.ts";
 import { FormatOptions } from "../base/options.ts";
-import { refuseRecord } from "../base/records.ts";
+import { countLeftOver, refuseRecord, sampleOf, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowWriter } from "../format.ts";
 import { BadCsv, type CsvStyle, quoter, splitLine } from "./line.ts";
 import { type CsvValueOptions, fieldReader, fieldWriter, type WriteField } from "./values.ts";
@@ -11,13 +11,14 @@ const name = "csv";
 
 interface CsvOptions extends CsvValueOptions {
   readonly style: CsvStyle;
+  readonly allowsTrailingComma: boolean;
   readonly ignoresMoreFields: boolean;
   readonly needsAllFields: boolean;
 }
 
 const named: Readonly<Record<string, string>> = { "\\t": "\t", "\\\\": "\\", "\\0": "\0", "\\u0001": "\u0001" };
 
-function optionsOf(table: FormatTable): CsvOptions {
+export function csvOptionsOf(table: FormatTable): CsvOptions {
   const options = new FormatOptions(name, table.options);
   const character = (option: string, otherwise: string | null): string | null => {
     const text = options.text(option);
@@ -39,8 +40,8 @@ function optionsOf(table: FormatTable): CsvOptions {
       escape: character("escape-character", null),
       hasComments: options.boolean("allow-comments"),
       isTrimmed: options.boolean("trim-spaces"),
-      allowsTrailingComma: options.boolean("allow-trailing-comma", true),
     },
+    allowsTrailingComma: options.boolean("allow-trailing-comma", true),
     elementDelimiter: options.text("array-element-delimiter") ?? ";",
     nullText: options.text("null-literal"),
     isEmptyNull: options.boolean("empty-string-as-null"),
@@ -55,16 +56,21 @@ function optionsOf(table: FormatTable): CsvOptions {
 }
 
 function reader(table: FormatTable, wanted: readonly number[]): RowReader {
-  const options = optionsOf(table);
+  const options = csvOptionsOf(table);
   const count = table.columns.length;
   const readers = wanted.map((place) => fieldReader(table.columns[place]!.type, options, table.columns[place]!.name));
   const read = (text: string): readonly Value[] => {
-    const fields = splitLine(text, options.style);
-    if (fields === null) throw new BadCsv("there is no line");
+    const line = splitLine(text, options.style);
+    if (line === null) throw new BadCsv("there is no line");
+    const { fields } = line;
+    if (fields.length === count + 1 && options.allowsTrailingComma && fields[count] === "") fields.pop();
     if (fields.length > count && !options.ignoresMoreFields)
       throw new BadCsv(`the line has ${fields.length} fields, and the table ${count} columns`);
     if (fields.length < count && (options.needsAllFields || !options.ignoresErrors))
       throw new BadCsv(`the line has only ${fields.length} fields, and the table ${count} columns`);
+    if (fields.length < count)
+      table.changed?.("a line has too few fields, and the others were read as null", sampleOf(Buffer.from(text)));
+    countLeftOver(text, line.next, table);
     return wanted.map((place, index) => (place < fields.length ? readers[index]!(fields[place]!) : null));
   };
   return {
@@ -72,7 +78,7 @@ function reader(table: FormatTable, wanted: readonly number[]): RowReader {
       if (bytes === null) return;
       let row: readonly Value[];
       try {
-        row = read(bytes.toString());
+        row = read(utf8Text(bytes, table));
       } catch (error) {
         if (!(error instanceof BadCsv)) throw error;
         refuseRecord(table, { format: name, ignoresErrors: options.ignoresErrors }, bytes, error);
@@ -84,7 +90,7 @@ function reader(table: FormatTable, wanted: readonly number[]): RowReader {
 }
 
 function writer(table: FormatTable): RowWriter {
-  const options = optionsOf(table);
+  const options = csvOptionsOf(table);
   const quote = quoter(options.style) as WriteField;
   const writers = table.columns.map(({ type }) => fieldWriter(type, options, quote));
   const { delimiter } = options.style;

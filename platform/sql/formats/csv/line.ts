@@ -6,7 +6,6 @@ export interface CsvStyle {
   readonly escape: string | null;
   readonly hasComments: boolean;
   readonly isTrimmed: boolean;
-  readonly allowsTrailingComma: boolean;
 }
 
 /** Thrown if a record is no valid CSV, or if a field's value does not fit the type of its column. */
@@ -18,8 +17,8 @@ const isLineEnd = (character: string | undefined): boolean =>
   character === undefined || character === "\n" || character === "\r";
 
 /** Where the first line begins that is neither empty nor a comment. */
-function startOf(text: string, { hasComments }: CsvStyle): number {
-  let at = 0;
+function startOf(text: string, from: number, { hasComments }: CsvStyle): number {
+  let at = from;
   while (at < text.length) {
     if (text[at] === "\n" || text[at] === "\r") at++;
     else if (hasComments && /^\s*#/.test(text.slice(at, at + 100))) {
@@ -30,10 +29,13 @@ function startOf(text: string, { hasComments }: CsvStyle): number {
   return at;
 }
 
-/** The texts of the first line's fields. A quoted field may have line breaks in it. Null: the record has no line. */
-export function splitLine(text: string, style: CsvStyle): string[] | null {
-  const { allowsTrailingComma, delimiter, escape: escaping, isTrimmed, quote } = style;
-  let at = startOf(text, style);
+/**
+ * The first line's fields, and where the next line with fields begins. A quote has a meaning only at the start of a
+ * field, which may then contain line breaks. Null: the record has no line.
+ */
+export function splitLine(text: string, style: CsvStyle): { fields: string[]; next: number } | null {
+  const { delimiter, escape: escaping, isTrimmed, quote } = style;
+  let at = startOf(text, 0, style);
   if (at >= text.length) return null;
   const fields: string[] = [];
   for (;;) {
@@ -44,7 +46,7 @@ export function splitLine(text: string, style: CsvStyle): string[] | null {
       for (at = first + 1; ; at++) {
         const character = text[at];
         if (character === undefined) throw new BadCsv("a quoted field has no end");
-        if (character === escaping) field += text[++at] ?? "";
+        if (character === escaping && escaping !== quote) field += text[++at] ?? "";
         else if (character !== quote) field += character;
         else if (text[at + 1] === quote) field += text[++at]!;
         else break;
@@ -64,9 +66,8 @@ export function splitLine(text: string, style: CsvStyle): string[] | null {
       if (isTrimmed) field = field.trim();
     }
     fields.push(field);
-    if (text[at] !== delimiter) return fields;
+    if (text[at] !== delimiter) return { fields, next: startOf(text, at, style) };
     at++;
-    if (allowsTrailingComma && isLineEnd(text[at])) return fields;
   }
 }
 
@@ -74,7 +75,7 @@ export function splitLine(text: string, style: CsvStyle): string[] | null {
 const checkedLength = 24;
 
 /** Makes the function that puts a text in quotes where CSV needs them. Like Flink, it also quotes some texts that would not need it. */
-export function quoter({ delimiter, quote }: CsvStyle): (text: string) => string {
+export function quoter({ delimiter, escape: escaping, quote }: CsvStyle): (text: string) => string {
   if (quote === null) return (text) => text;
   const safeFrom = Math.max(...[delimiter, quote, "\r"].map((each) => each.charCodeAt(0))) + 1;
   const isSafe = (text: string): boolean => {
@@ -82,5 +83,10 @@ export function quoter({ delimiter, quote }: CsvStyle): (text: string) => string
     for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) < safeFrom) return false;
     return true;
   };
-  return (text) => (isSafe(text) ? text : quote + text.replaceAll(quote, quote + quote) + quote);
+  const quoted = (text: string): string => quote + text.replaceAll(quote, () => quote + quote) + quote;
+  return (text) => {
+    if (escaping !== null && escaping !== quote && text.includes(escaping))
+      return quoted(text.replaceAll(escaping, () => escaping + escaping));
+    return isSafe(text) ? text : quoted(text);
+  };
 }

@@ -71,8 +71,10 @@ function parserOf(type: SqlType, options: CsvValueOptions, column: string): Pars
       };
     case "DOUBLE":
       return parseFloating;
-    case "DECIMAL":
-      return decimalParser(options.table, column, type);
+    case "DECIMAL": {
+      const parse = decimalParser(options.table, column, type);
+      return (text) => parse(text.trim());
+    }
     case "DATE":
       return date;
     case "TIME":
@@ -113,7 +115,7 @@ export function fieldReader(type: SqlType, options: CsvValueOptions, column: str
     if (text === nullText || (isEmptyNull && text === "")) return null;
     const value = parse(text);
     if (value !== undefined) return value;
-    if (!ignoresErrors) throw new BadCsv(`'${text.slice(0, 60)}' is no ${typeText(type)}`);
+    if (!ignoresErrors) throw new BadCsv(`${column}: '${text.slice(0, 60)}' is no ${typeText(type)}`);
     // An empty field is how CSV writes null, so no value is lost.
     if (text !== "") countNull(text);
     return null;

@@ -4,7 +4,7 @@ import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import type { Field, SqlType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { FormatOptions } from "../base/options.ts";
-import { refuseRecord } from "../base/records.ts";
+import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
 import { type JsonOptions, jsonOptions } from "./options.ts";
 import { BadValue, jsonReader, type ReadJson, rowReader } from "./read-values.ts";
@@ -148,8 +148,9 @@ function readerFor(format: ChangeFormat, table: FormatTable, wanted: readonly nu
       // A record without a value is a tombstone. It follows the record of a deleted row, so that Kafka can remove the key, and stands for no change itself.
       if (bytes === null || bytes.length === 0) return;
       try {
-        scanner.load(bytes.toString());
+        scanner.load(utf8Text(bytes, table));
         const message = read(scanner);
+        countLeftOver(scanner.text, scanner.at, table);
         if (message === null) return;
         format.changes(message, isPlain ? take : (kind, row) => take(kind, complete(message, row)), table);
       } catch (error) {

@@ -1,8 +1,10 @@
 // Finds the columns of a table for records with a given JSON Schema.
+import { logicalNames } from "@blumfeld/connect";
 import {
   arrayType,
   bigintType,
   booleanType,
+  decimalType,
   doubleType,
   type Field,
   mapType,
@@ -23,6 +25,35 @@ export function columnsOfJsonSchema(text: string): readonly Field[] | null {
   return type.kind === "ROW" ? type.fields : null;
 }
 
+/**
+ * The scales of the decimals that Connect's converter writes as Base64 under this schema, for those of the columns that
+ * are DECIMAL. The keys are paths such as `lines[].price`.
+ */
+export function base64Scales(text: string, columns: readonly Field[]): ReadonlyMap<string, number> {
+  const root: unknown = JSON.parse(text);
+  const scales = new Map<string, number>();
+  const visit = (part: unknown, type: SqlType, path: string): void => {
+    const schema = withoutNull(resolved(part, root), root);
+    if (schema === null) return;
+    const scale = type.kind === "DECIMAL" && kindOf(schema) === "string" ? decimalOf(schema)?.scale : undefined;
+    if (scale !== undefined) scales.set(path, scale);
+    if (type.kind === "ARRAY") visit(schema.items, type.element, `${path}[]`);
+    if (type.kind === "MAP") visit(schema.additionalProperties, type.value, `${path}[]`);
+    const { properties } = schema;
+    if (type.kind === "ROW" && isSchema(properties))
+      for (const field of type.fields)
+        visit(properties[field.name], field.type, path === "" ? field.name : `${path}.${field.name}`);
+  };
+  visit(root, { kind: "ROW", fields: columns, nullable: false }, "");
+  return scales;
+}
+
+/** Null: the schema is not that of Connect's Decimal. */
+function decimalOf({ title, "connect.parameters": parameters }: Schema): { precision: number; scale: number } | null {
+  if (title !== logicalNames.decimal || !isSchema(parameters) || !/^-?\d+$/.test(String(parameters.scale))) return null;
+  return { precision: Number(parameters["connect.decimal.precision"] ?? 38), scale: Number(parameters.scale) };
+}
+
 interface Place {
   readonly root: unknown;
   readonly nested: NestedFields<Schema>;
@@ -33,6 +64,9 @@ interface Place {
 function typeOf(part: unknown, place: Place): SqlType {
   const schema = withoutNull(resolved(part, place.root), place.root);
   if (schema === null || place.depth > depthMax) return stringType;
+  const decimal = decimalOf(schema);
+  if (decimal !== null && decimal.scale >= 0 && decimal.scale <= decimal.precision && decimal.precision <= 38)
+    return decimalType(decimal.precision, decimal.scale);
   const inner = { ...place, depth: place.depth + 1 };
   switch (kindOf(schema)) {
     case "boolean":

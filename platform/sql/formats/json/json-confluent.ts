@@ -9,8 +9,9 @@ import {
 } from "@blumfeld/registry/client";
 import { payloadPrefix, readFrame } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
-import type { Format, FormatTable } from "../format.ts";
+import type { Format, FormatTable, RowReader } from "../format.ts";
 import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/registry-options.ts";
+import { base64Scales } from "./columns-of.ts";
 import { jsonRowReader, rowOptions } from "./json-format.ts";
 import { rowReader } from "./read-values.ts";
 import { jsonSchemaFor } from "./schema-of.ts";
@@ -41,11 +42,17 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
   reader(table, wanted) {
     const { connection, more, subject } = optionsOf(table, session);
     const rows = jsonRowReader(table, wanted, more.read, name);
+    // Each schema may have other scales, so each that has decimals in Base64 gets its own reader.
+    const readers = new Map<number, RowReader>();
+    const onSchema = (id: number, text: string): void => {
+      const scales = base64Scales(text, table.columns);
+      if (scales.size > 0) readers.set(id, jsonRowReader(table, wanted, { ...more.read, base64Scales: scales }, name));
+    };
     return {
       registry: connection,
-      prepare: ruleCheck(connection, subject),
+      prepare: ruleCheck(connection, subject, onSchema),
       read(bytes, take) {
-        if (bytes !== null) rows.read(payloadOf(bytes), take);
+        if (bytes !== null) (readers.get(schemaIdOf(bytes) ?? -1) ?? rows).read(payloadOf(bytes), take);
       },
     };
   },
@@ -75,15 +82,21 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
 });
 
 /**
- * Returns the function that refuses records whose schema has rules. Reading needs nothing else of the schema, so a
+ * Returns the function that refuses records whose schema has rules. Only decimals in Base64 need the schema otherwise, so a
  * record is still read if the registry does not give its schema.
  */
-function ruleCheck(connection: RegistryConnection, subject: string): (bytes: Buffer) => Promise<void> | null {
+function ruleCheck(
+  connection: RegistryConnection,
+  subject: string,
+  onSchema: (id: number, text: string) => void,
+): (bytes: Buffer) => Promise<void> | null {
   const client = new RegistryClient({ ...connection, retryCount: 0 });
   const checks = new RecentMap<number, Promise<void> | null>(checkedSchemasMax);
   const check = async (id: number): Promise<void> => {
     try {
-      refuseRules(await client.schema(id, subject), "read");
+      const stored = await client.schema(id, subject);
+      refuseRules(stored, "read");
+      if (stored.type === "JSON") onSchema(id, stored.text);
     } catch (error) {
       if (!(error instanceof RegistryCallError)) throw error;
     }

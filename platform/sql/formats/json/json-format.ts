@@ -1,7 +1,7 @@
 // The format `json`: each record is a JSON object with a field for each column, or an array of such objects.
 import { rowKinds } from "@blumfeld/flow/rows";
 import { FormatOptions } from "../base/options.ts";
-import { refuseRecord } from "../base/records.ts";
+import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker, RowWriter } from "../format.ts";
 import { type JsonOptions, jsonOptions } from "./options.ts";
 import { BadValue, type JsonReadOptions, rowReader } from "./read-values.ts";
@@ -22,7 +22,6 @@ function optionsOf(table: FormatTable): JsonOptions {
 export function rowOptions(options: FormatOptions, format: string, table: FormatTable): JsonOptions {
   const shared = jsonOptions(options, table);
   const failsOnMissingField = options.boolean("fail-on-missing-field");
-  options.boolean("decode.json-parser.enabled");
   if (failsOnMissingField && shared.read.ignoresErrors)
     options.problem(`'${format}.fail-on-missing-field' and '${format}.ignore-parse-errors' cannot both be true`);
   return { ...shared, read: { ...shared.read, failsOnMissingField } };
@@ -52,11 +51,12 @@ export function jsonRowReader(
     read(bytes, take) {
       if (bytes === null || bytes.length === 0) return;
       try {
-        const text = bytes.toString();
+        const text = utf8Text(bytes, table);
         const usual = readUsual(text);
         if (usual !== undefined) return take(rowKinds.insert, usual);
         scanner.load(text);
         readAll(take);
+        countLeftOver(text, scanner.at, table);
       } catch (error) {
         if (!(error instanceof BadJson || error instanceof BadValue)) throw error;
         refuseRecord(table, { format, ignoresErrors: options.ignoresErrors }, bytes, error);

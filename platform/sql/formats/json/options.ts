@@ -11,6 +11,10 @@ export interface JsonOptions {
 
 export function jsonOptions(options: FormatOptions, table: FormatTable): JsonOptions {
   const timestamps = options.choice("timestamp-format.standard", ["SQL", "ISO-8601"], "SQL");
+  options.boolean("decode.json-parser.enabled");
+  options.withoutEffect({
+    "decode.json-parser.enabled": "chooses between two parsers of Flink that give the same rows",
+  });
   return {
     read: { timestamps, failsOnMissingField: false, ignoresErrors: options.boolean("ignore-parse-errors"), table },
     write: {

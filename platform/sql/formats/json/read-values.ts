@@ -13,6 +13,8 @@ import type { FormatTable } from "../format.ts";
 import type { JsonScanner } from "./scanner.ts";
 
 export interface JsonReadOptions {
+  /** The scales of the DECIMAL columns whose strings are the unscaled number in Base64, by their paths. */
+  readonly base64Scales?: ReadonlyMap<string, number>;
   readonly timestamps: TimestampStyle;
   readonly failsOnMissingField: boolean;
   /** Whether a value that does not fit the type of its column becomes null. */
@@ -130,7 +132,15 @@ function readerOf(type: SqlType, options: JsonReadOptions, column: string): Read
       return fromScalar(type, parseFloating);
     case "DECIMAL": {
       const parse = decimalParser(options.table, column, type);
-      return fromScalar(type, (text) => parse(text.trim()));
+      const readNumber = fromScalar(type, (text) => parse(text.trim()));
+      const scale = options.base64Scales?.get(column);
+      if (scale === undefined) return readNumber;
+      const readBytes = fromScalar(type, (text) => {
+        const bytes = Buffer.from(text, "base64");
+        const digits = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString("hex")}`));
+        return base64.test(text) ? parse(`${digits}E${-scale}`) : undefined;
+      });
+      return (scanner) => (scanner.peek() === 0x22 ? readBytes : readNumber)(scanner);
     }
     case "CHAR":
     case "VARCHAR":

@@ -113,7 +113,7 @@ function layoutOf(
   };
   const found = columns.map((column, at) => (wanted.includes(at) ? placeOf(column) : null));
   const values = columns.map((column, at) => found[at]?.pattern ?? unreadPattern(column));
-  return { pattern: `^\\{${objectPattern(columns, values)}`, places: wanted.map((at) => found[at]!) };
+  return { pattern: `^\\{${objectPattern(columns, values)}\\s*$`, places: wanted.map((at) => found[at]!) };
 }
 
 function rowOf(places: readonly Place[], match: RegExpExecArray): Row | undefined {

@@ -1,3 +1,4 @@
+import { RegistryClient } from "@blumfeld/registry/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../../testing/support/json-server.ts";
 import { RegistryFixture } from "../../../registry/testing/registry-fixture.ts";
@@ -14,6 +15,7 @@ import {
 } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
 import { formatFinder } from "../index.ts";
+import { columnsOfJsonSchema } from "../json/columns-of.ts";
 
 let server: JsonServer;
 let url: string;
@@ -148,3 +150,38 @@ test.each(["avro-confluent", "json-confluent", "protobuf-confluent", "debezium-a
     }
   },
 );
+
+test("json-confluent reads Connect's decimals from Base64, each by the scale of its own schema", async () => {
+  const schemaOf = (scale: number): string => {
+    const decimal = {
+      type: "string",
+      title: "org.apache.kafka.connect.data.Decimal",
+      "connect.parameters": { scale: `${scale}` },
+    };
+    return JSON.stringify({ type: "object", properties: { price: { oneOf: [{ type: "null" }, decimal] } } });
+  };
+  const fields = columnsOfJsonSchema(schemaOf(2))!;
+  expect(fields).toEqual([{ name: "price", type: decimalType(38, 2) }]);
+  const table = {
+    columns: fields,
+    options: new Map([["url", url]]),
+    topic: "t",
+    isKey: false,
+    timeZone: "UTC",
+    dropped() {},
+  };
+  const reader = formatFinder()("json-confluent").reader(table, [0]);
+  const rows: Row[] = [];
+  for (const scale of [2, 1]) {
+    const { id } = await new RegistryClient({ url }).register(`scale-${scale}`, {
+      type: "JSON",
+      text: schemaOf(scale),
+      references: [],
+    });
+    // The bytes ff 6a are -150.
+    const bytes = Buffer.concat([Buffer.of(0, 0, 0, 0, id), Buffer.from('{"price":"/2o="}')]);
+    await reader.prepare!(bytes);
+    reader.read(bytes, (_kind, each) => rows.push(each));
+  }
+  expect(rows).toEqual([[-150], [-1500]]);
+});

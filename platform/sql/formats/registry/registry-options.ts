@@ -38,6 +38,7 @@ export function registryOptions<More = undefined>(
 ): RegistryOptions<More> {
   const options = new FormatOptions(format, table.options);
   const url = options.text("url") ?? options.text("schema-registry.url");
+  options.refuse("properties", `write each setting as an option of its own: '${format}.properties.NAME'`);
   if (url === null && session === null)
     options.problem(`'${format}.url' is missing: the address of the Schema Registry`);
   const given = options.text("subject") ?? options.text("schema-registry.subject");

@@ -6,6 +6,7 @@ import { emptyScope, foldConstants, type TypedExpression, typeExpression } from 
 import { converted } from "../../functions/cast/convert.ts";
 import type { InsertNode } from "../../syntax/statements.ts";
 import { isImplicitCast, isSameType, orNull, typeText } from "../../types/index.ts";
+import type { Value } from "../../values/value.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";
 import type { PlanContext } from "../base/context.ts";
@@ -19,6 +20,7 @@ import { insertsOnly, isInsertOnly, namesOf, type PhysicalNode, physicalNode } f
 import { withHintedOptions } from "../resolve/hints.ts";
 import { resolveStatementQuery } from "../resolve/query.ts";
 import { enforcerOf } from "./enforce.ts";
+import { checkOverwrite, fixedPartition } from "./overwrite.ts";
 
 export interface Insert {
   readonly path: ObjectPath;
@@ -27,6 +29,8 @@ export interface Insert {
   readonly stored: readonly number[];
   readonly query: LogicalNode;
   readonly node: InsertNode;
+  /** Set for INSERT OVERWRITE: the constants of the PARTITION clause, by column. */
+  readonly overwrites: ReadonlyMap<string, Value> | undefined;
 }
 
 export function resolveInsert(node: InsertNode, context: PlanContext): Insert {
@@ -56,6 +60,7 @@ export function resolveInsert(node: InsertNode, context: PlanContext): Insert {
     table,
     stored,
     node,
+    overwrites: node.isOverwrite ? fixedPartition(node, columns, fitted, context) : undefined,
     query: isSame
       ? query
       : makeProject(
@@ -66,11 +71,9 @@ export function resolveInsert(node: InsertNode, context: PlanContext): Insert {
   };
 }
 
-/** Refuses INSERT OVERWRITE, and a PARTITION clause with columns that are not in the table's PARTITIONED BY. */
-function checkWriting({ at, isOverwrite, partition, target }: InsertNode, { partitionKeys }: CatalogTable): void {
+/** Refuses a PARTITION clause with columns that are not in the table's PARTITIONED BY. */
+function checkWriting({ at, partition, target }: InsertNode, { partitionKeys }: CatalogTable): void {
   const name = target.path.join(".");
-  if (isOverwrite)
-    throw new SqlError("plan", `INSERT OVERWRITE: rows can only be added to ${name}. Write INSERT INTO`, at);
   const other = partition.find(({ column }) => !partitionKeys.includes(column));
   if (other !== undefined)
     throw new SqlError("plan", `PARTITION (${other.column}): ${name} is not PARTITIONED BY this column`, at);
@@ -141,6 +144,7 @@ export function planSink(insert: Insert, input: PhysicalNode, context: PlanConte
       node.at,
     );
   checkMetadata(connected, abilities, "write", node.at);
+  if (node.isOverwrite) checkOverwrite(insert, abilities, context);
   if (node.onConflict !== null && (!accepts.includes(rowKinds.updateAfter) || accepts.includes(rowKinds.updateBefore)))
     throw new SqlError(
       "plan",
