@@ -18,8 +18,8 @@ interface Moment {
 }
 
 /**
- * Makes the function that writes an instant in `zone` by this pattern. It takes the milliseconds since 1970 and the nanoseconds after them. Throws an SqlError if the
- * pattern is wrong.
+ * Makes the function that writes an instant in `zone` by this pattern. It takes the milliseconds since 1970 and the
+ * nanoseconds after them. Throws an SqlError if the pattern is wrong.
  */
 export function dateTimeWriter(pattern: string, zone: TimeZone): (instant: number, nanos: number) => string {
   const elements = parsePattern(pattern);

@@ -19,7 +19,7 @@ export function readZoneField(letter: string, text: string, at: number): { zone:
 
 const nameFormats = new Map<string, Intl.DateTimeFormat>();
 
-/** Writes the zone field `letters`, such as `XXX`, for the instant `ms`. */
+/** Writes the zone field `letters`, such as `xx`, for the instant `ms`. */
 export function zoneFieldText(letters: string, zone: TimeZone, ms: number): string {
   if (letters === "VV") return zone.name;
   if (!letters.startsWith("z")) return offsetText(zone.offsetAt(ms), letters);
