@@ -143,6 +143,7 @@ export class DiskStore extends PartReader implements StateStore {
 
   snapshot(): StateSnapshot {
     const { offsets, runs, table } = this.#layers;
+    this.#layers.hasSnapshots = true;
     const view = { number: Number.POSITIVE_INFINITY, entries: table.view() };
     return new PartSnapshot([view, ...this.parts.slice(1)], runs.list, this.deletedKeys, new Map(offsets));
   }

@@ -50,12 +50,16 @@ export class Layers {
   /** The number of the last commit. `offsets` has the input offsets that were stored with it. */
   commitNumber: number;
   readonly offsets: Map<string, number>;
+  /** Whether a snapshot was ever taken. It may still read memtables that the store no longer has. */
+  hasSnapshots = false;
   readonly runs: StoredRuns;
   readonly logs: StoredLogs;
   readonly #settings: DiskStoreSettings;
   readonly #files: RunFiles;
   readonly #turns: WorkTurns;
   #full: FullTable | null = null;
+  /** The buffer of the last memtable that was written. If it is not used again, many of them wait for a full collection. */
+  #spareWords: WeakRef<Int32Array> | null = null;
 
   constructor(settings: DiskStoreSettings) {
     const { cache, directory, disk, isOnlyCopy } = settings;
@@ -192,15 +196,20 @@ export class Layers {
     const offsets = Object.fromEntries(this.offsets);
     this.#full = { table, number, work, commitNumber, offsets, logFrom: number + 1 };
     // The new memtable gets as much room as the full one had, unless a large commit has made the full one unusually large.
-    this.table = new Memtable(table.usedBytes < 2 * memtableBytesOf(this.#settings) ? table : undefined);
+    this.table = new Memtable(
+      table.usedBytes < 2 * memtableBytesOf(this.#settings) ? table : undefined,
+      this.#spareWords?.deref(),
+    );
+    this.#spareWords = null;
     this.#updateParts();
   }
 
   #stepTable(countMax: number): void {
-    const { commitNumber, logFrom, offsets, work } = this.#full!;
+    const { commitNumber, logFrom, offsets, table, work } = this.#full!;
     const run = lastOf(work, countMax);
     if (run === undefined) return;
     this.#full = null;
+    if (!this.hasSnapshots) this.#spareWords = new WeakRef(table.spareWords);
     const oldLogs = this.runs.manifest.logFrom;
     this.runs.add(run, { commitNumber, offsets, logFrom });
     if (!this.#settings.isOnlyCopy) this.logs.remove(oldLogs, logFrom);

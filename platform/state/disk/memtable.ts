@@ -147,10 +147,16 @@ export class Memtable extends MemtableView {
   #changedBytes = 0;
 
   /** `before` is the previous memtable. The new one begins with arrays of the same size, so that it need not copy its content to larger ones while it fills. */
-  constructor(before?: Memtable) {
+  constructor(before?: Memtable, spareWords?: Int32Array) {
     const slots = Math.max(slotsMin, before?.places.length ?? 0);
-    super(new Int32Array(Math.max(wordsMin, before?.words.length ?? 0)), new Int32Array(slots), new KeyOrder());
+    const length = Math.max(wordsMin, before?.words.length ?? 0);
+    super(spareWords?.length === length ? spareWords : new Int32Array(length), new Int32Array(slots), new KeyOrder());
     this.#buckets = new Int32Array(before === undefined ? slotsMin * 4 : before.#buckets.length);
+  }
+
+  /** The buffer for a later table's `spareWords`, when nothing reads this one any more. */
+  get spareWords(): Int32Array {
+    return this.words;
   }
 
   get usedBytes(): number {

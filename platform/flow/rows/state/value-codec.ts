@@ -129,7 +129,8 @@ function writeText(writer: ByteWriter, text: string): void {
     for (let at = 0; at < text.length; at++) writer.int8(text.charCodeAt(at));
     return;
   }
-  const isWellFormed = !/\p{Surrogate}/u.test(text);
+  // V8 answers the first test at once for a string in Latin-1.
+  const isWellFormed = !/[\ud800-\udfff]/.test(text) || !/\p{Surrogate}/u.test(text);
   writer.int8(isWellFormed ? tags.text : tags.brokenText);
   writeBytes(writer, Buffer.from(text, isWellFormed ? "utf8" : "utf16le"));
 }
