@@ -6,6 +6,7 @@ import { endOfInput, SeveralInputs } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 import { concatenate } from "./join.ts";
+import { TimedRows } from "./timed-rows.ts";
 
 export interface IntervalSide {
   /** Returns the row's join key. Undefined: the row cannot match any other, because a column of its key is null. */
@@ -45,7 +46,7 @@ class WaitingRow extends StateRecord {
 
 /** The rows of both sides that have the same join key, or those whose key is null. */
 interface Bucket {
-  readonly rows: [WaitingRow[], WaitingRow[]];
+  readonly rows: readonly [TimedRows<WaitingRow>, TimedRows<WaitingRow>];
   /** For each side, the watermark at which its expired rows are removed. Null: the side has no rows. */
   readonly cleanupAt: [number | null, number | null];
 }
@@ -75,7 +76,7 @@ export class IntervalJoin extends SeveralInputs {
     ];
     this.#state = new StateTable<WaitingRow>(this, {
       ttlMs: 0,
-      all: () => [...this.#buckets.values()].flatMap(({ rows }) => rows.flat()),
+      all: () => this.#all(),
       save: ({ isMatched, row, side, time }) => [side, row, time, isMatched],
       keyOf: ([side, row]) => this.#sides[side as 0 | 1].keyOf(row as Row),
       load: ([side, row, time, isMatched]) => {
@@ -130,10 +131,7 @@ export class IntervalJoin extends SeveralInputs {
     const bucket = this.#buckets.get(key);
     if (bucket === undefined) return false;
     let isMatched = false;
-    let hasExpired = false;
-    for (const other of bucket.rows[otherSide]) {
-      if (other.time <= expiry) hasExpired = true;
-      if (other.time < time - own.beforeMs || other.time > time + own.afterMs) continue;
+    for (const other of bucket.rows[otherSide].between(time - own.beforeMs, time + own.afterMs)) {
       const joined = side === 0 ? concatenate(row, other.row) : concatenate(other.row, row);
       if (this.#options.condition !== null && this.#options.condition(joined) !== true) continue;
       isMatched = true;
@@ -142,17 +140,17 @@ export class IntervalJoin extends SeveralInputs {
       other.isMatched = true;
       if (this.#sides[otherSide].keepsAll) this.#state.change(other);
     }
-    if (hasExpired) this.#takeExpired(bucket, otherSide, expiry);
+    if (bucket.rows[otherSide].firstTime <= expiry) this.#takeExpired(bucket, otherSide, expiry);
     return isMatched;
   }
 
   #keep(key: RowKey | undefined, waiting: WaitingRow): void {
     let bucket = this.#buckets.get(key);
     if (bucket === undefined) {
-      bucket = { rows: [[], []], cleanupAt: [null, null] };
+      bucket = { rows: [new TimedRows(), new TimedRows()], cleanupAt: [null, null] };
       this.#buckets.set(key, bucket);
     }
-    bucket.rows[waiting.side].push(waiting);
+    bucket.rows[waiting.side].add(waiting);
     if (bucket.cleanupAt[waiting.side] === null) this.#cleanUpLater(key, bucket, waiting.side, waiting.time);
   }
 
@@ -167,27 +165,19 @@ export class IntervalJoin extends SeveralInputs {
     this.#takeExpired(bucket, side, this.#expiredUntil[side]);
     const rows = bucket.rows[side];
     bucket.cleanupAt[side] = null;
-    if (rows.length > 0)
-      this.#cleanUpLater(
-        key,
-        bucket,
-        side,
-        rows.reduce((least, { time }) => Math.min(least, time), endOfInput),
-      );
-    else if (bucket.rows[1 - side]!.length === 0) this.#buckets.delete(key);
+    if (rows.size > 0) this.#cleanUpLater(key, bucket, side, rows.firstTime);
+    else if (bucket.rows[1 - side]!.size === 0) this.#buckets.delete(key);
   }
 
   #takeExpired(bucket: Bucket, side: 0 | 1, expiry: number): void {
-    const left: WaitingRow[] = [];
-    for (const waiting of bucket.rows[side]) {
-      if (waiting.time > expiry) {
-        left.push(waiting);
-        continue;
-      }
+    for (const waiting of bucket.rows[side].takeUntil(expiry)) {
       this.#state.remove(waiting);
       if (this.#sides[side].keepsAll && !waiting.isMatched) this.#sendAlone(side, waiting.row);
     }
-    bucket.rows[side] = left;
+  }
+
+  *#all(): Iterable<WaitingRow> {
+    for (const { rows } of this.#buckets.values()) for (const side of rows) yield* side;
   }
 
   #sendAlone(side: 0 | 1, row: Row): void {

@@ -6,6 +6,7 @@ import { SeveralInputs } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 import { concatenate } from "./join.ts";
+import { TimedRows } from "./timed-rows.ts";
 
 export interface TemporalSide {
   /** Returns the row's join key. Undefined: the row cannot match any other, because a column of its key is null. */
@@ -60,7 +61,7 @@ class Version extends StateRecord {
 }
 
 interface Bucket {
-  waiting: LeftRow[];
+  readonly waiting: TimedRows<LeftRow>;
   /** The versions of the right row, in the order of their times. */
   versions: Version[];
   /** When the watermark reaches this time, the next left row that waits is joined. Null: no left row waits. */
@@ -82,7 +83,7 @@ export class TemporalJoin extends SeveralInputs {
     const { left, right } = options;
     this.#waiting = new StateTable<LeftRow>(this, {
       ttlMs: 0,
-      all: () => [...this.#buckets.values()].flatMap(({ waiting }) => waiting),
+      all: () => [...this.#buckets.values()].flatMap(({ waiting }) => [...waiting]),
       save: ({ kind, row, time }) => [kind, row, time],
       keyOf: ([, row]) => left.keyOf(row as Row),
       load: ([kind, row, time]) => {
@@ -105,7 +106,7 @@ export class TemporalJoin extends SeveralInputs {
         const key = right.keyOf(version.row)!;
         const bucket = this.#bucket(key);
         bucket.versions = bucket.versions.filter((each) => each !== version);
-        if (bucket.versions.length === 0 && bucket.waiting.length === 0) this.#buckets.delete(key);
+        if (bucket.versions.length === 0 && bucket.waiting.size === 0) this.#buckets.delete(key);
       },
     });
   }
@@ -155,7 +156,7 @@ export class TemporalJoin extends SeveralInputs {
   #bucket(key: RowKey | undefined): Bucket {
     let bucket = this.#buckets.get(key);
     if (bucket === undefined) {
-      bucket = { waiting: [], versions: [], dueAt: null };
+      bucket = { waiting: new TimedRows(), versions: [], dueAt: null };
       this.#buckets.set(key, bucket);
     }
     return bucket;
@@ -163,7 +164,7 @@ export class TemporalJoin extends SeveralInputs {
 
   #wait(key: RowKey | undefined, waiting: LeftRow): void {
     const bucket = this.#bucket(key);
-    bucket.waiting.push(waiting);
+    bucket.waiting.add(waiting);
     if (bucket.dueAt === null || waiting.time < bucket.dueAt) this.#lookAgain(key, bucket, waiting.time);
   }
 
@@ -180,20 +181,14 @@ export class TemporalJoin extends SeveralInputs {
 
   /** Joins the waiting left rows that the watermark has passed, in the order in which they came. */
   #answer(key: RowKey | undefined, bucket: Bucket, watermark: number): void {
-    const due = bucket.waiting.filter(({ time }) => time <= watermark);
-    bucket.waiting = bucket.waiting.filter(({ time }) => time > watermark);
+    const due = bucket.waiting.takeUntil(watermark);
     bucket.dueAt = null;
     for (const waiting of due) {
       this.#waiting.remove(waiting);
       this.#send(waiting, validAt(bucket.versions, waiting.time));
     }
     this.#removeOld(bucket.versions, watermark);
-    if (bucket.waiting.length > 0)
-      this.#lookAgain(
-        key,
-        bucket,
-        bucket.waiting.reduce((least, { time }) => Math.min(least, time), Number.MAX_VALUE),
-      );
+    if (bucket.waiting.size > 0) this.#lookAgain(key, bucket, bucket.waiting.firstTime);
     else if (bucket.versions.length === 0) this.#buckets.delete(key);
   }
 
