@@ -8,6 +8,7 @@ export { giveBackIdleMemory } from "./idle-memory.ts";
 export { installedFile, pathBesideBundle } from "./installed-file.ts";
 export { optimizeLate } from "./late-optimization.ts";
 export * from "./machine-name.ts";
+export * from "./machine-zone.ts";
 export * from "./module-thread.ts";
 export * from "./open-files.ts";
 export * from "./process-list.ts";

@@ -1,12 +1,13 @@
 // A session of the SQL shell whose statements run in this process. They read and write the tables of a Kafka cluster, and any other table that CREATE TABLE
 // names.
+
 import { connectors } from "@blumfeld/connectors";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { type Execution, type ResultChange, SqlEngine } from "@blumfeld/sql/session";
-import { printerOf, timeZone, utc } from "@blumfeld/sql/values";
+import { printerOf, sessionZone } from "@blumfeld/sql/values";
 import { colors } from "../base/colors.ts";
 import type { CliIo } from "../base/io.ts";
 import { plainText } from "../base/plain-text.ts";
@@ -52,7 +53,7 @@ export function openLocalSession(
   });
   const runner = engine.openRunner(settings);
   const pageOf = (execution: Execution, changes: readonly ResultChange[]): ShownPage => {
-    const zone = timeZone(runner.settings.get("table.local-time-zone") ?? "UTC") ?? utc;
+    const zone = sessionZone(runner.settings);
     const printers = execution.columns.map(({ type }) => printerOf(type, { zone, isResult: true }));
     return {
       columns: execution.columns.map(({ name, type }) => shownColumn(name, type.kind)),

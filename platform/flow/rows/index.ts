@@ -6,7 +6,7 @@ export * from "./base/calc.ts";
 export { type BeginCall, type CallLimits, CallQueue } from "./base/call-queue.ts";
 export * from "./base/changelog-rows.ts";
 export * from "./base/clock-watermarks.ts";
-export { JoinedSplits } from "./base/joined-splits.ts";
+export { JoinedSplits, type SplitMark, type WatermarkPace } from "./base/joined-splits.ts";
 export * from "./base/keys.ts";
 export * from "./base/make-rows.ts";
 export * from "./base/pass-on.ts";

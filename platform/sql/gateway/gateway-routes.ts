@@ -1,9 +1,10 @@
 // The routes of Flink's SQL gateway, in the versions 1 to 4 of its API.
+
 import { answer, type HttpRequest } from "@blumfeld/service";
 import { SqlError } from "../errors.ts";
 import { parseScript } from "../syntax/index.ts";
 import type { Statement } from "../syntax/statements.ts";
-import { timeZone, utc } from "../values/index.ts";
+import { sessionZone } from "../values/session-zone.ts";
 import { failed, refused, unreadable } from "./gateway-error.ts";
 import { type GatewaySession, type GatewaySessions, type Operation, submit } from "./gateway-sessions.ts";
 import { type RowFormat, resultBody } from "./result-body.ts";
@@ -109,7 +110,7 @@ async function fetchResult(request: Request, sessions: GatewaySessions, version:
   try {
     const execution = await operation.started;
     const changes = await operation.pages!.page(Number(token));
-    const zone = timeZone(runner.settings.get("table.local-time-zone") ?? "UTC") ?? utc;
+    const zone = sessionZone(runner.settings);
     const body = resultBody(execution, changes ?? [], {
       format,
       zone,

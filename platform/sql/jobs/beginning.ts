@@ -12,6 +12,7 @@ export interface BeginningJob {
   readonly plan: StatementPlan;
   readonly settings: Pick<JobSettings, "savepoint" | "ignoresUnclaimedState">;
   readonly script?: string | null;
+  readonly timeZone: string;
 }
 
 /**
@@ -31,12 +32,12 @@ export function beginState(job: BeginningJob, store: StateStore, disk: Disk): ((
     for (const { number } of claimed.unclaimed.operators) store.deleteRange(keysOf(number));
     checkpoints.parts = claimed.parts;
   }
-  checkpoints.script = job.script ?? null;
+  checkpoints.describe(job.script ?? null, job.timeZone);
   return null;
 }
 
 function fromSavepoint(
-  { script = null, settings }: BeginningJob,
+  { script = null, settings, timeZone }: BeginningJob,
   shapes: JobShapes | null,
   store: StateStore,
   folder: string,
@@ -54,7 +55,7 @@ function fromSavepoint(
     const left = claimed === null ? [] : unclaimedOf(claimed, savepoint);
     if (left.length > 0) refuseUnless(settings.ignoresUnclaimedState, "The savepoint", left);
     // If the process ends before the savepoint is copied, the next process finds the script here, and begins from the savepoint again.
-    new Checkpoints(store).script = script;
+    new Checkpoints(store).describe(script, timeZone);
     return async (turn) => {
       try {
         await readSavepoint(savepoint, store, claimed, turn);
@@ -84,7 +85,7 @@ const keysOf = (operator: number): { readonly from: Buffer; readonly to: Buffer 
 });
 
 /** The operators, sources and sinks that have stored state, but that the job no longer has. */
-function unclaimedOf({ unclaimed }: Claimed, state: StateStore): readonly StoredPart[] {
+function unclaimedOf({ parts, unclaimed }: Claimed, state: StateStore): readonly StoredPart[] {
   const checkpoints = new Checkpoints(state);
   const positions = [...state.offsets().keys()];
   const hasState = (operator: number): boolean => {
@@ -96,8 +97,15 @@ function unclaimedOf({ unclaimed }: Claimed, state: StateStore): readonly Stored
     const [first] = state.range({ from: Buffer.concat([from, Buffer.from([1])]), to });
     return first !== undefined;
   };
+  // A sink's step has the rows of each key only to choose among them. If no sink of the job does that any more, as with
+  // `table.exec.sink.upsert-materialize` = NONE, nothing is lost with them.
+  const choosesRows = ({ title }: StoredPart): boolean => title.startsWith("Sink(");
+  const isNeeded = (part: StoredPart): boolean =>
+    !choosesRows(part) ||
+    unclaimed.sinks.length > 0 ||
+    parts.operators.filter(choosesRows).some(({ number }) => !hasState(number));
   return [
-    ...unclaimed.operators.filter(({ number, state: shape }) => shape !== null && hasState(number)),
+    ...unclaimed.operators.filter((part) => part.state !== null && isNeeded(part) && hasState(part.number)),
     ...unclaimed.sources.filter(
       ({ number }) =>
         checkpoints.hasStateOf("sources", number) || positions.some((each) => each.includes(`#${number}/`)),

@@ -13,7 +13,17 @@ import type { StoredParts } from "./state-parts.ts";
 
 /** The first two bytes of all keys that this file uses in the store. Keys of an operator's state begin with the operator's number, which is always lower. */
 export const ownPrefix = 0xffff;
-const kinds = { number: 0, sink: 1, held: 2, heldPositions: 3, source: 4, script: 5, parts: 6, counts: 7 } as const;
+const kinds = {
+  number: 0,
+  sink: 1,
+  held: 2,
+  heldPositions: 3,
+  source: 4,
+  script: 5,
+  parts: 6,
+  counts: 7,
+  timeZone: 8,
+} as const;
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
 const loggedBytesMax = 4 * 1024 * 1024;
@@ -106,8 +116,14 @@ export class Checkpoints {
     return this.#store.get(keyOf(kinds.script))?.toString() ?? null;
   }
 
-  set script(text: string | null) {
-    this.#store.write([scriptChange(text)]);
+  /** The time zone that the job runs with. A state without one was stored when the default was UTC. */
+  get timeZone(): string {
+    return this.#store.get(keyOf(kinds.timeZone))?.toString() ?? "UTC";
+  }
+
+  /** Stores what the next process needs to plan the job again. */
+  describe(script: string | null, timeZone: string): void {
+    this.#store.write([scriptChange(script), timeZoneChange(timeZone)]);
   }
 
   /** The number of the last checkpoint; 0 if there is none. */
@@ -289,6 +305,8 @@ export const scriptChange = (text: string | null): StateChange => ({
   key: keyOf(kinds.script),
   value: text === null ? null : Buffer.from(text),
 });
+
+export const timeZoneChange = (name: string): StateChange => ({ key: keyOf(kinds.timeZone), value: Buffer.from(name) });
 
 /** The change that stores which state belongs to which operator, source and sink of the job. */
 export const partsChange = (parts: StoredParts | null): StateChange => ({

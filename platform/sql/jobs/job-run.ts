@@ -13,6 +13,7 @@ import type { Sink, SinkHost } from "../connectors/connector.ts";
 import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import { HeldWatermark } from "./held-watermark.ts";
 import { JobSinks } from "./job-sinks.ts";
 import { OtherSubtasks, type OtherSubtasksOptions } from "./other-subtasks.ts";
 import { repeat } from "./repeat.ts";
@@ -43,6 +44,9 @@ export interface JobProgress {
 
 /** `finished`: all sources have ended. `stopped`: the run was ended before that, and another run can go on from the last checkpoint. */
 export type RunEnd = "finished" | "stopped";
+
+/** How often a run looks for partitions that hold back its watermark. */
+const heldWatermarkMs = 1000;
 
 export class JobRun {
   readonly #options: JobRunOptions;
@@ -160,11 +164,12 @@ export class JobRun {
   async #run(): Promise<RunEnd> {
     const { checkpointIntervalMs, timers } = this.#options;
     const { signal } = this.#abort;
-    let timer: TimerHandle | null = null;
+    const repeated: TimerHandle[] = [];
     this.#own.memory.watch();
     try {
       const savedOf = await this.#open();
-      if (this.#hasCheckpoints) timer = repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn());
+      if (this.#hasCheckpoints) repeated.push(repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn()));
+      if (this.#options.plan.sources.some(({ isAwaited }) => isAwaited)) repeated.push(this.#watchWatermark());
       await Promise.all([this.#own.run(savedOf), this.#others?.untilAllIsRead()]);
       this.#hasReadAll = true;
       await this.#inTurn(() => this.#checkpoint(null, true));
@@ -178,13 +183,22 @@ export class JobRun {
     } finally {
       this.#abort.abort();
       this.#onOpened();
-      timer?.cancel();
+      for (const timer of repeated) timer.cancel();
       // The next run uses the same state, files and transactional ids. So everything that this run has begun must have ended.
       await Promise.all([this.#own.close(), this.#others?.close()]);
       await this.#checkpointing;
       await this.#sinks.close();
       this.#own.memory.release();
     }
+  }
+
+  #watchWatermark(): TimerHandle {
+    const { host, timers } = this.#options;
+    const held = new HeldWatermark();
+    return repeat(timers, heldWatermarkMs, () => {
+      const warning = held.warningFor(this.#figures.awaitedSplits);
+      if (warning !== null) host.warn?.(warning);
+    });
   }
 
   /** Opens the sinks and sources, and gives the operators their state. Returns the function that tells each source what it had saved. */

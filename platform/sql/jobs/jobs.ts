@@ -4,6 +4,7 @@ import { SqlError } from "../errors.ts";
 import { beginState } from "./beginning.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { movedHome, withHome } from "./job-home.ts";
+import type { JobSettings } from "./job-settings.ts";
 import { JobStore } from "./job-store.ts";
 import { type JobBeginning, type JobsOptions, type NewJob, RunningJob } from "./running-job.ts";
 import { bulkMemtableBytes } from "./savepoint.ts";
@@ -124,6 +125,29 @@ export class Jobs {
       }
     }
     return found;
+  }
+
+  /**
+   * The time zone of the checkpoint that a job would begin with; null if there is none. `id`: the job's id, if it is one
+   * that `startAgain` continues.
+   */
+  storedZone({ savepoint }: Pick<JobSettings, "savepoint">, id: string | null): string | null {
+    const { directory, disk } = this.#options;
+    const previous = id === null ? undefined : this.#jobs.get(id);
+    // The store of a running job must not be opened again. `startAgain` refuses such a job.
+    if (previous !== undefined && previous.status.endedMs === null) return null;
+    const own = id === null || directory === null ? null : `${directory}/${id}`;
+    for (const folder of [own, savepoint]) {
+      if (folder === null || disk.status(`${folder}/manifest`) === null) continue;
+      const store = openDiskStore(folder, { disk, ...this.#bulkMemory, isOnlyCopy: folder === own });
+      try {
+        const { hasAny, timeZone } = new Checkpoints(store);
+        if (hasAny) return timeZone;
+      } finally {
+        void store.close();
+      }
+    }
+    return null;
   }
 
   all(): readonly RunningJob[] {

@@ -8,6 +8,7 @@ import type {
   RowDropReason,
   RowInput,
   RowOperator,
+  SplitMark,
   Subtask,
 } from "@blumfeld/flow/rows";
 import type { StateReader } from "@blumfeld/state";
@@ -146,8 +147,11 @@ export interface PlannedSource {
   /**
    * Opens a split of the source, such as a Kafka partition, and returns the input that takes the split's rows. Each split has a watermark of its own, which the
    * table's WATERMARK clause computes from the rows of this split. The query uses the lowest watermark of all splits that are not idle.
+   * The split begins with the watermark in `mark`, and writes each later one there.
    */
-  openSplit(): RowInput;
+  openSplit(mark?: SplitMark): RowInput;
+  /** Whether results of the query wait for the source's watermark. Default: false. */
+  readonly isAwaited?: boolean;
   /** Says that no more splits, such as the partitions of a topic, will be opened. The source ends when its last open split does. */
   end(): void;
   /** Marks the source as idle if this subtask has no split of it, so that the watermark does not wait for this subtask. */

@@ -11,6 +11,7 @@ import {
   partsChange,
   readParts,
   scriptChange,
+  timeZoneChange,
 } from "./checkpoints.ts";
 import type { Claimed } from "./state-parts.ts";
 
@@ -106,7 +107,8 @@ export async function readSavepoint(
   // An earlier process may have ended in the middle of this copy. What it has copied is deleted.
   state.deleteRange(operatorKeys);
   const leavesOut = new Set(claimed?.unclaimed.operators.map(({ number }) => number));
-  const last = [partsChange(claimed?.parts ?? null), scriptChange(new Checkpoints(state).script)];
+  const { script, timeZone } = new Checkpoints(state);
+  const last = [partsChange(claimed?.parts ?? null), scriptChange(script), timeZoneChange(timeZone)];
   await copyState(savepoint, state, turn, { leavesOut, last });
   await state.flush();
 }

@@ -1,11 +1,12 @@
 // Gives the rows of one source to the query, and knows how far each split of the source was read.
-import { endOfInput, type RowInput, type Subtask } from "@blumfeld/flow/rows";
+import { endOfInput, type RowInput, type SplitMark, type Subtask } from "@blumfeld/flow/rows";
 import type { SourceOutput, SourceShare } from "../connectors/connector.ts";
 import { RowRate } from "./row-rate.ts";
 import type { PlannedSource } from "./runnable-plan.ts";
 
 interface OpenSplit {
   readonly input: RowInput;
+  readonly mark: SplitMark;
   lastRowsMs: number;
   isIdle: boolean;
 }
@@ -39,6 +40,16 @@ export interface SourceProgress {
   readonly pendingRecords: number | null;
 }
 
+/** A split that results of the query wait for, because its watermark counts. */
+export interface AwaitedSplit {
+  readonly table: string;
+  readonly name: string;
+  /** −Infinity before its first row. */
+  readonly watermark: number;
+  /** For how long the split has had no rows. 0: rows are waiting to be read, or the split will become idle. */
+  readonly silentMs: number;
+}
+
 export class SourceFeed implements SourceOutput {
   readonly #options: SourceFeedOptions;
   readonly #splits = new Map<string, OpenSplit>();
@@ -67,7 +78,8 @@ export class SourceFeed implements SourceOutput {
 
   open(split: string): number | null {
     if (this.#splits.has(split)) throw new Error(`the split ${split} of ${this.#options.name} is open already`);
-    const query = this.#options.plan.openSplit();
+    const mark = { time: this.#options.positions.get(this.#markKeyOf(split)) ?? Number.NEGATIVE_INFINITY };
+    const query = this.#options.plan.openSplit(mark);
     const input: RowInput = {
       onRow: (kind, row) => {
         this.#rows++;
@@ -76,7 +88,7 @@ export class SourceFeed implements SourceOutput {
       onWatermark: (time) => query.onWatermark(time),
       onIdle: (isIdle) => query.onIdle(isIdle),
     };
-    this.#splits.set(split, { input, lastRowsMs: this.#options.nowMs(), isIdle: false });
+    this.#splits.set(split, { input, mark, lastRowsMs: this.#options.nowMs(), isIdle: false });
     return this.positionOf(split);
   }
 
@@ -108,6 +120,7 @@ export class SourceFeed implements SourceOutput {
     this.#work(() => push(open.input));
     this.#rate.add(this.#rows - rowsBefore, open.lastRowsMs);
     this.#options.positions.set(this.#keyOf(split), position);
+    if (Number.isFinite(open.mark.time)) this.#options.positions.set(this.#markKeyOf(split), open.mark.time);
     await this.#options.settled();
   }
 
@@ -153,6 +166,23 @@ export class SourceFeed implements SourceOutput {
       split.isIdle = true;
       split.input.onIdle(true);
     }
+  }
+
+  /** The open splits, if results wait for their watermarks. `willGoOn`: whether a split's silence will end by itself. */
+  awaitedSplits(willGoOn: (split: string) => boolean): readonly AwaitedSplit[] {
+    const { nowMs, plan } = this.#options;
+    if (plan.isAwaited !== true) return [];
+    return Array.from(this.#splits, ([name, { lastRowsMs, mark }]) => ({
+      table: plan.table.path.at(-1)!,
+      name,
+      watermark: mark.time,
+      silentMs: willGoOn(name) ? 0 : nowMs() - lastRowsMs,
+    }));
+  }
+
+  /** The watermark of a split is stored among the positions, under a name that no split has. */
+  #markKeyOf(split: string): string {
+    return `${this.#options.name} watermark/${split}`;
   }
 
   #keyOf(split: string): string {

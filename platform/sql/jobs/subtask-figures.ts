@@ -1,7 +1,7 @@
 // What each subtask knows about the progress of its job, and how that adds up to the job's status.
 import { ApplyChanges } from "@blumfeld/flow/rows";
 import type { PlanStep, RunnablePlan } from "./runnable-plan.ts";
-import type { SourceProgress } from "./source-feed.ts";
+import type { AwaitedSplit, SourceProgress } from "./source-feed.ts";
 import type { SubtaskRun } from "./subtask-run.ts";
 
 export interface SubtaskFigures {
@@ -10,9 +10,11 @@ export interface SubtaskFigures {
   readonly steps: readonly PlanStep[];
   /** The watermark of each operator. */
   readonly watermarks: readonly number[];
+  readonly awaitedSplits: readonly AwaitedSplit[];
 }
 
-export const figuresOf = (plan: RunnablePlan, { sources }: SubtaskRun): SubtaskFigures => ({
+export const figuresOf = (plan: RunnablePlan, { awaitedSplits, sources }: SubtaskRun): SubtaskFigures => ({
+  awaitedSplits,
   sources: new Map([...sources].map(([place, { feed }]) => [place, feed.progress])),
   steps: plan.steps?.() ?? [],
   watermarks: plan.operators.filter((each) => !(each instanceof ApplyChanges)).map(({ watermark }) => watermark),
@@ -21,6 +23,7 @@ export const figuresOf = (plan: RunnablePlan, { sources }: SubtaskRun): SubtaskF
 /** Adds the figures of another subtask to `sum`, which began with those of the first one. */
 export function sumOfFigures(sum: SubtaskFigures, more: SubtaskFigures): SubtaskFigures {
   return {
+    awaitedSplits: [...sum.awaitedSplits, ...more.awaitedSplits],
     sources: new Map([...sum.sources].map(([place, own]) => [place, sumOfSources(own, more.sources.get(place))])),
     steps: sum.steps.map((own, place) => {
       const { kept, sent, watermark } = more.steps[place]!;

@@ -7,7 +7,7 @@ import { unlessAborted } from "../connectors/waiting.ts";
 import { Gate } from "./gate.ts";
 import { repeat } from "./repeat.ts";
 import type { PlannedSource, RunnablePlan } from "./runnable-plan.ts";
-import { SourceFeed } from "./source-feed.ts";
+import { type AwaitedSplit, SourceFeed } from "./source-feed.ts";
 import { type SharedHeap, threadHeap } from "./state-limit.ts";
 import { StateMemory } from "./state-memory.ts";
 
@@ -116,6 +116,13 @@ export class SubtaskRun {
     if (this.#hasReadAll) return undefined;
     const [place = -1] = [...this.sources].find(([, { source }]) => source.isDivisible === false) ?? [];
     return this.#options.plan.sources[place]?.table.path.join(".");
+  }
+
+  get awaitedSplits(): readonly AwaitedSplit[] {
+    return [...this.sources.values()].flatMap(({ feed, source }) => {
+      const becomesIdle = (source.idleTimeoutMs ?? this.#options.idleTimeoutMs) > 0;
+      return feed.awaitedSplits((split) => becomesIdle || source.hasBacklog?.(split) === true);
+    });
   }
 
   /** Opens the sources at these places in the plan. They are not read yet. */

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { inputFile } from "../../../testing/support/sql-input-file.ts";
 import { compare } from "./testing/compare.ts";
+import { disturbedDifferences } from "./testing/disturbed.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase } from "./testing/golden-case.ts";
 import { earlyWatermarks, ownAnswers } from "./testing/own-answers.ts";
 import { runCase } from "./testing/run-case.ts";
@@ -25,13 +26,13 @@ function compareAll(all: readonly GoldenCase[], isSkipped: boolean): void {
   });
 }
 
-for (const file of ["tables", "planned", "nexmark", "steps"].map((name) => `sql/${name}.jsonl`))
+for (const file of ["tables", "planned", "nexmark", "steps", "settings"].map((name) => `sql/${name}.jsonl`))
   compareAll(goldenObjects(file), missingGolden(file));
 
 const programCases = flinkTestObjects<GoldenCase>("program-cases.jsonl");
 compareAll(programCases, false);
 
-describe("cases whose order is not Flink's", () => {
+describe("cases whose answer is not Flink's", () => {
   const [tables, steps] = ["sql/tables.jsonl", "sql/steps.jsonl"];
   const caseOf = (file: string, id: string): GoldenCase =>
     goldenObjects<GoldenCase>(file).find((each) => each.id === id)!;
@@ -42,6 +43,20 @@ describe("cases whose order is not Flink's", () => {
     const sorted = (changes: readonly ChangeItem[]) =>
       changes.map((change) => [...change.slice(0, -1), String(change.at(-1)).split(",").sort()]);
     expect(sorted(runCase(each, inputFile).results[0]!.changelog!)).toEqual(sorted(each.changelog!));
+  });
+
+  test.skipIf(missingGolden(tables))("aggregate-018 has the deviation 0 where Flink has null", () => {
+    const each = caseOf(tables, "aggregate-018");
+    const changelog = each.changelog!.map(
+      ([item, kind, key, ...values]): ChangeItem => [
+        item,
+        kind,
+        key!,
+        ...values.map((value) => (key === "p" ? (value ?? 0) : value)),
+      ],
+    );
+    const { got, wanted } = compare({ ...each, changelog }, runCase(each, inputFile));
+    expect(got).toEqual(wanted);
   });
 
   const ids = ["steps-join-with-condition", "join-duplicate-emission-bug"];
@@ -60,6 +75,14 @@ describe("with a savepoint in the middle", () => {
     const { got, wanted } = compare(each, runCase({ ...each, restoreAt: 3 }, inputFile));
     expect(got).toEqual(wanted);
   });
+
+  const joins = goldenObjects<GoldenCase>("sql/steps.jsonl").filter(({ id }) => id.includes("join"));
+  test.skipIf(missingGolden("sql/steps.jsonl")).each(joins)(
+    "$id leaves the same rows with a restart at each row",
+    (each) => {
+      expect(disturbedDifferences(each, inputFile).differences).toEqual([]);
+    },
+  );
 
   const cases = new Map(programCases.map((each) => [each.id, each]));
   const programs = flinkTestObjects<Program>("programs.jsonl").filter(

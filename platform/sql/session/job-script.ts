@@ -1,5 +1,6 @@
 // Writes down what a job needs to be planned again in another process: the settings and functions of its session, the tables and views that its statement
 // names, and the statement itself.
+
 import { createHash } from "node:crypto";
 import { type CatalogFunction, defaultCatalogName, isDefault, pathText } from "../catalog/catalogs.ts";
 import { showCreateCatalog, showCreateTable, showCreateView } from "../catalog/show-create.ts";
@@ -8,6 +9,7 @@ import type { StatementPlan } from "../jobs/runnable-plan.ts";
 import { parseScript } from "../syntax/index.ts";
 import type { Statement, StatementOf } from "../syntax/statements.ts";
 import { quotedText } from "../syntax/text.ts";
+import { sessionZoneName, timeZoneSetting } from "../values/session-zone.ts";
 import { namedTables } from "./discover.ts";
 import type { SessionState } from "./state.ts";
 
@@ -77,7 +79,8 @@ export function writeJobScript(
       ? statement.text
       : `EXECUTE STATEMENT SET BEGIN\n${set.map((insert) => `${insert.text};\n`).join("")}END`;
   const script: JobScript = {
-    settings: Object.fromEntries(settings),
+    // The next process may run on a machine in another time zone.
+    settings: { ...Object.fromEntries(settings), [timeZoneSetting]: sessionZoneName(settings) },
     statements: [...places.values(), `USE ${pathText(current)}`, ...functions, ...created.values(), text],
   };
   return JSON.stringify(script);

@@ -1,4 +1,5 @@
 // Runs the statements of one session, and the jobs that they start, in this process.
+
 import { createHash } from "node:crypto";
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
@@ -10,8 +11,10 @@ import type { Jobs, NewJob, RunningJob, StoredJob } from "../jobs/jobs.ts";
 import { inspectingHost, type StatementPlan } from "../jobs/runnable-plan.ts";
 import { folderOf } from "../jobs/savepoint.ts";
 import type { SubtaskThreads } from "../jobs/subtask-messages.ts";
+import { isFixedSetting } from "../plan/base/settings.ts";
 import { completionsOf, parseScript } from "../syntax/index.ts";
 import type { Statement } from "../syntax/statements.ts";
+import { chosenZoneName, sessionZoneName, timeZoneSetting } from "../values/session-zone.ts";
 import type { Row } from "../values/value.ts";
 import type { Execution, StatementRunner } from "./execution.ts";
 import { doneExecution, fixedExecution, jobExecution, queryExecution } from "./executions.ts";
@@ -120,6 +123,35 @@ export class LocalRunner implements StatementRunner {
 
   /** Runs a statement whose tables are all known. */
   run(statement: Statement): Execution {
+    const zone = this.#storedZone(statement);
+    if (zone === null) return this.#run(statement);
+    const { settings } = this.session.state;
+    const before = settings.get(timeZoneSetting);
+    settings.set(timeZoneSetting, zone);
+    try {
+      return this.#run(statement);
+    } finally {
+      if (before === undefined) settings.delete(timeZoneSetting);
+      else settings.set(timeZoneSetting, before);
+    }
+  }
+
+  /** The time zone of the job that a statement continues. Null: it continues none, or the session has chosen a zone. */
+  #storedZone(statement: Statement): string | null {
+    const { kind } = statement;
+    const writes =
+      ["insert", "statementSet", "endStatementSet"].includes(kind) ||
+      (kind === "createTable" && statement.query !== null);
+    if (!writes || chosenZoneName(this.settings) !== null) return null;
+    const { jobs, resumesByName } = this.#options;
+    return jobs.storedZone(readJobSettings(this.settings), resumesByName ? idOfName(this.#nameOf(statement)) : null);
+  }
+
+  #nameOf({ text }: Statement): string {
+    return this.settings.get("pipeline.name") ?? text.replace(/\s+/g, " ").slice(0, 60);
+  }
+
+  #run(statement: Statement): Execution {
     if (this.#isClosed) throw new SqlError("run", "The session was closed before the statement started.");
     const set = statement.kind === "endStatementSet" ? this.session.state.statementSet : null;
     const result = this.session.execute(statement);
@@ -161,7 +193,9 @@ export class LocalRunner implements StatementRunner {
   /** Resumes a job that an earlier process has stored. The session must be new, since the job's script creates its tables again. */
   continue({ id, script }: StoredJob): void {
     const { settings, statements } = readJobScript(script);
-    for (const [name, value] of Object.entries(settings)) this.session.state.settings.set(name, value);
+    // An old script may have no time zone, which then was UTC, and settings that were ignored then and are refused now.
+    for (const [name, value] of Object.entries({ [timeZoneSetting]: "UTC", ...settings }))
+      if (!isFixedSetting(name)) this.session.state.settings.set(name, value);
     for (const text of statements) {
       const [statement] = parseScript(text);
       const result = this.session.execute(statement!);
@@ -169,15 +203,15 @@ export class LocalRunner implements StatementRunner {
     }
   }
 
-  #start({ text }: Statement, plan: SessionPlan, { id = null, results = null, script }: JobStart): StartedJob {
+  #start(statement: Statement, plan: SessionPlan, { id = null, results = null, script }: JobStart): StartedJob {
     const settings = this.#jobSettings(plan, results !== null);
-    const name = this.settings.get("pipeline.name") ?? text.replace(/\s+/g, " ").slice(0, 60);
-    const timeZone = this.settings.get("table.local-time-zone") ?? "UTC";
+    const name = this.#nameOf(statement);
+    const timeZone = sessionZoneName(this.settings);
     const { around = (same) => same, jobs, resumesByName = false } = this.#options;
     const { subtasks, warning } = this.#subtasksOf(plan, settings, script);
     if (warning !== undefined) this.#options.logger.warn({ job: name }, warning);
     const warnings = [...(plan.warnings ?? []), ...(warning === undefined ? [] : [warning])];
-    const job: NewJob = { name, statement: text, plan: around(plan), settings, timeZone, results, subtasks };
+    const job: NewJob = { name, statement: statement.text, plan: around(plan), settings, timeZone, results, subtasks };
     // A query ends with its session, so it stores no script.
     if (results !== null) return { job: jobs.start(job), warnings };
     if (!resumesByName) return { job: jobs.start({ ...job, script: script() }, id), warnings };

@@ -1,7 +1,9 @@
 // Tells the planner what it must know of a session: its tables, functions and settings.
+
 import type { ConnectedTable, Connector } from "../connectors/connector.ts";
 import type { RunContext } from "../expressions/index.ts";
 import { describeQuery, type PlanContext, planInserts, planQuery, readPlanSettings } from "../plan/index.ts";
+import { sessionZoneName } from "../values/session-zone.ts";
 import type { SessionPlanner } from "./session.ts";
 import type { SessionState } from "./state.ts";
 import { functionsOf } from "./user-functions.ts";
@@ -15,7 +17,7 @@ export function plannerFor(
     abilities: (table) => connectors.of(table).abilities(table),
     functions: functionsOf(catalogs),
     settings: readPlanSettings(settings),
-    constants: { now, random, timeZone: settings.get("table.local-time-zone") ?? "UTC", watermark: () => null },
+    constants: { now, random, timeZone: sessionZoneName(settings), watermark: () => null },
   });
   return {
     columns: (query, state) => describeQuery(query, contextOf(state)),

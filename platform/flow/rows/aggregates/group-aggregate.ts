@@ -17,6 +17,11 @@ export interface GroupAggregateOptions {
   readonly ttlMs: number;
   /** Whether groups are sent only once, at the end of the input, as in batch mode. Without GROUP BY there is then always one row, even for an empty input. */
   readonly isBatch: boolean;
+  /**
+   * For an input with one row in each group. `all`: the update of a row is sent as -U and +U. `after`: as +U alone.
+   * Missing: it is sent as -D and +I, because the group ends and begins again.
+   */
+  readonly keptUpdates?: "all" | "after" | undefined;
 }
 
 /** In batch mode without GROUP BY: the value of `count` after the result was sent. */
@@ -68,12 +73,13 @@ export class GroupAggregate extends SingleInput {
     const group = this.find(key);
     if (group === undefined) {
       // The group is new. Or, if the row is a deleted one, the group's state has expired, and there is nothing to subtract the row from.
-      if (!isRemoval(kind)) this.begin(key, row);
+      if (!isRemoval(kind)) this.begin(key, row, this.options.keptUpdates === undefined ? rowKinds.insert : kind);
       return;
     }
     this.addTo(group, kind, row);
     if (this.options.isBatch) return;
-    if (this.options.retracts && group.count === 0) this.end(key, group);
+    if (this.options.retracts && group.count === 0)
+      this.end(key, group, this.options.keptUpdates === undefined ? rowKinds.delete : kind);
     else this.sendChange(group, group.row);
   }
 
@@ -91,7 +97,7 @@ export class GroupAggregate extends SingleInput {
     return undefined;
   }
 
-  protected begin(key: RowKey, row: Row): Group {
+  protected begin(key: RowKey, row: Row, kind: RowKind = rowKinds.insert): Group {
     const { aggregates, groupBy, isBatch } = this.options;
     const accumulators = aggregates.create();
     aggregates.add(accumulators, row);
@@ -101,12 +107,12 @@ export class GroupAggregate extends SingleInput {
     const group = new Group(accumulators, result, 1);
     this.groups.set(key, group);
     this.state.add(group);
-    if (!isBatch) this.sendFirst(group);
+    if (!isBatch) this.sendFirst(group, kind);
     return group;
   }
 
-  protected sendFirst(group: Group): void {
-    this.output.onRow(rowKinds.insert, group.row);
+  protected sendFirst(group: Group, kind: RowKind): void {
+    this.output.onRow(kind, group.row);
   }
 
   protected addTo(group: Group, kind: RowKind, row: Row): void {
@@ -122,10 +128,10 @@ export class GroupAggregate extends SingleInput {
   }
 
   /** Deletes a group after its last row was deleted. */
-  protected end(key: RowKey, group: Group): void {
+  protected end(key: RowKey, group: Group, kind: RowKind = rowKinds.delete): void {
     this.groups.delete(key);
     this.state.remove(group);
-    this.output.onRow(rowKinds.delete, group.row);
+    if (kind === rowKinds.delete || this.options.keptUpdates === "all") this.output.onRow(kind, group.row);
   }
 
   /**

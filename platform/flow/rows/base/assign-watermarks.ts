@@ -63,12 +63,10 @@ export class AssignWatermarks extends TimedRows {
  */
 export class DelayWatermarks extends SingleInput {
   readonly #intervalMs: number;
-  #next: number;
 
   constructor(intervalMs: number) {
     super();
     this.#intervalMs = intervalMs;
-    this.#next = intervalMs - 1;
   }
 
   override onRow(kind: RowKind, row: Row): void {
@@ -76,9 +74,14 @@ export class DelayWatermarks extends SingleInput {
   }
 
   override onWatermark(time: number): void {
-    if (time < this.#next) return;
-    super.onWatermark(time);
-    const end = Math.floor(time / this.#intervalMs) * this.#intervalMs + this.#intervalMs - 1;
-    this.#next = end > time ? end : end + this.#intervalMs;
+    if (time >= this.#nextEnd) super.onWatermark(time);
+  }
+
+  /** The first end of an interval after the last watermark. That one is stored, so a restart does not move the intervals. */
+  get #nextEnd(): number {
+    const intervalMs = this.#intervalMs;
+    if (this.watermark === Number.NEGATIVE_INFINITY) return intervalMs - 1;
+    if (intervalMs === 0) return this.watermark;
+    return (Math.floor((this.watermark + 1) / intervalMs) + 1) * intervalMs - 1;
   }
 }

@@ -2,13 +2,30 @@
 import type { Row, RowKind } from "./row.ts";
 import { endOfInput, type RowInput } from "./row-operator.ts";
 
+/** The watermark of a split, which a checkpoint stores with the split's position. */
+export interface SplitMark {
+  time: number;
+}
+
+/** When a source sends its watermark. */
+export interface WatermarkPace {
+  /** The time between two watermarks by the wall clock. 0: each one is sent at once. */
+  readonly intervalMs: number;
+  /** Whether a watermark that is more than `intervalMs` ahead of the last one is sent at once. */
+  readonly isEager: boolean;
+}
+
 class Split implements RowInput {
-  watermark = Number.NEGATIVE_INFINITY;
+  watermark: number;
   isIdle = false;
   readonly #owner: JoinedSplits;
 
-  constructor(owner: JoinedSplits) {
+  readonly #mark: SplitMark;
+
+  constructor(owner: JoinedSplits, mark: SplitMark) {
     this.#owner = owner;
+    this.#mark = mark;
+    this.watermark = mark.time;
   }
 
   onRow(kind: RowKind, row: Row): void {
@@ -16,7 +33,10 @@ class Split implements RowInput {
   }
 
   onWatermark(time: number): void {
+    // After a restart, the split's rows begin with lower watermarks than it had reached.
+    if (time < this.watermark) return;
     this.watermark = time;
+    if (time < endOfInput) this.#mark.time = time;
     this.#owner.onChange(this);
   }
 
@@ -37,16 +57,30 @@ export class JoinedSplits {
   #isIdle = false;
   #hasEnded = false;
 
-  constructor(output: RowInput) {
+  readonly #pace: WatermarkPace;
+  /** When the interval began after which the next watermark is due. Null: the clock has not been read yet. */
+  #intervalBeganMs: number | null = null;
+
+  constructor(output: RowInput, pace: WatermarkPace = { intervalMs: 0, isEager: true }) {
     this.output = output;
+    this.#pace = pace;
   }
 
   /** Adds a split, which is a part of a source, such as a Kafka partition. The split ends when it gets the watermark `endOfInput`. */
-  open(): RowInput {
-    const split = new Split(this);
+  open(mark: SplitMark = { time: Number.NEGATIVE_INFINITY }): RowInput {
+    const split = new Split(this, mark);
     this.#splits.add(split);
-    this.#combine();
+    // A restored watermark is not sent yet, because the split that is opened next may have a lower one.
+    if (mark.time === Number.NEGATIVE_INFINITY) this.#combine();
     return split;
+  }
+
+  /** Sends the watermark if its interval is over. Without an interval, only a restored watermark can be waiting. */
+  onClock(now: number): void {
+    this.#intervalBeganMs ??= now;
+    if (now - this.#intervalBeganMs < this.#pace.intervalMs || this.#splits.size === 0) return;
+    this.#intervalBeganMs = now;
+    this.#combine(true);
   }
 
   /** Says that no further splits will be opened. The source then ends with its last split. */
@@ -67,7 +101,7 @@ export class JoinedSplits {
     this.#combine();
   }
 
-  #combine(): void {
+  #combine(isDue = false): void {
     let lowest = endOfInput;
     let isIdle = this.#splits.size > 0;
     for (const split of this.#splits) {
@@ -77,12 +111,20 @@ export class JoinedSplits {
     }
     // Otherwise the watermark would depend on the order in which the splits have become idle.
     if (isIdle) lowest = Math.max(...[...this.#splits].map(({ watermark }) => watermark));
-    if (lowest > this.#watermark && (lowest < endOfInput || (this.#hasEnded && this.#splits.size === 0))) {
+    const maySend =
+      lowest < endOfInput ? isDue || isIdle || this.#isEarly(lowest) : this.#hasEnded && this.#splits.size === 0;
+    if (lowest > this.#watermark && maySend) {
       this.#watermark = lowest;
       this.output.onWatermark(lowest);
     }
     if (isIdle === this.#isIdle) return;
     this.#isIdle = isIdle;
     this.output.onIdle(isIdle);
+  }
+
+  /** Whether a watermark is sent without waiting for the clock. */
+  #isEarly(watermark: number): boolean {
+    const { intervalMs, isEager } = this.#pace;
+    return intervalMs === 0 || (isEager && watermark - Math.max(this.#watermark, 0) > intervalMs);
   }
 }

@@ -15,12 +15,17 @@ class WaitingRow extends StateRecord {
   }
 }
 
+/** The time of the last row that a sort has sent. Null: the sort has had no input, or its stored state has no such time. */
+class SentTime extends StateRecord {
+  time: number | null = null;
+}
+
 /** A sort of which only the first rows are needed removes the others when it has twice as many rows as needed, and this many more. */
 const surplusRowsMin = 64;
 
 /**
  * ORDER BY with an event time as the first column: rows wait until the watermark has passed them, and are then sent in order. In batch mode, where `timeOf` is
- * null, they wait for the end of the input.
+ * null, they wait for the end of the input. As in Flink, a row is late only if it is not after the last one that was sent.
  */
 export class Sort extends SingleInput {
   readonly #order: RowOrder;
@@ -28,6 +33,8 @@ export class Sort extends SingleInput {
   readonly #rows = new Set<WaitingRow>();
   readonly #due = new TimeQueue<WaitingRow>();
   readonly #state: StateTable<WaitingRow>;
+  readonly #sent = new SentTime();
+  readonly #sentState: StateTable<SentTime> | null = null;
   readonly #countMax: number;
   /** The last of the first `#countMax` rows, when they were last sorted. A row that is not before it will not be needed. Null: no rows were removed yet. */
   #lastNeeded: Row | null = null;
@@ -48,10 +55,17 @@ export class Sort extends SingleInput {
         return waiting;
       },
     });
+    if (timeOf === null) return;
+    this.#sentState = new StateTable<SentTime>(this, {
+      ttlMs: 0,
+      all: () => [this.#sent],
+      save: ({ time }) => [time],
+      load: ([time]) => Object.assign(this.#sent, { time: time as number }),
+    });
   }
 
   override onRow(kind: RowKind, row: Row): void {
-    if (this.#timeOf !== null && this.#timeOf(row) <= this.watermark) return this.drop("late");
+    if (this.#timeOf !== null && this.#timeOf(row) <= this.#sentTime()) return this.drop("late");
     if (this.#lastNeeded !== null && this.#order(row, this.#lastNeeded) >= 0) return;
     const waiting = new WaitingRow(kind, row);
     this.#wait(waiting);
@@ -59,12 +73,30 @@ export class Sort extends SingleInput {
     if (this.#rows.size >= 2 * this.#countMax + surplusRowsMin) this.#removeSurplus();
   }
 
+  override onWatermark(time: number): void {
+    if (this.#timeOf !== null) this.#sentTime();
+    if (time > this.watermark) super.onWatermark(time);
+  }
+
   protected override advance(time: number): void {
-    for (const waiting of this.#takeSorted(time)) {
+    const due = this.#takeSorted(time);
+    for (const waiting of due) {
       this.#remove(waiting);
       this.output.onRow(waiting.kind, waiting.row);
     }
+    if (this.#timeOf !== null && due.length > 0) {
+      this.#sent.time = this.#timeOf(due.at(-1)!.row);
+      this.#sentState!.change(this.#sent);
+    }
     super.advance(time);
+  }
+
+  /** If the stored state has no time, all rows up to its watermark may have been sent. */
+  #sentTime(): number {
+    if (this.#sent.time !== null) return this.#sent.time;
+    this.#sent.time = this.watermark;
+    this.#sentState!.add(this.#sent);
+    return this.watermark;
   }
 
   #removeSurplus(): void {

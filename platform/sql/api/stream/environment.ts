@@ -7,6 +7,7 @@ import { SqlEngine } from "../../session/engine.ts";
 import { programScript } from "../../session/job-script.ts";
 import { idOfName } from "../../session/local-runner.ts";
 import { ResultSink } from "../../session/result-sink.ts";
+import { chosenZoneName, sessionZoneName } from "../../values/session-zone.ts";
 import type { EnvironmentOptions } from "../table/environment.ts";
 import { DataStream } from "./data-stream.ts";
 import type { StreamNode, StreamPort } from "./graph.ts";
@@ -105,7 +106,10 @@ export class StreamExecutionEnvironment {
       statement: name,
       plan,
       settings,
-      timeZone: this.settings.get("table.local-time-zone") ?? "UTC",
+      timeZone:
+        chosenZoneName(this.settings) ??
+        jobs.storedZone(settings, isKept ? idOfName(name) : null) ??
+        sessionZoneName(this.settings),
       results: null,
       script: isKept ? programScript(plan) : null,
     };

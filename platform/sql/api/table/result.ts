@@ -1,11 +1,13 @@
 // The result of a query or statement, with its rows as objects.
+
 import { rowKindNames } from "@blumfeld/flow/rows";
 import type { AnyType } from "../../functions/user/data-types.ts";
 import { dataTypeOf } from "../../functions/user/type-of.ts";
 import type { Execution, ResultChange } from "../../session/execution.ts";
 import type { ResultColumn } from "../../session/result.ts";
 import { printedNull, printerOf } from "../../values/print.ts";
-import { type TimeZone, timeZone, utc } from "../../values/time-zone.ts";
+import { sessionZone } from "../../values/session-zone.ts";
+import type { TimeZone } from "../../values/time-zone.ts";
 import type { Row } from "../../values/value.ts";
 import type { IsAny, RowOf } from "./types.ts";
 
@@ -31,7 +33,7 @@ export class TableResult<C> {
   /** @internal */
   constructor(execution: Execution, settings: ReadonlyMap<string, string>) {
     this.#execution = execution;
-    this.#zone = timeZone(settings.get("table.local-time-zone") ?? "UTC") ?? utc;
+    this.#zone = sessionZone(settings);
     this.#types = execution.columns.map(({ type }) => dataTypeOf(type));
   }
 

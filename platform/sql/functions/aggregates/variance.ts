@@ -58,9 +58,9 @@ function spread(call: AggregateArguments, { isRoot, isSample }: Spread): TypedAg
     },
     result([count, , squares]): Value {
       const divisor = (count as number) - (isSample ? 1 : 0);
+      if (divisor <= 0) return null;
       // After the values of deleted rows were subtracted, rounding errors can leave a sum of squares below 0.
-      if (divisor <= 0 || (squares as number) < 0) return null;
-      const variance = (squares as number) / divisor;
+      const variance = Math.max(squares as number, 0) / divisor;
       return resultOf(isRoot ? Math.sqrt(variance) : variance) ?? null;
     },
   });

@@ -1,6 +1,9 @@
 // The settings of a session that change how a query is planned.
+
 import { durationMs } from "../../duration.ts";
 import { SqlError } from "../../errors.ts";
+import { sessionZoneName, timeZoneSetting } from "../../values/session-zone.ts";
+import { timeZone } from "../../values/time-zone.ts";
 import { type AsyncLimits, readAsyncLimits } from "./call-limits.ts";
 
 export interface PlanSettings {
@@ -23,6 +26,12 @@ export interface PlanSettings {
   readonly lengthEnforcer: "IGNORE" | "TRIM_PAD" | "ERROR";
   readonly nestedEnforcer: "IGNORE" | "ROWS" | "ROWS_AND_COLLECTIONS";
   readonly requiresOnConflict: boolean;
+  /** `table.exec.sink.upsert-materialize`: whether a step before an upsert sink chooses among the rows of each key. */
+  readonly upsertMaterialize: "AUTO" | "NONE" | "FORCE";
+  /** `pipeline.auto-watermark-interval`: the time between two watermarks of a table. 0: each row may send one. */
+  readonly watermarkIntervalMs: number;
+  /** `table.exec.sort.default-limit`: the LIMIT of an ORDER BY in batch mode that has none. */
+  readonly sortLimit: number;
   /**
    * `table.optimizer.non-deterministic-update.strategy`: whether a query is refused if it computes values that differ each time, such as those of UUID(), for
    * rows that it may have to delete or update later.
@@ -41,7 +50,25 @@ function invalid(name: string, value: string, wanted: string): never {
   throw new SqlError("validate", `${name} is '${value}': it must be ${wanted}`);
 }
 
-/** Reads the settings of a session. Those that are missing have Flink's defaults. */
+/** Settings that change results on Flink, and of which only one value is built here: that value, and what to do. */
+const fixedSettings: Readonly<Record<string, readonly [value: string, advice: string]>> = {
+  "table.exec.legacy-cast-behaviour": ["disabled", "write TRY_CAST where a CAST that fails should give null"],
+  "table.legacy-nested-row-nullability": ["false", "leave out NOT NULL where a ROW may be null"],
+  "table.column-expansion-strategy": ["", "name the columns instead of writing *"],
+  "table.sql-dialect": ["default", "write the statement in Flink's own dialect"],
+};
+
+export const isFixedSetting = (name: string): boolean => Object.hasOwn(fixedSettings, name);
+
+function refuseFixedSettings(settings: ReadonlyMap<string, string>): void {
+  for (const [name, [value, advice]] of Object.entries(fixedSettings)) {
+    const text = settings.get(name) ?? value;
+    if (text.trim().toLowerCase() !== value)
+      throw new SqlError("validate", `${name} is '${text}', which is not supported: RESET '${name}', and ${advice}`);
+  }
+}
+
+/** Reads the settings of a session. Those that are missing have Flink's defaults, except the watermark interval. */
 export function readPlanSettings(settings: ReadonlyMap<string, string>): PlanSettings {
   const duration = (name: string, otherwise: number): number => {
     const text = settings.get(name);
@@ -59,13 +86,19 @@ export function readPlanSettings(settings: ReadonlyMap<string, string>): PlanSet
     const found = choices.find((each) => each === text.toUpperCase().replaceAll("-", "_"));
     return found ?? invalid(name, text, choices.join(", "));
   };
+  refuseFixedSettings(settings);
+  const zoneName = sessionZoneName(settings);
+  if (timeZone(zoneName) === null) invalid(timeZoneSetting, zoneName, "a zone such as 'Europe/Berlin' or 'GMT+08:00'");
+  const sortLimit = Number(settings.get("table.exec.sort.default-limit") ?? -1);
+  if (!Number.isInteger(sortLimit))
+    invalid("table.exec.sort.default-limit", settings.get("table.exec.sort.default-limit")!, "a whole number");
   const rowsMax = Number(settings.get("table.exec.mini-batch.size") ?? -1);
   const hasMiniBatch = flag("table.exec.mini-batch.enabled", false);
   if (hasMiniBatch && !(rowsMax > 0))
     invalid("table.exec.mini-batch.size", String(rowsMax), "above 0 if table.exec.mini-batch.enabled is true");
   return {
     isStreaming: choice("execution.runtime-mode", ["STREAMING", "BATCH", "AUTOMATIC"]) !== "BATCH",
-    timeZone: settings.get("table.local-time-zone") ?? "UTC",
+    timeZone: zoneName,
     stateTtlMs: duration("table.exec.state.ttl", 0),
     miniBatch: hasMiniBatch ? { latencyMs: duration("table.exec.mini-batch.allow-latency", 0), rowsMax } : null,
     hasTwoPhases: choice("table.optimizer.agg-phase-strategy", ["AUTO", "TWO_PHASE", "ONE_PHASE"]) !== "ONE_PHASE",
@@ -75,6 +108,9 @@ export function readPlanSettings(settings: ReadonlyMap<string, string>): PlanSet
     lengthEnforcer: choice("table.exec.sink.type-length-enforcer", ["IGNORE", "TRIM_PAD", "ERROR"]),
     nestedEnforcer: choice("table.exec.sink.nested-constraint-enforcer", ["IGNORE", "ROWS", "ROWS_AND_COLLECTIONS"]),
     requiresOnConflict: flag("table.exec.sink.require-on-conflict", true),
+    upsertMaterialize: choice("table.exec.sink.upsert-materialize", ["AUTO", "NONE", "FORCE"]),
+    watermarkIntervalMs: duration("pipeline.auto-watermark-interval", 0),
+    sortLimit: sortLimit > 0 ? sortLimit : Number.POSITIVE_INFINITY,
     refusesRandomUpdates:
       choice("table.optimizer.non-deterministic-update.strategy", ["IGNORE", "TRY_RESOLVE"]) === "TRY_RESOLVE",
     joinsSeveral: flag("table.optimizer.multi-join.enabled", false),

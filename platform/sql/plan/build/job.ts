@@ -12,6 +12,7 @@ import {
   restoreStates,
   rowKinds,
   SendToAll,
+  type SplitMark,
   sendHeldBack,
   takeStateChanges,
 } from "@blumfeld/flow/rows";
@@ -86,15 +87,20 @@ interface Reader {
   /** Null: the reader needs all rows. */
   readonly filter: ScanFilter | null;
   readonly splits: JoinedSplits;
+  readonly watermarks: PhysicalNode["watermarks"];
   /**
    * Makes the operators for a single split (a part of the source, such as a Kafka partition), for example the one that computes its watermark. The operators
    * after these handle the rows of all splits together.
    */
-  readonly openSplit: () => RowInput;
+  readonly openSplit: (mark?: SplitMark) => RowInput;
 }
 
 /** How often, in milliseconds, a query that calls asynchronous functions looks whether a call is late or is to be tried again. */
 const callsClockMs = 50;
+
+/** The clock is read this many times in each interval between two watermarks. */
+const ticksPerInterval = 4;
+const clockMsDefault = 1000;
 
 /** How often expired state is removed: this many times within the query's shortest time to live. */
 const sweepsPerTtl = 4;
@@ -218,7 +224,8 @@ class JobBuilder {
   #read(last: PhysicalNode, output: RowInput, sendsBefore: boolean, filter: ScanFilter | null): void {
     const sent = new SentRows(output);
     this.#steps.add(last, sent, null);
-    const splits = new JoinedSplits(sent);
+    const watermarks = watermarksOf(last);
+    const splits = new JoinedSplits(sent, watermarks);
     const number = this.#operators.length;
     const steps: (readonly [node: PhysicalNode, sendsBefore: boolean])[] = [];
     for (let node = last, asked = sendsBefore; ; node = node.inputs[0]!) {
@@ -230,10 +237,11 @@ class JobBuilder {
           reads,
           filter,
           splits,
-          openSplit: () =>
+          watermarks,
+          openSplit: (mark) =>
             steps.reduce(
               (next, [step, asked]) => (this.#operatorOf(step, next, asked, number) as RowInput | null) ?? next,
-              splits.open(),
+              splits.open(mark),
             ),
         });
         return;
@@ -254,9 +262,9 @@ class JobBuilder {
       const needed = [...readers.flatMap(({ reads }) => reads), ...(table.applied ? table.primaryKey : [])];
       const columns = [...new Set(needed)].sort((one, other) => one - other);
       const applied = table.applied ? this.#apply(table, columns) : null;
-      const open = ({ openSplit, reads }: Reader): RowInput => {
+      const open = ({ openSplit, reads }: Reader, mark?: SplitMark): RowInput => {
         const places = reads.map((index) => columns.indexOf(index));
-        const input = openSplit();
+        const input = openSplit(mark);
         if (places.length === columns.length && places.every((place, at) => place === at)) return input;
         const picking = new OperatorContext(this.#run, this.#host, true).pick(places);
         picking.output = input;
@@ -269,8 +277,10 @@ class JobBuilder {
       return {
         table: filter === null ? table : { ...table, filter },
         columns,
-        openSplit() {
-          const input = readers.length === 1 ? open(readers[0]!) : new SendToAll(readers.map(open));
+        isAwaited: readers.some(({ watermarks }) => watermarks?.areAwaited === true),
+        openSplit(mark) {
+          const inputs = readers.map((reader) => open(reader, mark));
+          const input = inputs.length === 1 ? inputs[0]! : new SendToAll(inputs);
           return applied?.open(input) ?? input;
         },
         end() {
@@ -304,6 +314,12 @@ class JobBuilder {
       const now = host.now();
       for (const each of lookUps) each.onClock(now);
     };
+    const readers = this.#readers;
+    const intervals = readers.map(({ watermarks }) => watermarks?.intervalMs ?? 0).filter((ms) => ms > 0);
+    const clockMs = Math.min(
+      lookUps.length === 0 ? clockMsDefault : callsClockMs,
+      ...intervals.map((ms) => Math.ceil(ms / ticksPerInterval)),
+    );
     let sweptAt = 0;
     let sweptDiskAt = 0;
     const endConstants = (): void => {
@@ -319,7 +335,8 @@ class JobBuilder {
         const ofSteps = stepOfOperator.map(([step, sendsBefore]) => shapes.of(step, sendsBefore));
         return [...ofSteps, ...applied.map(({ shape }) => shape)];
       },
-      ...(lookUps.length === 0 ? {} : { clockMs: callsClockMs, onWaiting: callsClock }),
+      clockMs,
+      ...(lookUps.length === 0 ? {} : { onWaiting: callsClock }),
       start() {
         for (const { operator } of applied) operator.start();
         for (const [rows, output] of constants) for (const row of rows) output.onRow(rowKinds.insert, row);
@@ -327,6 +344,7 @@ class JobBuilder {
       },
       onClock() {
         const now = host.now();
+        for (const { splits } of readers) splits.onClock(now);
         for (const operator of operators) operator.onClock(now);
         if (ttlMs === Number.POSITIVE_INFINITY || now - sweptDiskAt < Math.min(sweepDiskMs, ttlMs / sweepsPerTtl))
           return;
@@ -354,6 +372,10 @@ class JobBuilder {
     };
   }
 }
+
+/** How the steps that work on each split send watermarks. `last` is the last of these steps. */
+const watermarksOf = (last: PhysicalNode): PhysicalNode["watermarks"] =>
+  last.watermarks ?? (last.inputs[0] === undefined ? undefined : watermarksOf(last.inputs[0]));
 
 function inputsOf(operator: RowOperator): readonly RowInput[] {
   return "inputs" in operator ? (operator.inputs as readonly RowInput[]) : [operator as unknown as RowInput];

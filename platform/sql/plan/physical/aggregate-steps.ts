@@ -25,7 +25,7 @@ import { windowColumnsOf } from "../logical/window-columns.ts";
 import { hasNoRows } from "../rules/no-rows.ts";
 import { byGroup, byKey, byRow } from "./division.ts";
 import { callText } from "./expression-text.ts";
-import { insertsOnly, isInsertOnly, namesOf, type PhysicalNode, physicalNode } from "./node.ts";
+import { hasKeyIn, insertsOnly, isInsertOnly, namesOf, type PhysicalNode, physicalNode } from "./node.ts";
 import type { Planner } from "./planner.ts";
 import { planValues } from "./simple-steps.ts";
 import { timeMsOf, windowZone } from "./times.ts";
@@ -89,12 +89,40 @@ function groupAggregate(node: AggregateNode, planner: Planner): PhysicalNode {
         ttlMs,
         isBatch: !planner.isStreaming,
       };
-      if (miniBatch === null || !planner.isStreaming) return context.own(new GroupAggregate(options));
+      if (miniBatch === null || !planner.isStreaming) {
+        const keptUpdates = node.sets === null ? keptUpdatesOf(input, groupBy, calls, context.sendsBefore) : undefined;
+        return context.own(new GroupAggregate({ ...options, keptUpdates }));
+      }
       const hasTwoPhases = settings.hasTwoPhases && calls.every(({ canMerge }) => canMerge);
       return context.own(new MiniBatchAggregate({ ...options, ...miniBatch, hasTwoPhases }));
     },
   });
 }
+
+/**
+ * Flink leaves out an aggregate with only SUM, MIN and MAX whose groups have one row each, so updates pass it as updates.
+ * Here the step stays, because stored jobs have its state, and sends the same changes.
+ */
+function keptUpdatesOf(
+  input: PhysicalNode,
+  groupBy: readonly number[],
+  calls: readonly AggregateCall[],
+  sendsBefore: boolean,
+): "all" | "after" | undefined {
+  const isPlain = calls.every(({ filter, name }) => filter === null && ["SUM", "MIN", "MAX"].includes(name));
+  if (!isPlain || groupBy.length === 0 || !hasKeyIn(input, groupBy)) return undefined;
+  if (sendsBefore) return "all";
+  // The old row may be left out only if a new one of the same group is sure to follow it.
+  const staysInGroup = input.keys.some(
+    (key) => key.length === groupBy.length && key.every((at) => groupBy.includes(at)),
+  );
+  return staysInGroup && sendsWholeUpdates(input) ? "after" : undefined;
+}
+
+const sendsWholeUpdates = ({ canSkipBefore, inputs, name }: PhysicalNode): boolean =>
+  canSkipBefore &&
+  (["TableSourceScan", "ChangelogNormalize"].includes(name) ||
+    (["Calc", "WatermarkAssigner"].includes(name) && sendsWholeUpdates(inputs[0]!)));
 
 export function checkCalls(calls: readonly AggregateCall[], isStreaming: boolean): void {
   for (const { args, at, isForBatch, name } of calls) {

@@ -1,5 +1,5 @@
 // The physical plan: which operators compute a query, and what each of them sends to the next one.
-import type { RowOperator } from "@blumfeld/flow/rows";
+import type { RowOperator, WatermarkPace } from "@blumfeld/flow/rows";
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import type { ScanFilter } from "../../connectors/scan-filter.ts";
 import type { Row } from "../../values/value.ts";
@@ -52,6 +52,8 @@ export interface PhysicalNode {
   readonly match?: MatchPlan;
   /** For a filter right after the step that reads a table: what the table's connector is told of it. */
   readonly scanFilter?: ScanFilter | null;
+  /** How the step sends watermarks, if it computes them. `areAwaited`: whether results of the query wait for them. */
+  readonly watermarks?: WatermarkPace & { readonly areAwaited: boolean };
   /** Whether the step works on each split of a source, such as a partition of a topic, separately. Such a step reads the split, or computes its watermark. */
   readonly isForSplit: boolean;
   /** How the step's work can be divided among the subtasks of a job. */

@@ -175,7 +175,7 @@ export function planSort(node: SortNode, planner: Planner): PhysicalNode {
   if (!planner.isStreaming && partitionBy.length > 0) return planner.plan(numbered(node));
   const input = planner.plan(node.input);
   const isEndless = limit === Number.POSITIVE_INFINITY;
-  if (!planner.isStreaming) return batchSort(node, input);
+  if (!planner.isStreaming) return batchSort(withDefaultLimit(node, planner), input);
   if (orderBy.length === 0 && partitionBy.length === 0 && isInsertOnly(input.changes)) return limited(node, input);
   if (!isEndless) {
     const rank: RankNode = {
@@ -252,6 +252,11 @@ function numbered({ at, input, limit, offset, orderBy, partitionBy }: SortNode):
     ...(limit === Number.POSITIVE_INFINITY ? [] : [compared("<=", offset + limit)]),
   ];
   return pickColumns(makeFilter(over, conditions), [...input.columns.keys()]);
+}
+
+function withDefaultLimit(node: SortNode, { context }: Planner): SortNode {
+  const hasNoLimit = node.limit === Number.POSITIVE_INFINITY && node.offset === 0;
+  return hasNoLimit && node.orderBy.length > 0 ? { ...node, limit: context.settings.sortLimit } : node;
 }
 
 function batchSort(node: SortNode, input: PhysicalNode): PhysicalNode {

@@ -85,7 +85,8 @@ export function planWatermark(
   const before = planner.plan(input);
   const timeOf = timeMsOf(columns, timeColumn);
   const name = columns[timeColumn]!.name;
-  const { miniBatch } = planner.context.settings;
+  const { miniBatch, watermarkIntervalMs } = planner.context.settings;
+  const connector = sourceOf(before)?.table.table.options.get("connector");
   const assigner = physicalNode({
     name: "WatermarkAssigner",
     details: [
@@ -96,6 +97,12 @@ export function planWatermark(
     columns,
     keys: before.keys,
     isForSplit: true,
+    watermarks: {
+      intervalMs: watermark === null ? 0 : watermarkIntervalMs,
+      // Flink's Kafka sources compute their watermarks themselves, and send them only by the clock.
+      isEager: connector !== "kafka" && connector !== "upsert-kafka",
+      areAwaited: planner.needsWatermarks,
+    },
     division: byRow,
     create: (context) =>
       watermark === null

@@ -5,7 +5,7 @@ import { type Place, SqlError } from "../../errors.ts";
 import { emptyScope, foldConstants, type TypedExpression, typeExpression } from "../../expressions/index.ts";
 import { converted } from "../../functions/cast/convert.ts";
 import type { InsertNode } from "../../syntax/statements.ts";
-import { isImplicitCast, isSameType, orNull, typeText } from "../../types/index.ts";
+import { isImplicitCast, isSameType, orNull, type SqlType, typeText } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";
@@ -120,13 +120,30 @@ function valuesOf(
 
 function fit(value: TypedExpression, { name, type }: PlanColumn, at: Place): TypedExpression {
   if (isSameType(value.type, type, false)) return value;
-  if (value.type.kind !== "NULL" && !isImplicitCast(orNull(value.type), orNull(type)))
+  if (value.type.kind !== "NULL" && !isImplicitCast(asWritten(orNull(value.type)), asWritten(orNull(type))))
     throw new SqlError(
       "plan",
       `column ${name} of the sink is ${typeText(type)}, and the query gives ${typeText(value.type)}: use CAST`,
       at,
     );
   return converted(value, type);
+}
+
+/** INSERT converts between TIMESTAMP and TIMESTAMP_LTZ, also in rows and collections. So this makes both a TIMESTAMP. */
+function asWritten(type: SqlType): SqlType {
+  switch (type.kind) {
+    case "TIMESTAMP_LTZ":
+      return { ...type, kind: "TIMESTAMP" };
+    case "ARRAY":
+    case "MULTISET":
+      return { ...type, element: asWritten(type.element) };
+    case "MAP":
+      return { ...type, key: asWritten(type.key), value: asWritten(type.value) };
+    case "ROW":
+      return { ...type, fields: type.fields.map((field) => ({ ...field, type: asWritten(field.type) })) };
+    default:
+      return type;
+  }
 }
 
 /** The last step of an INSERT. Its operator turns the changes of the query into those that the sink takes. */
@@ -170,7 +187,9 @@ export function planSink(insert: Insert, input: PhysicalNode, context: PlanConte
   const key = table.primaryKey?.columns.map((column) =>
     stored.findIndex((index) => table.columns[index]!.name === column),
   );
-  const conflict = key === undefined || accepts.length === 1 ? null : conflictOf(insert, input, key, context);
+  // A sink that takes only inserts, or also the old rows of updates, does not replace rows by their key.
+  const isUpsert = accepts.length > 1 && !accepts.includes(rowKinds.updateBefore);
+  const conflict = key === undefined || !isUpsert ? null : conflictOf(insert, input, key, context);
   const columns = stored.map((index) => plainColumn(table.columns[index]!.name, table.columns[index]!.type));
   const checked = physicalNode({
     name: "",
@@ -226,14 +245,17 @@ function conflictOf(
   key: readonly number[],
   context: PlanContext,
 ): (() => RowOperator) | null {
-  if (input.keys.some((each) => each.every((column) => key.includes(column)))) return null;
-  const { requiresOnConflict, stateTtlMs } = context.settings;
+  const { requiresOnConflict, stateTtlMs, upsertMaterialize } = context.settings;
+  // With FORCE, Flink also adds the step if the query has the sink's key. It would pass every row on, so it is left out.
+  if (upsertMaterialize === "NONE" || input.keys.some((each) => each.every((column) => key.includes(column))))
+    return null;
+  const isForced = upsertMaterialize === "FORCE";
   const keyNames = namesOf(input.columns, key);
   const { onConflict } = node;
   // Whether the query has only one row for each primary key, so that no ON CONFLICT is needed. During an update there may be two for a moment: the new row can
   // come before the old one is deleted.
   const isDistinct = input.distinct.some((each) => each.every((column) => key.includes(column)));
-  if (onConflict === null && requiresOnConflict && context.settings.isStreaming && !isDistinct)
+  if (onConflict === null && requiresOnConflict && !isForced && context.settings.isStreaming && !isDistinct)
     throw new SqlError(
       "plan",
       `several rows of the query may have the same key (${keyNames}) in ${path.join(".")}: end the statement with ON CONFLICT DO DEDUPLICATE, DO NOTHING or DO ERROR, or group by the key`,
@@ -241,7 +263,7 @@ function conflictOf(
     );
   const options = { key, upsertKey: input.keys[0] ?? null, ttlMs: stateTtlMs };
   if (onConflict === null || onConflict === "DEDUPLICATE")
-    return isInsertOnly(input.changes) ? null : () => new KeepLastOfKey(options);
+    return isInsertOnly(input.changes) && !isForced ? null : () => new KeepLastOfKey(options);
   return () =>
     new KeepFirstOfKey(
       options,

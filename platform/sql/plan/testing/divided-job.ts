@@ -17,7 +17,8 @@ import type { Job, JobHost, Plan } from "../index.ts";
 type SeededRandom = ReturnType<typeof seededRandom>;
 
 /** What a test case needs of a job. */
-export type TestJob = Pick<Job, "onClock" | "restore" | "sinks" | "snapshot" | "sources" | "start">;
+export type TestJob = Pick<Job, "onClock" | "restore" | "sinks" | "snapshot" | "sources" | "start"> &
+  Partial<Pick<Job, "operators">>;
 
 /** After each row and watermark of the input, all messages are delivered. So the same rows are late as with one subtask. */
 export class DividedJob implements TestJob {

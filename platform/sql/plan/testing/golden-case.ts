@@ -45,6 +45,11 @@ export interface GoldenCase extends GoldenAnswer {
   readonly error?: GoldenError;
   /** Before the input item with this index, the job is stopped with a savepoint, and a new one is started from it. */
   readonly restoreAt?: number;
+  /**
+   * A checkpoint is taken before each input item. `restarts`: a new job continues from it. `isOnDisk`: all records that
+   * can leave the memory then do so.
+   */
+  readonly checkpoints?: { readonly restarts: boolean; readonly isOnDisk: boolean };
   /** What is wrong in Flink's answer. Missing: the answer is right. */
   readonly fault?: string;
   readonly varies?: true;

@@ -5,6 +5,8 @@ export const ownAnswers: ReadonlySet<string> = new Set([
   // LISTAGG over HOP: Flink lists the values in the order of a hash table.
   "window-014",
   "window-019",
+  // Flink gives null for the standard deviation of the one row that is left, because of a rounding error.
+  "aggregate-018",
   // Flink refuses PATTERN (A | B), and Blumfeld supports it.
   "M2-016",
   // Cases with asynchronous functions, whose results come later and from other threads.

@@ -1,5 +1,13 @@
 // Runs a test case that was recorded with Flink. Returns the results in the same form as Flink's recorded ones.
-import { endOfInput, isRemoval, RowError, type RowInput, type RowKind } from "@blumfeld/flow/rows";
+import {
+  endOfInput,
+  isRemoval,
+  keepStatesOnDisk,
+  RowError,
+  type RowInput,
+  type RowKind,
+  type SplitMark,
+} from "@blumfeld/flow/rows";
 import { MemoryStore } from "@blumfeld/state";
 import { SqlError } from "../../errors.ts";
 import type { PlannedSource } from "../../jobs/runnable-plan.ts";
@@ -10,6 +18,7 @@ import { fromPlainJson, type PlainJson, toPlainJson } from "../../values/plain-j
 import type { Value } from "../../values/value.ts";
 import { shownTypeText } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";
+import { valueForms } from "../build/object-forms.ts";
 import { describeQuery, type JobHost, type Plan, planInserts, planQuery } from "../index.ts";
 import type { TestJob } from "./divided-job.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase, GoldenError, GoldenRows, InputItem } from "./golden-case.ts";
@@ -147,7 +156,7 @@ function runStatement(
       null,
     );
     try {
-      runPlan(session, (host) => createJob(plan, host), [output], input, each.restoreAt ?? null);
+      runPlan(session, (host) => createJob(plan, host), [output], input, each);
     } finally {
       results[at] = { ...results[at], ...output.rows(isStreaming, each.ordered ?? false) };
     }
@@ -173,7 +182,7 @@ function runStatement(
   });
   const at = results.push({ plan: plan.explain() }) - 1;
   try {
-    runPlan(session, (host) => createJob(plan, host), outputs, input, each.restoreAt ?? null);
+    runPlan(session, (host) => createJob(plan, host), outputs, input, each);
   } finally {
     const sinks = Object.fromEntries(outputs.map((output, index) => [names[index]!, output.rows(isStreaming, false)]));
     results[at] = { ...results[at], sinks };
@@ -185,19 +194,33 @@ function runPlan(
   create: (host: JobHost) => TestJob,
   outputs: readonly Output[],
   input: readonly (readonly [string, InputItem])[],
-  restoreAt: number | null,
+  { checkpoints, restoreAt }: Pick<GoldenCase, "checkpoints" | "restoreAt">,
 ): void {
   session.contents.clear();
-  let running = open(session, create, outputs);
+  const store = new MemoryStore();
+  const marks = new Map<string, SplitMark>();
+  const idleTables = new Set<string>();
+  const begin = () => {
+    // The recorded savepoints are Flink's, which have no watermarks of splits.
+    const begun = open(session, create, outputs, checkpoints === undefined ? new Map() : marks);
+    if (checkpoints?.isOnDisk) keepStatesOnDisk(begun.job.operators!, store, valueForms);
+    return begun;
+  };
+  let running = begin();
   for (const output of outputs) output.item = running.sources.size === 0 ? null : 0;
   running.job.start();
   for (const [index, [table, item]] of input.entries()) {
-    if (index === restoreAt) {
-      const savepoint = new MemoryStore();
-      running.job.snapshot(savepoint);
-      running = open(session, create, outputs);
-      running.job.restore(savepoint);
-    }
+    if (index === restoreAt || checkpoints !== undefined) running.job.snapshot(store);
+    if (index === restoreAt || checkpoints?.restarts) {
+      running = begin();
+      running.job.restore(store);
+      if (checkpoints !== undefined) {
+        for (const idle of idleTables) running.sources.get(idle)?.split.onIdle(true);
+        running.job.onClock();
+      }
+    } else if (checkpoints?.isOnDisk) dropAllUnused(running.job);
+    if (item[0] === "idle") idleTables.add(table);
+    else if (item[0] === "active") idleTables.delete(table);
     for (const output of outputs) output.item = index;
     if (item[0] === "sleep") {
       session.now += item[1] as number;
@@ -211,11 +234,26 @@ function runPlan(
   }
 }
 
-function open(session: TestSession, create: (host: JobHost) => TestJob, outputs: readonly Output[]) {
+/** A group leaves the memory when it was not used since the call before, so this takes two calls. */
+function dropAllUnused({ operators }: TestJob): void {
+  for (const table of operators!.flatMap(({ tables }) => [...tables, ...tables])) table.dropUnused();
+}
+
+/** `marks` has the watermark of each table from the job before. */
+function open(
+  session: TestSession,
+  create: (host: JobHost) => TestJob,
+  outputs: readonly Output[],
+  marks: Map<string, SplitMark>,
+) {
   const job = create({ now: () => session.now, random: () => 0.5, openLookUp: session.openLookUp });
   for (const [sink, { connect }] of job.sinks.entries()) connect(outputs[sink]!);
   const sources = new Map(
-    job.sources.map((source): [string, OpenSource] => [source.table.path[2], { source, split: source.openSplit() }]),
+    job.sources.map((source): [string, OpenSource] => {
+      const [, , name] = source.table.path;
+      if (!marks.has(name)) marks.set(name, { time: Number.NEGATIVE_INFINITY });
+      return [name, { source, split: source.openSplit(marks.get(name)) }];
+    }),
   );
   return { job, sources };
 }

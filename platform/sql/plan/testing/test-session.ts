@@ -65,7 +65,7 @@ export class TestSession {
       abilities,
       constants,
       functions: testFunctions(this.#classes),
-      settings: readPlanSettings(settings),
+      settings: readPlanSettings(new Map([["table.local-time-zone", "UTC"], ...settings])),
     };
   }
 

@@ -204,6 +204,16 @@ export function withoutClock<Answer extends GoldenAnswer>(answer: Answer): Answe
   return isClock.includes(true) ? withNulls({ ...answer, table: undefined }, (column) => isClock[column]!) : answer;
 }
 
+/** Replaces a variance of 0 by null. Flink may give null for it, if rounding errors of withdrawn rows have left it below 0. */
+export function withoutZeroVariances<Answer extends GoldenAnswer>(answer: Answer, flinks: GoldenCase): Answer {
+  const names = [...flinks.query!.matchAll(/(?:VAR|STDDEV)_\w+\([^)]*\)(?: FILTER \(.*?\))? AS (\w+)/g)].map(
+    ([, name]) => name,
+  );
+  const withdraws = flinks.changelog?.some(([, kind]) => kind.startsWith("-")) === true;
+  if (names.length === 0 || !withdraws) return answer;
+  return withNulls(answer, (column, value) => names.includes(answer.schema![column]![0]) && Number(value) === 0);
+}
+
 /**
  * Corrects VAR_SAMP and STDDEV_SAMP, which are null for a single row. If their column is NOT NULL, Flink takes them for NOT NULL too, and may give -1, which is
  * no variance, instead of null.

@@ -8,7 +8,7 @@ import { timeQueries } from "./time-queries.ts";
 
 const makers = [...groupQueries, ...joinQueries, ...timeQueries];
 
-const miniBatch = {
+export const miniBatch = {
   "table.exec.mini-batch.enabled": "true",
   "table.exec.mini-batch.allow-latency": "5 s",
   "table.exec.mini-batch.size": "3",
