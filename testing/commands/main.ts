@@ -14,6 +14,9 @@ const commands: Readonly<Record<string, string>> = {
   schedules: "random schedules of groups, share groups and transactions",
   sim: "simulated quorums, clusters and Connect workers",
   soak: "the client's heap stays flat under a steady load",
+  "sql-kills": "an SQL job loses nothing while it and its broker are paused and killed",
+  "sql-restarts": "golden and random SQL queries with a restart at every record, and with the state on disk",
+  "sql-tables": "random tables through SQL's joins and aggregates, against SQLite",
   "streams-kills": "a Streams application loses no record while it and its broker are killed and paused",
 
   "streams-restarts": "the golden cases of Streams on disk, with restarts and with the cache",

@@ -106,6 +106,27 @@ export const longRuns: readonly LongRun[] = [
     seconds: 30,
   },
   {
+    name: "sql-restarts",
+    folders: ["platform/flow/rows", "platform/sql/plan"],
+    full: check("sql-restarts"),
+    slice: check("sql-restarts --queries 500 --items 200 --seed 1"),
+    seconds: 30,
+  },
+  {
+    name: "sql-tables",
+    folders: ["platform/flow/rows", "platform/sql/plan", "platform/sql/functions/aggregates"],
+    full: check("sql-tables"),
+    slice: check("sql-tables --queries 600 --seed 1"),
+    seconds: 30,
+  },
+  {
+    name: "sql-kills",
+    folders: ["platform/sql/jobs", "platform/sql/connectors/kafka"],
+    full: check("sql-kills"),
+    slice: check("sql-kills --faults 4 --minutes 5 --seed 1"),
+    seconds: 60,
+  },
+  {
     name: "chaos",
     folders: [...replication, "core/quorum"],
     full: check("chaos --minutes 20"),
