@@ -6,7 +6,18 @@ import { QueryServer } from "./query-server.ts";
 const host = "127.0.0.1";
 const endless: { self?: unknown } = {};
 endless.self = endless;
-const values = [7n, Buffer.from("x"), { $bytes: "eA==" }, { $$bytes: 1 }, { $bigint: "one" }, [{ a: [2n] }], null];
+const values = [
+  7n,
+  Buffer.from("x"),
+  { $bytes: "eA==" },
+  { $$bytes: 1 },
+  { $bigint: "one" },
+  [{ a: [2n] }],
+  null,
+  new Date(5),
+  new Set([-0]),
+  new Map([[1n, Number.NaN]]),
+];
 const server = new QueryServer((store, { args }) => {
   if (store === "elsewhere") return null;
   return { result: store === "endless" ? endless : args };

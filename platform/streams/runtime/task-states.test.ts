@@ -1,17 +1,19 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { string } from "@blumfeld/client";
+import { type Serde, string } from "@blumfeld/client";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemClock } from "@blumfeld/host/process";
 import { afterAll, expect, test } from "vitest";
 import {
   type KeyValueStore,
   type Processor,
+  type SessionStore,
   type StateStore,
   type StoreBuilder,
   Stores,
   StreamsBuilder,
+  type VersionedKeyValueStore,
 } from "../index.ts";
 import { taskParts } from "./group-topology.ts";
 import { RunningTask } from "./running-task.ts";
@@ -27,7 +29,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const text = { key: string(), value: string() };
 
 /** Opens the task of a program with one store. */
-function opened(store: StoreBuilder<StateStore>, directory: StateDirectory): Promise<RunningTask> {
+function opened(
+  store: StoreBuilder<StateStore>,
+  directory: StateDirectory,
+  retentionMs = Number.POSITIVE_INFINITY,
+): Promise<RunningTask> {
   const builder = new StreamsBuilder();
   const supplier = (): Processor<string | null, string> => ({ process: () => {} });
   builder.stream("in", text).process(supplier, { stores: [store] });
@@ -39,7 +45,7 @@ function opened(store: StoreBuilder<StateStore>, directory: StateDirectory): Pro
     newTask: (id, isRebuilt) =>
       new RunningTask({ topology, part: part!, id, output, directory, isRebuilt, lagOf: () => 0, ...shared }),
     directory,
-    retention: { shortestMs: async () => Number.POSITIVE_INFINITY } as unknown as TombstoneRetention,
+    retention: { shortestMs: async () => retentionMs } as unknown as TombstoneRetention,
     clock: systemClock,
     claims: noClaims,
   });
@@ -83,5 +89,62 @@ test("a damaged store begins empty only if it has a changelog", async () => {
   await expect(opened(await damaged("only", false), directory)).rejects.toThrow(
     /manifest of the store only is damaged, and the store has no changelog to restore it from: delete the folder/,
   );
+  directory.close();
+});
+
+test("state is as old as its last confirmed commit, however late its task was closed", async () => {
+  const directory = new StateDirectory(folder, "aged", new FileDisk());
+  const store = Stores.keyValueStoreBuilder({ name: "rows", ...text });
+  const hourMs = 3_600_000;
+  const first = await opened(store, directory);
+  first.loggedStores[0]!.store.restore(
+    [{ key: Buffer.from("k"), value: Buffer.from("v"), timestamp: 0, headers: [] }],
+    1,
+  );
+  first.task.commit(new Map([["rows", 1]]));
+  first.completeMs = Date.now() - 2 * hourMs;
+  await first.close();
+  for (const [retentionMs, offset] of [
+    [3 * hourMs, 1],
+    [hourMs, null],
+  ] as const) {
+    const again = await opened(store, directory, retentionMs);
+    expect(again.loggedStores[0]!.store.changelogOffset()).toBe(offset);
+    await again.close();
+  }
+  directory.close();
+});
+
+test("a task fetches the schemas of all stored values before it begins", async () => {
+  const directory = new StateDirectory(folder, "schemas", new FileDisk());
+  const known = new Set<string>();
+  const prepareRead = (bytes: Buffer) =>
+    known.has(`${bytes}`) ? null : Promise.resolve().then(() => void known.add(`${bytes}`));
+  const serdes = { key: string(), value: { ...string(), prepareRead } as Serde<string> };
+  const window = { start: 0, end: 0 };
+  const kinds: [StoreBuilder<StateStore>, (store: never, key: string, value: string) => unknown][] = [
+    [
+      Stores.keyValueStoreBuilder({ name: "rows", ...serdes }),
+      (store: KeyValueStore<string, string>, key, value) => store.put(key, value),
+    ],
+    [
+      Stores.sessionStoreBuilder({ name: "sessions", ...serdes, retentionMs: 10 }),
+      (store: SessionStore<string, string>, key, value) => store.put({ key, window }, value),
+    ],
+    [
+      Stores.versionedKeyValueStoreBuilder({ name: "versions", ...serdes, historyRetentionMs: 10 }),
+      (store: VersionedKeyValueStore<string, string>, key, value) => store.put(key, value, 0),
+    ],
+  ];
+  for (const [builder, put] of kinds) {
+    const running = await opened(builder, directory);
+    const [store] = running.task.stores.values();
+    for (let key = 100; key < 300; key++) put(store as never, `${key}`, key === 299 ? "old" : "new");
+    await new Promise((resolve) => setImmediate(resolve));
+    known.clear();
+    await running.task.prepare();
+    expect([...known].sort(), store!.name).toEqual(["new", "old"]);
+    await running.close();
+  }
   directory.close();
 });

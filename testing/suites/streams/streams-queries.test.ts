@@ -1,6 +1,6 @@
 // What a running application tells: the content of its stores, where they are, and what it has measured.
-import { Producer, string } from "@blumfeld/client";
-import { type KafkaStreams, SessionWindows, StreamsBuilder, TimeWindows } from "@blumfeld/streams";
+import { Producer, type Serde, string } from "@blumfeld/client";
+import { type KafkaStreams, SessionWindows, type StorePage, StreamsBuilder, TimeWindows } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { freePort, until, World } from "./world.ts";
 
@@ -78,6 +78,8 @@ test("a store is read from the instance that has the key", { timeout }, async ()
     ["asked", 0],
     ["asked", 0],
   ]);
+  expect(sumOf("stream-state-metrics", "put-total")).toBe(keys.length);
+  expect(sumOf("stream-state-metrics", "estimate-num-keys")).toBe(keys.length);
   for (const app of apps) await app.close();
 });
 
@@ -125,5 +127,64 @@ test("windows and sessions are read from the instance that has the key", { timeo
     expect(await app.query("sessions").findSessions("ada", 0, 10)).toEqual([
       { key: { key: "ada", window: { start: 1, end: 2 } }, value: 2 },
     ]);
+    expect(await windows.fetchAll(0, Number.POSITIVE_INFINITY)).toHaveLength(2);
+    for (const query of [windows, app.query("sessions")]) {
+      const one = await query.page({ limit: 1 });
+      const two = await query.page({ limit: 5, after: one.next });
+      const all = query === windows ? await query.fetchAll(0, 100) : await query.fetch("ada");
+      expect([one.entries, two.entries, two.next]).toEqual([[all[0]], [all[1]], null]);
+    }
   }
+});
+
+test("keys and values arrive as their serdes read them, page by page, and only with the login", {
+  timeout,
+}, async () => {
+  await world.createTopics({ days: 2 });
+  class Day {
+    readonly date: Date;
+    constructor(time: number) {
+      this.date = new Date(time);
+    }
+  }
+  const day: Serde<Day> = {
+    name: "day",
+    serialize: ({ date }) => String(date.getTime()),
+    deserialize: (bytes) => new Day(Number(bytes)),
+  };
+  const builder = new StreamsBuilder();
+  builder.table("days", { key: day, value: day, store: "days" });
+  const queryLogin = { username: "app", password: "for the test" };
+  const started = async (folder: string) => {
+    const applicationServer = { host: "127.0.0.1", port: await freePort() };
+    const app = world.newApp(builder.build(), { applicationId: "days", applicationServer, queryLogin }, folder);
+    await app.start();
+    return app;
+  };
+  await using first = await started("days-1");
+  await using second = await started("days-2");
+  await until(() => [first, second].every((app) => app.stores("days").length === 1));
+  const times = [10, 11, 12, 13, 14, 15, 16];
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  await producer.send(times.map((time) => ({ topic: "days", key: `${time}`, value: `${-time}`, timestamp: 1 })));
+  const queries = [first, second].map((app) => app.query<Day, unknown>("days"));
+  await expect.poll(() => queries[0]!.all(), { timeout }).toHaveLength(times.length);
+  for (const query of queries)
+    for (const time of times)
+      expect(await query.get(new Day(time))).toStrictEqual({ value: new Day(-time), timestamp: 1 });
+  const pages: number[][] = [];
+  let after: string | null = null;
+  do {
+    const { entries, next }: StorePage<Day, unknown> = await queries[pages.length % 2]!.page({
+      after,
+      limit: 2,
+      from: new Day(12),
+    });
+    pages.push(entries.map(({ key }) => key.date.getTime()));
+    after = next;
+  } while (after !== null);
+  expect([pages.map(({ length }) => length), pages.flat().sort()]).toEqual([[2, 2, 1], times.slice(2)]);
+  await expect(queries[0]!.page({ after: "2" })).rejects.toThrow("the value `next` of the page before");
+  const { host, port } = first.metadataForAllStreamsClients()[0]!;
+  expect((await fetch(`http://${host}:${port}/stores/days`, { method: "POST" })).status).toBe(401);
 });

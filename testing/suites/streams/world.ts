@@ -14,8 +14,9 @@ export class World {
   readonly #directory = mkdtempSync(join(tmpdir(), "blumfeld-streams-"));
   #broker!: Subject;
 
-  constructor() {
-    beforeAll(() => this.#start(), startMsMax);
+  /** `settings`: further settings of the broker. */
+  constructor(settings: Readonly<Record<string, number>> = {}) {
+    beforeAll(() => this.#start(settings), startMsMax);
     afterAll(() => this.#stop());
   }
 
@@ -42,12 +43,13 @@ export class World {
     return found;
   }
 
-  async #start(): Promise<void> {
+  async #start(settings: Readonly<Record<string, number>>): Promise<void> {
     this.#broker = await startSubject({
       "auto.create.topics.enable": "false",
       "group.streams.initial.rebalance.delay.ms": 0,
       "group.streams.min.heartbeat.interval.ms": 50,
       "group.streams.heartbeat.interval.ms": 100,
+      ...settings,
     });
     this.bootstrapServers = this.#broker.bootstrap;
     this.admin = new Admin({ bootstrapServers: this.bootstrapServers });
