@@ -42,7 +42,7 @@ export const otherSettings: readonly OptionRule[] = optionRulesOf(
       "state.cleanup.dir.max.age.ms": "old state is deleted after state.cleanup.delay.ms, or rebuilt if it is needed",
       ...each(
         ["rack.aware.assignment.*", "client.tag.*"],
-        "tasks and their copies are placed by load and by the state that instances have, which changes no result",
+        "it only decides where tasks run; here client.rack keeps the copies of a task in different racks",
       ),
       ...each(
         ["default.list.*", "window.size.ms", "windowed.inner.class.serde"],

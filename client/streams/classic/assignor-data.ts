@@ -37,7 +37,11 @@ export interface MemberData {
   readonly tasks: readonly (TaskId & { readonly offsets: number })[];
   /** 0, or `assignmentErrors.shutdown` if the member asks all members to stop. */
   readonly errorCode: number;
+  /** The member's tag `rack`, which members in Java set with `client.tag.rack`. */
+  readonly rack?: string | undefined;
 }
+
+const rackTag = "rack";
 
 export const assignmentErrors = { none: 0, missingSourceTopics: 1, shutdown: 4 } as const;
 
@@ -64,7 +68,8 @@ function checkVersion(version: number): void {
   );
 }
 
-export function writeMemberData({ endpoint, errorCode, latestVersion, processId, tasks, version }: MemberData): Buffer {
+export function writeMemberData(data: MemberData): Buffer {
+  const { endpoint, errorCode, latestVersion, processId, rack, tasks, version } = data;
   checkVersion(version);
   const writer = new ByteWriter();
   writer.int32(version);
@@ -82,7 +87,10 @@ export function writeMemberData({ endpoint, errorCode, latestVersion, processId,
   }
   if (version >= versionWithUniqueField) writer.int8(0);
   if (version >= versionWithErrorCode) writer.int32(errorCode);
-  if (version >= versionWithTags) writer.arrayCount(0);
+  if (version >= versionWithTags) {
+    writer.arrayCount(rack === undefined ? 0 : 1);
+    if (rack !== undefined) for (const text of [rackTag, rack]) writer.bytes(Buffer.from(text));
+  }
   return writer.finishContiguous();
 }
 
@@ -100,7 +108,7 @@ function writeBySubtopology(writer: ByteWriter, tasks: MemberData["tasks"]): voi
   }
 }
 
-/** Decodes what a member has told the leader. The member's tags, which come last, are not read, because this leader does not use them. */
+/** Decodes what a member has told the leader. Of its tags, only the rack is kept. */
 export function readMemberData(bytes: Buffer): MemberData {
   const reader = new ByteReader(bytes);
   const version = reader.int32();
@@ -124,7 +132,12 @@ export function readMemberData(bytes: Buffer): MemberData {
   }
   if (version >= versionWithUniqueField) reader.int8();
   const errorCode = version >= versionWithErrorCode ? reader.int32() : assignmentErrors.none;
-  return { version, latestVersion, processId, endpoint, tasks, errorCode };
+  const data = { version, latestVersion, processId, endpoint, tasks, errorCode };
+  for (let left = version >= versionWithTags ? reader.arrayCount(8) : 0; left > 0; left--) {
+    const [name, value] = [reader.bytes().toString(), reader.bytes().toString()];
+    if (name === rackTag) return { ...data, rack: value };
+  }
+  return data;
 }
 
 function endpointOf(text: string): Endpoint | null {

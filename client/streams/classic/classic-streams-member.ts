@@ -279,6 +279,7 @@ export class ClassicStreamsMember implements AsyncDisposable {
       latestVersion: dataVersion,
       processId: this.#processId,
       endpoint,
+      rack: this.#options.rack,
       tasks: [...running, ...copies],
       errorCode: this.#isShutdownWanted ? assignmentErrors.shutdown : assignmentErrors.none,
     });

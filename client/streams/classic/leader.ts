@@ -94,6 +94,7 @@ export function assignTasks(
       return [memberId, { active: listed(target.active), standby: listed(target.standby) }];
     }),
   );
+  spreadOverRacks(members, shares);
   keepUntilWarm(members, shares, warmUp);
   for (const member of members) {
     const share = shares.get(member.memberId)!;
@@ -105,6 +106,28 @@ export function assignTasks(
     share.standby = [...share.standby, ...awaited.filter(hasCopy)];
   }
   return encoded(members, shares, partitionsOf);
+}
+
+/** Moves each standby task that shares its rack with another copy of the task to a rack without one, if there is any. */
+function spreadOverRacks(members: readonly Member[], shares: ReadonlyMap<string, Share>): void {
+  const shareOf = ({ memberId }: Member) => shares.get(memberId)!;
+  const loadOf = (member: Member) => shareOf(member).active.length + shareOf(member).standby.length;
+  const placed = members.filter(({ rack }) => rack !== undefined);
+  for (const from of placed)
+    for (const task of shareOf(from).standby) {
+      const isTask = ({ partition, subtopology }: TaskId) =>
+        partition === task.partition && subtopology === task.subtopology;
+      const holders = placed.filter(
+        (each) => each !== from && [...shareOf(each).active, ...shareOf(each).standby].some(isTask),
+      );
+      const racks = new Set(holders.map(({ rack }) => rack));
+      if (!racks.has(from.rack)) continue;
+      const free = placed.filter(({ rack }) => !racks.has(rack)).sort((one, other) => loadOf(one) - loadOf(other));
+      const to = free.find(({ tasks }) => tasks.some(isTask)) ?? free[0];
+      if (to === undefined) continue;
+      shareOf(from).standby = shareOf(from).standby.filter((each) => each !== task);
+      shareOf(to).standby = [...shareOf(to).standby, task];
+    }
 }
 
 /** Sends each member an assignment without tasks, with the code of the error that prevents them. */

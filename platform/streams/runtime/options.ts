@@ -46,7 +46,10 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
   readonly heartbeatIntervalMs?: number;
   /** How long the group waits for this instance in a rebalance. Default: 300,000. Kafka's `max.poll.interval.ms`. */
   readonly rebalanceTimeoutMs?: number;
-  /** The rack or zone of this instance. Its consumers read from replicas there if the brokers offer that. Kafka's `client.rack`. */
+  /**
+   * The rack or zone of this instance. Its consumers read from replicas there if the brokers offer that. With the classic
+   * protocol, standby tasks go to other racks than their active tasks. Kafka's `client.rack`.
+   */
   readonly rack?: string;
   /**
    * With the classic protocol, a task moves only to an instance that lacks at most this many records of its changelogs.

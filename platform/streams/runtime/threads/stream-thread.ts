@@ -262,9 +262,9 @@ export class StreamThread implements ApplicationThread {
     let hasMore = false;
     while (!signal.aborted) {
       try {
-        if (await globalTables.isTooOld(retention)) await this.#refillGlobalTables();
         await this.#updateTasks();
         await commits.ready(signal);
+        if (await globalTables.isTooOld(retention)) await this.#refillGlobalTables();
         if (await globalTables.update(signal)) hasMore = true;
         if (this.#isPaused) await pause(pollMs, signal);
         else hasMore = await this.#processTurn(hasMore);
