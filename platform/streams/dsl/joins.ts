@@ -1,10 +1,10 @@
 // What the joins of streams and tables have in common: which side may be missing, and the names of their processors.
-import type { Awaitable } from "../calls/promises.ts";
+
 import { checkedName } from "../names.ts";
 import type { Plan } from "../plan/plan.ts";
 
 /** Returns the joined value. The key comes last, because few joiners need it. */
-export type ValueJoiner<K, Left, Right, Result> = (left: Left, right: Right, key: K) => Awaitable<Result>;
+export type ValueJoiner<K, Left, Right, Result> = (left: Left, right: Right, key: K) => Result;
 
 /** A joiner for values of any types. */
 export type AnyJoiner = (left: unknown, right: unknown, key: unknown) => unknown;

@@ -252,19 +252,19 @@ export class KStream<out K, out V> {
    */
   join<VO, R>(
     stream: KStream<K | null, VO>,
-    joiner: ValueJoiner<K, V, VO, R>,
+    joiner: ValueJoiner<K, V, VO, Awaitable<R>>,
     windows: JoinWindows,
     options?: StreamJoined<K, V, VO>,
   ): KStream<K, R>;
   join<VT, R>(
     table: KTable<NonNullable<K>, VT>,
-    joiner: ValueJoiner<K, V, VT, R>,
+    joiner: ValueJoiner<K, V, VT, Awaitable<R>>,
     options?: Joined<K, V, VT>,
   ): KStream<K, R>;
   join<KG, VG, R>(
     table: GlobalKTable<KG, VG>,
     selector: (key: K, value: V) => Awaitable<KG | null>,
-    joiner: ValueJoiner<K, V, VG, R>,
+    joiner: ValueJoiner<K, V, VG, Awaitable<R>>,
     options?: Named,
   ): KStream<K, R>;
   join<R>(other: JoinPartner, ...rest: readonly unknown[]): KStream<K, R> {
@@ -274,19 +274,19 @@ export class KStream<out K, out V> {
   /** The same as `join`, but records of this stream without a match are joined with null. */
   leftJoin<VO, R>(
     stream: KStream<K | null, VO>,
-    joiner: ValueJoiner<K, V, VO | null, R>,
+    joiner: ValueJoiner<K, V, VO | null, Awaitable<R>>,
     windows: JoinWindows,
     options?: StreamJoined<K, V, VO>,
   ): KStream<K, R>;
   leftJoin<VT, R>(
     table: KTable<NonNullable<K>, VT>,
-    joiner: ValueJoiner<K, V, VT | null, R>,
+    joiner: ValueJoiner<K, V, VT | null, Awaitable<R>>,
     options?: Joined<K, V, VT>,
   ): KStream<K, R>;
   leftJoin<KG, VG, R>(
     table: GlobalKTable<KG, VG>,
     selector: (key: K, value: V) => Awaitable<KG | null>,
-    joiner: ValueJoiner<K, V, VG | null, R>,
+    joiner: ValueJoiner<K, V, VG | null, Awaitable<R>>,
     options?: Named,
   ): KStream<K, R>;
   leftJoin<R>(other: JoinPartner, ...rest: readonly unknown[]): KStream<K, R> {
@@ -296,7 +296,7 @@ export class KStream<out K, out V> {
   /** Joins the stream with another one. Records of either stream without a match are joined with null. */
   outerJoin<VO, R, KO extends K | null = K>(
     stream: KStream<KO, VO>,
-    joiner: ValueJoiner<K | KO, V | null, VO | null, R>,
+    joiner: ValueJoiner<K | KO, V | null, VO | null, Awaitable<R>>,
     windows: JoinWindows,
     options?: StreamJoined<K, V, VO>,
   ): KStream<K | KO, R> {

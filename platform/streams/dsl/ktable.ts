@@ -85,7 +85,7 @@ export class KTable<out K, out V> {
    * null.
    */
   transformValues<R>(
-    supplier: ValueTransformerSupplier<K, V, R>,
+    supplier: ValueTransformerSupplier<K, V, Awaitable<R | null>>,
     { stores = [], ...options }: Materialized<K, NonNullable<R>> & ProcessorOptions = {},
   ): KTable<K, NonNullable<R>> {
     checkOptions("transformValues", { stores, ...options }, [...materialized, "stores"]);
@@ -137,11 +137,15 @@ export class KTable<out K, out V> {
    * Joins the rows of both tables that have the same key. With a function for the foreign key, each row of this table is joined with the row of the other table
    * whose key the function returns. Rows without a match are left out.
    */
-  join<VO, R>(other: KTable<K, VO>, joiner: ValueJoiner<K, V, VO, R>, options?: Materialized<K, R>): KTable<K, R>;
+  join<VO, R>(
+    other: KTable<K, VO>,
+    joiner: ValueJoiner<K, V, VO, Awaitable<R>>,
+    options?: Materialized<K, R>,
+  ): KTable<K, R>;
   join<KO, VO, R>(
     other: KTable<KO, VO>,
     foreignKey: (value: V, key: K) => Awaitable<KO | null>,
-    joiner: ValueJoiner<K, V, VO, R>,
+    joiner: ValueJoiner<K, V, VO, Awaitable<R>>,
     options?: ForeignJoined<K, R, KO>,
   ): KTable<K, R>;
   join<R>(other: AnyTable, ...rest: readonly unknown[]): KTable<K, R> {
@@ -151,13 +155,13 @@ export class KTable<out K, out V> {
   /** The same as `join`, but rows of this table without a match are joined with null. */
   leftJoin<VO, R>(
     other: KTable<K, VO>,
-    joiner: ValueJoiner<K, V, VO | null, R>,
+    joiner: ValueJoiner<K, V, VO | null, Awaitable<R>>,
     options?: Materialized<K, R>,
   ): KTable<K, R>;
   leftJoin<KO, VO, R>(
     other: KTable<KO, VO>,
     foreignKey: (value: V, key: K) => Awaitable<KO | null>,
-    joiner: ValueJoiner<K, V, VO | null, R>,
+    joiner: ValueJoiner<K, V, VO | null, Awaitable<R>>,
     options?: ForeignJoined<K, R, KO>,
   ): KTable<K, R>;
   leftJoin<R>(other: AnyTable, ...rest: readonly unknown[]): KTable<K, R> {
@@ -167,7 +171,7 @@ export class KTable<out K, out V> {
   /** Joins the rows of both tables that have the same key. Rows of both without a match are joined with null. */
   outerJoin<VO, R>(
     other: KTable<K, VO>,
-    joiner: ValueJoiner<K, V | null, VO | null, R>,
+    joiner: ValueJoiner<K, V | null, VO | null, Awaitable<R>>,
     options?: Materialized<K, R>,
   ): KTable<K, R> {
     return this.#join(outerJoin, other, [joiner, options]);

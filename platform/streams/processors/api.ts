@@ -2,7 +2,7 @@
 // Processor API.
 
 import type { Headers, Timer } from "@blumfeld/flow";
-import type { Awaitable } from "../calls/promises.ts";
+
 import type { StateStore } from "../stores/api.ts";
 import type { FixedKeyRecord } from "./fixed-key-record.ts";
 import type { StoreBuilder } from "./store-builder.ts";
@@ -119,7 +119,7 @@ export interface ValueTransformer<K, V, R> {
   /** Called once, when the stores are ready and before the first row. */
   readonly init?: (context: ProcessingContext) => void;
   /** Returns the row's new value. `value` is null if the row was deleted. If this function returns null, the new table does not have the row. */
-  readonly transform: (value: V | null, key: K) => Awaitable<R | null>;
+  readonly transform: (value: V | null, key: K) => R | null;
   /** Called when the task ends. */
   readonly close?: () => void;
 }
