@@ -139,6 +139,9 @@ export class Run {
     if (plan.snapshot === null && !plan.isFollowed) return this.#endEarly();
     if (!(await this.#topic.exists())) await this.#topic.create();
     const { offset, start } = await this.#begin(plan, control, facts, store);
+    // A worker's connector often starts before its tables exist, but a SQL table stands for one that should be there.
+    if (this.#options.history !== undefined && !store.catalog.tables.some((table) => store.reads(table)))
+      this.#run.notices.set("tables", "No table that this user may read matches 'database-name' and 'table-name'.");
     if (!plan.isFollowed) return this.#endEarly();
     if (plan.snapshot !== null) await pause(settings.get("streaming.delay.ms"), this.#run.signal);
     at.start = start;

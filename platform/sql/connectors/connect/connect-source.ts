@@ -58,6 +58,7 @@ export class ConnectSource implements Source {
   readonly #host: ConnectorHost;
   /** The error of the last poll, of which the user was told. Null: that poll has succeeded. */
   #problem: string | null = null;
+  readonly #noticed = new Set<string>();
   /** How far each source partition was read: the `sourceOffset` of its last record, by the JSON of its `sourcePartition`. */
   #offsets: Map<string, Position>;
   readonly #progress = new Map<SourceTask, TaskProgress>();
@@ -118,6 +119,7 @@ export class ConnectSource implements Source {
     while (!signal.aborted) {
       if (progress.stored.length > 0) await tellStored(task, progress);
       const records = await this.#polled(task, signal);
+      this.#tellNotices(task);
       if (records.length === 0 && "hasEnded" in task && task.hasEnded === true) return;
       if (records.length === 0) continue;
       count += records.length;
@@ -130,6 +132,16 @@ export class ConnectSource implements Source {
         for (const record of records) progress.delivered.push(record);
         if (task.committed === undefined) keepLastOfPartitions(progress.delivered);
       });
+    }
+  }
+
+  /** Passes on what a worker would show in the task's status, such as changes that the database's log does not have. */
+  #tellNotices(task: SourceTask): void {
+    for (const notice of task.report?.().notice?.split("\n") ?? []) {
+      // A notice that only has other numbers, such as a growing lag, is not new.
+      const subject = notice.replaceAll(/\d+/g, "");
+      if (!this.#noticed.has(subject)) this.#host.warn?.(notice);
+      this.#noticed.add(subject);
     }
   }
 
