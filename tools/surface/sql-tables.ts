@@ -69,9 +69,8 @@ function explore(
         for (const each of Object.keys(name as object)) lines.add(` option ${each}`);
         return;
       }
-      if (method === "ignore") for (const each of rest) lines.add(` option ${each}`);
       lines.add(` option ${name}${method === "below" ? "*" : ""}`);
-      const otherwise = method === "choice" ? rest[1] : method === "ignore" ? null : rest[0];
+      const otherwise = method === "choice" ? rest[1] : rest[0];
       if (otherwise !== undefined && otherwise !== null) lines.add(` option ${name} default ${otherwise}`);
       for (const word of method === "choice" ? (rest[0] as string[]) : []) {
         const line = ` option ${name} = ${word}`;
@@ -90,7 +89,7 @@ function explore(
   }
 }
 
-const readingMethods = ["text", "choice", "number", "duration", "size", "below", "ignore", "withoutEffect"];
+const readingMethods = ["text", "choice", "number", "duration", "size", "below", "withoutEffect"];
 
 /** Reports each call of a reader's methods, until the returned function is called. */
 function watch(prototype: object, report: (method: string, args: unknown[]) => void): () => void {

@@ -6,6 +6,7 @@ import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Value } from "../values/value.ts";
 import type { ScanFilter } from "./scan-filter.ts";
+import type { Alignment } from "./watermark-options.ts";
 
 /** A table as its connector sees it: without computed columns, and with the resolved SQL type of each other column. */
 export interface ConnectedTable {
@@ -171,6 +172,10 @@ export interface Source {
   readonly idleTimeoutMs?: number | null;
   /** Whether the split has records that were not delivered yet. Such a split does not become idle. Default: false. */
   hasBacklog?(split: string): boolean;
+  /** Null or missing: the source's splits are read without regard to their watermarks. */
+  readonly alignment?: Alignment | null;
+  /** For a source with `alignment`: stops fetching from exactly these splits, until the next call. */
+  holdBack?(splits: ReadonlySet<string>): void;
   /** The source's lag: how many records the other system has that were not read yet. Getting it sends no request. Null or missing: it is not known. */
   readonly pendingRecords?: number | null;
 }

@@ -197,7 +197,7 @@ function dataGenOf({ columns, table }: ConnectedTable): DataGen {
   const rows = options.number("number-of-rows", null, 0) ?? Number.POSITIVE_INFINITY;
   const reader = new Columns(options);
   const generators = columns.map(({ name, type }) => reader.generator(name, type));
-  options.ignore("scan.parallelism");
+  options.withoutEffect({ "scan.parallelism": "one subtask makes all rows" });
   options.finish();
   return { rowsPerSecond, rowsMax: Math.min(rows, ...generators.map(({ rowsMax }) => rowsMax)), generators };
 }

@@ -119,11 +119,6 @@ export class TableOptions {
     return found;
   }
 
-  /** Accepts options that have no effect here, for example because they divide the work between the machines of a Flink cluster. */
-  ignore(...names: readonly string[]): void {
-    for (const name of names) this.#known.add(name);
-  }
-
   /** Accepts options that have no effect here, each with the reason. None of them may change a result on Flink. */
   withoutEffect(reasons: Readonly<Record<string, string>>): void {
     for (const [name, reason] of Object.entries(reasons)) {

@@ -168,6 +168,11 @@ export class SourceFeed implements SourceOutput {
     }
   }
 
+  /** The watermark of each open split; −Infinity before its first row. */
+  get watermarks(): ReadonlyMap<string, number> {
+    return new Map(Array.from(this.#splits, ([name, { mark }]) => [name, mark.time]));
+  }
+
   /** The open splits, if results wait for their watermarks. `willGoOn`: whether a split's silence will end by itself. */
   awaitedSplits(willGoOn: (split: string) => boolean): readonly AwaitedSplit[] {
     const { nowMs, plan } = this.#options;

@@ -4,6 +4,7 @@ import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
 import { type ExchangeMessage, sendHeldBack } from "@blumfeld/flow/rows";
 import type { ConnectorHost, Source } from "../connectors/connector.ts";
 import { unlessAborted } from "../connectors/waiting.ts";
+import { align } from "./alignment.ts";
 import { Gate } from "./gate.ts";
 import { repeat } from "./repeat.ts";
 import type { PlannedSource, RunnablePlan } from "./runnable-plan.ts";
@@ -221,6 +222,7 @@ export class SubtaskRun {
       const timeoutMs = source.idleTimeoutMs ?? idleTimeoutMs;
       const look = (): void => feed.idleSince(clock.monotonicMs() - timeoutMs, (split) => source.hasBacklog?.(split));
       if (timeoutMs > 0) every(Math.max(1, timeoutMs / 4), () => this.#betweenCheckpoints(look));
+      if (source.alignment) every(source.alignment.intervalMs, () => align({ feed, source }, this.sources.values()));
     }
   }
 

@@ -210,6 +210,21 @@ describe("a Kafka table", () => {
     await running.close();
   });
 
+  test("sends a watermark with each row if it says so, and reads all partitions when they are aligned", async () => {
+    const records = [0, 1].flatMap((partition) =>
+      [1, 2, 3].map((second) => ({ partition, value: `${partition}`, timestamp: partition * 60_000 + second * 1000 })),
+    );
+    await fill("aligned", records, 2);
+    const table = `CREATE TABLE t (v STRING, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts)
+      WITH (${kafka()}, 'topic' = 'aligned', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset',
+        'scan.watermark.emit.strategy' = 'on-event', 'scan.watermark.alignment.group' = 'g',
+        'scan.watermark.alignment.max-drift' = '1 s', 'scan.watermark.alignment.update-interval' = '1 ms')`;
+    const running = await start({ "pipeline.auto-watermark-interval": "1 h" }, table, "SELECT v FROM t ORDER BY ts");
+    expect((await firstRows(running, 2)).slice(0, 2)).toEqual([["0"], ["0"]]);
+    await expect.poll(() => engine.jobs.find(running.jobId!)!.status.sources[0]?.rows, { timeout: 100_000 }).toBe(6);
+    await running.close();
+  });
+
   test("says which cluster does not answer", async () => {
     await using silent = createServer((socket) => socket.destroy());
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));

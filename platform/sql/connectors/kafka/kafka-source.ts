@@ -15,6 +15,7 @@ import type { TimerHandle } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
 import { atMost, unlessAborted } from "../waiting.ts";
+import type { Alignment } from "../watermark-options.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import type { BatchReader } from "./record-reader.ts";
@@ -130,6 +131,16 @@ export class KafkaSource implements Source {
 
   get idleTimeoutMs(): number | null {
     return this.#options.watermarks.idleTimeoutMs;
+  }
+
+  get alignment(): Alignment | null {
+    return this.#options.watermarks.alignment;
+  }
+
+  holdBack(splits: ReadonlySet<string>): void {
+    const partitions = this.#consumer?.assignment() ?? [];
+    this.#consumer?.pause(partitions.filter((each) => splits.has(splitName(each))));
+    this.#consumer?.resume(partitions.filter((each) => !splits.has(splitName(each))));
   }
 
   hasBacklog(split: string): boolean {

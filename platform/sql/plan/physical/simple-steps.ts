@@ -86,7 +86,9 @@ export function planWatermark(
   const timeOf = timeMsOf(columns, timeColumn);
   const name = columns[timeColumn]!.name;
   const { miniBatch, watermarkIntervalMs } = planner.context.settings;
-  const connector = sourceOf(before)?.table.table.options.get("connector");
+  const options = sourceOf(before)?.table.table.options;
+  const connector = options?.get("connector");
+  const isOnEvent = options?.get("scan.watermark.emit.strategy")?.trim().toLowerCase() === "on-event";
   const assigner = physicalNode({
     name: "WatermarkAssigner",
     details: [
@@ -98,7 +100,7 @@ export function planWatermark(
     keys: before.keys,
     isForSplit: true,
     watermarks: {
-      intervalMs: watermark === null ? 0 : watermarkIntervalMs,
+      intervalMs: watermark === null || isOnEvent ? 0 : watermarkIntervalMs,
       // Flink's Kafka sources compute their watermarks themselves, and send them only by the clock.
       isEager: connector !== "kafka" && connector !== "upsert-kafka",
       areAwaited: planner.needsWatermarks,
