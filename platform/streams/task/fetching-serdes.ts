@@ -1,6 +1,7 @@
-// Serdes that must fetch something before they can read or write, such as a schema from a registry. A record is read only when everything for it has been
-// fetched (`RecordPreparation`). What a task needs for writing is fetched before the task begins. If a serde still lacks something later, the tasks stop with a
-// MissingSchemaError. Once the missing schema has been fetched, they begin again from their last commit.
+// Serdes that must fetch something before they can read or write, such as a schema from a registry. A record is read only
+// when everything for it has been fetched (`RecordPreparation`). What stores need is fetched before the task begins, and
+// a sink lets its record wait. If a serde still lacks something elsewhere, the tasks stop with a MissingSchemaError. Once
+// the missing schema has been fetched, they begin again from their last commit.
 import type { Serde, SerdeContext } from "@blumfeld/client";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
 import type { PendingWork } from "./context.ts";

@@ -9,6 +9,7 @@ import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
 import { StreamsError } from "../errors.ts";
 import type { ChangelogRecord, RecordContext } from "../stores/context.ts";
 import type { StreamPartitioner, TopicNameExtractor } from "../topology/extractors.ts";
+import { missingSchemaOf } from "./fetching-serdes.ts";
 
 /** A record's key or value as the producer gets it. Text is written as UTF-8. */
 export type EncodedPart = Uint8Array | string | null;
@@ -38,12 +39,15 @@ export interface SinkOptions {
   readonly topic: string | TopicNameExtractor<unknown, unknown>;
   readonly partitionOf?: (value: unknown) => number | null;
   readonly partitioner?: StreamPartitioner<unknown, unknown>;
-  /** Called before a record is encoded for a topic that a function has chosen. It may make the record wait. */
-  readonly prepare?: (topic: string, key: unknown, value: unknown) => unknown;
+  /** Makes the record wait for a schema. It throws if it has to wait, and returns when the record is repeated. */
+  readonly waitFor?: (fetched: Promise<void>) => unknown;
   readonly collector: RecordCollector;
   /** Returns where the record that is being processed comes from. */
   readonly recordContext: () => RecordContext;
 }
+
+/** How often one record waits for schemas. A serde that still lacks something then makes the task begin again. */
+const waitsMax = 100;
 
 export class SinkOperator extends Operator {
   readonly #options: SinkOptions;
@@ -63,12 +67,9 @@ export class SinkOperator extends Operator {
   }
 
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
-    if (this.#chooseTopic !== null) {
-      this.#useTopic(this.#topicOf(key, value, this.#chooseTopic));
-      this.#options.prepare?.(this.#keyContext.topic, key, value);
-    }
+    if (this.#chooseTopic !== null) this.#useTopic(this.#topicOf(key, value, this.#chooseTopic));
     const { collector, key: keySerde, partitioner, partitionOf, value: valueSerde } = this.#options;
-    const keyBytes = encode(keySerde, key, this.#keyContext);
+    const keyBytes = this.#encode(keySerde, key, this.#keyContext);
     const { topic } = this.#keyContext;
     const partition =
       partitioner !== undefined
@@ -81,17 +82,29 @@ export class SinkOperator extends Operator {
         : partitionOf === undefined
           ? this.#ownKey(keyBytes)
           : partitionOf(value);
-    const valueBytes = encode(valueSerde, value, this.#valueContext);
+    const valueBytes = this.#encode(valueSerde, value, this.#valueContext);
     collector.send(this.#keyContext.topic, keyBytes, valueBytes, time, headers, partition);
   }
 
   override onChange(key: unknown, value: unknown, old: unknown, time: number, headers: Headers): void {
     const { collector, key: keySerde, value: valueSerde } = this.#options;
-    const newValue = toBytes(encode(valueSerde, value, this.#valueContext));
-    const oldValue = toBytes(encode(valueSerde, old, this.#valueContext));
-    const keyBytes = encode(keySerde, key, this.#keyContext);
+    const newValue = toBytes(this.#encode(valueSerde, value, this.#valueContext));
+    const oldValue = toBytes(this.#encode(valueSerde, old, this.#valueContext));
+    const keyBytes = this.#encode(keySerde, key, this.#keyContext);
     const partition = this.#ownKey(keyBytes);
     collector.send(this.#keyContext.topic, keyBytes, encodeChange({ newValue, oldValue }), time, headers, partition);
+  }
+
+  #encode(serde: Serde<unknown>, value: unknown, context: SerdeContext): EncodedPart {
+    for (let waits = 0; ; waits++) {
+      try {
+        return encode(serde, value, context);
+      } catch (error) {
+        const missing = missingSchemaOf(error);
+        if (missing === null || this.#options.waitFor === undefined || waits === waitsMax) throw error;
+        this.#options.waitFor(missing.fetched);
+      }
+    }
   }
 
   /**

@@ -2,7 +2,6 @@
 import type { Serde } from "@blumfeld/client";
 import { type GraphNode, type NodeOutput, PassThrough } from "@blumfeld/flow";
 import { awaiting } from "../calls/awaiting.ts";
-import { isPromise } from "../calls/promises.ts";
 import { TopologyError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import { wrappedNode } from "../processors/processor-wrapper.ts";
@@ -92,20 +91,13 @@ export class TaskNodes {
     const create = (task: TaskContext) => {
       const serdes = this.serdesOf(node);
       const options = { ...serdes, topic, partitioner, partitionOf, collector, recordContext };
-      if (typeof topic === "string" || !(serdes.key.prepareWrite || serdes.value.prepareWrite))
-        return new SinkOperator(options);
-      // The schemas of such topics cannot be fetched before the task begins, so the first record of each waits for them.
-      const fetchSchemas = (chosen: string, key: unknown, value: unknown) => {
-        const fetches = [
-          key === null ? null : serdes.key.prepareWrite?.(key, { topic: chosen, part: "key" }),
-          value === null ? null : serdes.value.prepareWrite?.(value, { topic: chosen, part: "value" }),
-        ];
-        return fetches.some(isPromise) ? Promise.all(fetches) : null;
-      };
+      if (!(serdes.key.prepareWrite || serdes.value.prepareWrite)) return new SinkOperator(options);
+      // A schema that depends on the record or on a chosen topic cannot be fetched before the task begins.
       return awaiting(task, (calls) => {
         // The record is repeated after the wait, and must then get the same topic.
-        const choose = calls.of(topic, "the function that chooses the topic");
-        return new SinkOperator({ ...options, topic: choose, prepare: calls.of(fetchSchemas, "fetching the schema") });
+        const chosen = typeof topic === "string" ? topic : calls.of(topic, "the function that chooses the topic");
+        const waitFor = calls.of((fetched: Promise<void>) => fetched, "fetching a schema");
+        return new SinkOperator({ ...options, topic: chosen, waitFor });
       });
     };
     return {
