@@ -7,7 +7,8 @@ import { isCharacter, stringType } from "../../types/index.ts";
 import type { CsvHeader } from "./file-table.ts";
 import type { LineFormat } from "./line-files.ts";
 
-const isBlank = (line: Buffer): boolean => line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d);
+const isSpaceByte = (byte: number): boolean => byte === 0x20 || byte === 0x09 || byte === 0x0d;
+const isBlank = (line: Buffer): boolean => line.length === 0 || (isSpaceByte(line[0]!) && line.every(isSpaceByte));
 const isEmpty = (line: Buffer): boolean => line.length === 0;
 
 export function lineFormatOf(

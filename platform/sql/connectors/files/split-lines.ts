@@ -41,11 +41,14 @@ export function splitLines(chunk: Buffer, from: number, style: LineStyle, isLast
   return lines;
 }
 
-/** Returns the function that finds the next `part` in the text, or Infinity. Calls must not go backwards. */
+/** Returns the function that finds the next `part` in the text, or Infinity. It remembers its last answer. */
 function finder(text: string, part: string | null): (from: number) => number {
-  let found = part === null ? Number.POSITIVE_INFINITY : -1;
+  if (part === null) return () => Number.POSITIVE_INFINITY;
+  let [start, found] = [0, -1];
   return (from) => {
-    if (found < from) found = text.indexOf(part!, from);
+    if (from >= start && from <= found) return found;
+    start = from;
+    found = text.indexOf(part, from);
     if (found < 0) found = Number.POSITIVE_INFINITY;
     return found;
   };
@@ -69,9 +72,20 @@ function endFinder(text: string, style: LineStyle, isLast: boolean): (at: number
   }
   const marks = { delimiter: asBytes(style.delimiter)!, quote: asBytes(style.quote), escaping: asBytes(style.escape) };
   const [nextQuote, nextEscape] = [finder(text, marks.quote), finder(text, marks.escaping)];
+  /** Whether each quote before `end` belongs to a pair around a whole field, as in most lines that have quotes. */
+  const hasOnlyPairs = (at: number, end: number): boolean => {
+    const { delimiter, quote } = marks;
+    for (let open = nextQuote(at); open < end; ) {
+      const after = nextQuote(open + 1) + quote!.length;
+      if (after > end || (open > at && !text.endsWith(delimiter, open))) return false;
+      if (after < end && !text.startsWith(delimiter, after)) return false;
+      open = nextQuote(after);
+    }
+    return true;
+  };
   return (at) => {
     const first = Math.min(nextLf(at), nextCr(at));
-    const isPlain = Math.min(nextQuote(at), nextEscape(at)) >= first;
+    const isPlain = nextEscape(at) >= first && hasOnlyPairs(at, Math.min(first, text.length));
     if (isPlain || (style.hasComments && /^\s*#/.test(text.slice(at, first)))) return { end: orLast(first), count: 1 };
     const end = csvEnd(text, at, marks, isLast);
     // A malformed record ends with its first line. The format refuses that line, and the following ones are not lost.

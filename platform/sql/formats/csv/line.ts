@@ -43,7 +43,9 @@ export function splitLine(text: string, style: CsvStyle): { fields: string[]; ne
     while (text[first] === " " && delimiter !== " ") first++;
     let field = "";
     if (quote !== null && text[first] === quote) {
-      for (at = first + 1; ; at++) {
+      // Without an escape character, all that precedes the next quote is plain text.
+      at = escaping === null ? Math.max(first + 1, text.indexOf(quote, first + 1)) : first + 1;
+      for (field = text.slice(first + 1, at); ; at++) {
         const character = text[at];
         if (character === undefined) throw new BadCsv("a quoted field has no end");
         if (character === escaping && escaping !== quote) field += text[++at] ?? "";

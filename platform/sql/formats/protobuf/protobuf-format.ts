@@ -18,11 +18,7 @@ function optionsOf(table: FormatTable) {
   // Flink's option `message-class-name` names a generated Java class. The last part of that name is the name of the message.
   const message = options.text("message-name") ?? options.text("message-class-name")?.split(/[.$]/).at(-1);
   const ignoresErrors = options.boolean("ignore-parse-errors");
-  options.refuse(
-    "read-default-values",
-    "a field that a record lacks is NULL unless proto3 gives it a default; use COALESCE",
-    "false",
-  );
+  options.refuse("read-default-values", "use COALESCE for fields that a record lacks", "false");
   options.refuse("write-null-string-literal", "replace NULL in arrays and maps in the query", "");
   options.finish();
   try {
