@@ -37,6 +37,19 @@ test("each finding has its line and its effect, and nothing runs", async () => {
   expect([code, existsSync(made)]).toEqual([1, false]);
 });
 
+test("what older scripts and Blumfeld's own options of files need is named", async () => {
+  const script = [
+    "CREATE TABLE j (a INT PRIMARY KEY) WITH ('connector' = 'jdbc', 'url' = 'jdbc:sqlite:x', 'table-name' = 'j');",
+    "CREATE TABLE k (a INT) WITH ('connector' = 'kafka', 'topic' = 'k', 'format' = 'csv', 'properties.bootstrap.servers' = '127.0.0.1:1');",
+    "CREATE TABLE o (a INT) WITH ('connector' = 'filesystem', 'path' = 'o', 'format' = 'csv', 'csv.header' = 'true');",
+    "SELECT TO_TIMESTAMP('03', 'hh') FROM k;",
+    "INSERT OVERWRITE o VALUES (1);",
+  ];
+  const { out } = await check(script.join("\n"));
+  for (const part of ["NOT ENFORCED", "'csv.header'", "Write HH", "scan.startup.mode", "only in batch mode"])
+    expect(out).toContain(part);
+});
+
 test("a script that may differ passes, and one without a finding says so", async () => {
   expect(await check("SELECT 1;\nSELECT NOW();")).toMatchObject({
     code: 0,

@@ -120,6 +120,17 @@ class ScriptCheck {
           `In batch mode, Flink reads no table without an end. Give ${name} one, such as 'scan.bounded.mode' = 'latest-offset'.`,
         ),
       );
+    const { options } = table;
+    if (
+      options.get("connector") === "kafka" &&
+      !options.has("scan.startup.mode") &&
+      !options.has("properties.group.id")
+    )
+      found.push(
+        fails(at, `Flink does not know where to begin in ${name}. Add 'scan.startup.mode' = 'earliest-offset'.`),
+      );
+    if (options.get("connector") === "postgres-cdc" && !options.has("slot.name"))
+      found.push(fails(at, `Flink CDC has no default replication slot. Add 'slot.name' to ${name}.`));
     this.#hasWatermark ||= table.watermark !== null;
     if (abilities.repeats !== undefined && this.#setting("table.exec.source.cdc-events-duplicate") === undefined)
       found.push(
@@ -131,7 +142,7 @@ class ScriptCheck {
     return found;
   }
 
-  #written({ at, hints, onConflict, query, target }: InsertNode): FlinkFinding[] {
+  #written({ at, hints, isOverwrite, onConflict, query, target }: InsertNode): FlinkFinding[] {
     const found: FlinkFinding[] = [];
     const { abilities, table } = this.#table({ ...target, hints }, found) ?? {};
     if (abilities === undefined || table === undefined) return found;
@@ -142,6 +153,8 @@ class ScriptCheck {
     if (isUpsert && needsClause && onConflict === null && hasNoKey)
       found.push(fails(at, "Flink finds no key in these rows, and the table has one. Add ON CONFLICT DO DEDUPLICATE."));
     const { options } = table;
+    if (isOverwrite && !this.#isBatch)
+      found.push(fails(at, "Flink has INSERT OVERWRITE only in batch mode. Set execution.runtime-mode to batch."));
     const commits =
       options.get("connector") === "filesystem" || options.get("sink.delivery-guarantee") === "exactly-once";
     if (commits && !this.#isBatch && this.#setting("execution.checkpointing.interval") === undefined)
@@ -207,5 +220,10 @@ function definitionFindings(statement: Statement): FlinkFinding[] {
     ];
   if (statement.kind === "createCatalog" && statement.options.get("type") === "file")
     return [fails(at, "Flink has no catalog of the type 'file'. Add the statements in its folder to the script.")];
-  return statement.kind === "createTable" ? optionFindings(statement.options, at) : [];
+  if (statement.kind !== "createTable") return [];
+  const keys = statement.schema.constraints.filter(({ isEnforced }) => isEnforced !== false);
+  return [
+    ...optionFindings(statement.options, at),
+    ...keys.map((key) => fails(key.at, "Flink needs NOT ENFORCED after PRIMARY KEY.")),
+  ];
 }

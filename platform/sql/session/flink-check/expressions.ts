@@ -59,6 +59,11 @@ function callFindings(call: PlacedCall, isBatch: boolean): FlinkFinding[] {
         `Flink's JSON_VALUE cannot return ${typeText(returning.type)}. Write CAST(JSON_VALUE(…) AS ${typeText(returning.type)}).`,
       ),
     ];
+  const pattern = call.args[1]?.kind === "string" ? call.args[1].value.replace(/'[^']*'/g, "") : "";
+  if (name === "TO_TIMESTAMP_LTZ" && /[XxZzOV]/.test(pattern))
+    return [differs(call.at, "TO_TIMESTAMP_LTZ applies the time zone in the string here, and Flink may ignore it.")];
+  if (/^TO_TIMESTAMP/.test(name) && pattern.includes("h") && !pattern.includes("a"))
+    return [differs(call.at, "Flink reads hh without AM or PM as hour 0. Write HH.")];
   return differences.flatMap(([names, message, isOnlyInBatch = false]) =>
     names.test(name) && (!isOnlyInBatch || (isBatch && call.over === null))
       ? [differs(call.at, `${name} ${message}.`)]

@@ -11,7 +11,9 @@ const onlyHere: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The options that exist only here, by connector or format. tools/surface/sql-options.test.ts holds them against the code. */
-export const ownOptions: Readonly<Record<string, readonly string[]>> = {};
+export const ownOptions: Readonly<Record<string, readonly string[]>> = {
+  filesystem: ["csv.header", "csv.ignore-first-line", "sink.compression"],
+};
 
 const jars: ReadonlyMap<string, string> = new Map([
   ["kafka", "flink-sql-connector-kafka"],
