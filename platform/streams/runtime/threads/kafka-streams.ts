@@ -355,8 +355,8 @@ export class KafkaStreams implements AsyncDisposable {
     this.#sharedState?.close();
   }
 
-  #newThread(): ApplicationThread {
-    const name = this.#threads.freeName();
+  #newThread(wantedName?: string): ApplicationThread {
+    const name = this.#threads.freeName(wantedName);
     const listener: ThreadListener = {
       onChange: () => this.#onChange(),
       onEndpoints: (endpoints) => {
@@ -404,7 +404,7 @@ export class KafkaStreams implements AsyncDisposable {
     await pause(replaceAfterMs, this.#stop.signal);
     // If the new thread cannot start, `#onFailure` decides about that error, so it is ignored here.
     if (this.#isRunning)
-      await this.#newThread()
+      await this.#newThread(thread.name)
         .start()
         .catch(() => {});
   }

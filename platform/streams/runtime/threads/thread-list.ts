@@ -22,10 +22,11 @@ export class ThreadList {
 
   /**
    * The name with the lowest number that no open thread has, as in Kafka Streams. A thread's folder for global tables has the thread's name. So a new thread
-   * can use the folder of one that has ended.
+   * can use the folder of one that has ended. `wanted` is returned if it is free.
    */
-  freeName(): string {
+  freeName(wanted?: string): string {
     const used = new Set([...this.#threads, ...this.#leaving].map(({ name }) => name));
+    if (wanted !== undefined && !used.has(wanted)) return wanted;
     for (let number = 1; ; number++) {
       const name = `${this.#applicationId}-StreamThread-${number}`;
       if (!used.has(name)) return name;
