@@ -72,21 +72,13 @@ export class StateGauge<Entry = unknown> {
 
   onAdded(record: Entry): void {
     if (++this.#addedCount === this.#nextSampleAt) this.#sample(record);
-    if (--this.#writesLeft > 0) return;
-    const bytes = this.#weighLatest(record);
-    this.#writesPerCall = Math.min(Math.ceil(writtenBytesMax / bytes), writesMax, this.#writesPerCall * 2);
-    this.#callWatcher();
+    if (--this.#writesLeft <= 0) this.#checkAdded(record);
   }
 
   /** `writeCount`: how many rows the change has added to the record, if there may be several. */
   onChanged(record: Entry, writeCount = 1): void {
     this.#writesLeft -= writeCount;
-    if (this.#writesLeft > 0) return;
-    const [before, bytesBefore] = [this.#latest, this.#latestBytes];
-    const grownBytes = this.#weighLatest(record) - bytesBefore;
-    if (record === before && grownBytes > 2 * writtenBytesMax) this.#writesPerCall = Math.ceil(this.#writesPerCall / 2);
-    else this.#writesPerCall = Math.min(this.#writesPerCall + 1, writesMax);
-    this.#callWatcher();
+    if (this.#writesLeft <= 0) this.#checkChanged(record);
   }
 
   /** Weighs the samples again, because records grow and go. */
@@ -108,6 +100,20 @@ export class StateGauge<Entry = unknown> {
     this.#latest = null;
     this.#latestBytes = 0;
     this.#dueInRecords = 0;
+  }
+
+  #checkAdded(record: Entry): void {
+    const bytes = this.#weighLatest(record);
+    this.#writesPerCall = Math.min(Math.ceil(writtenBytesMax / bytes), writesMax, this.#writesPerCall * 2);
+    this.#callWatcher();
+  }
+
+  #checkChanged(record: Entry): void {
+    const [before, bytesBefore] = [this.#latest, this.#latestBytes];
+    const grownBytes = this.#weighLatest(record) - bytesBefore;
+    if (record === before && grownBytes > 2 * writtenBytesMax) this.#writesPerCall = Math.ceil(this.#writesPerCall / 2);
+    else this.#writesPerCall = Math.min(this.#writesPerCall + 1, writesMax);
+    this.#callWatcher();
   }
 
   #sample(record: Entry): void {
