@@ -233,6 +233,8 @@ export class RunningJob {
     const lookUps: LookUp[] = [];
     try {
       await this.#prepareState();
+      // If the job was ended meanwhile, nothing would end this run.
+      this.#ending.signal.throwIfAborted();
       const run = this.#startRun(lookUps);
       const end = await run.run().finally(() => Promise.allSettled(lookUps.map((lookUp) => lookUp.close())));
       if (end === "finished") await this.#end("FINISHED");
