@@ -1,6 +1,6 @@
 export * from "./engine.ts";
 export * from "./execution.ts";
-export type { FlinkFinding } from "./flink-check/finding.ts";
+export type { FlinkFinding } from "./flink-rules/finding.ts";
 export * from "./result.ts";
 export * from "./session.ts";
 export type { SessionState } from "./state.ts";

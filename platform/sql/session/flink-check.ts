@@ -1,21 +1,21 @@
 // Lists what of a script will not run on a Flink cluster, or may give other results there. The statements are only
 // planned: nothing is read or written, and no function is loaded.
-import type { CatalogTable } from "../../catalog/table.ts";
-import type { Abilities } from "../../connectors/connector.ts";
-import type { Connectors } from "../../connectors/index.ts";
-import { type Place, SqlError } from "../../errors.ts";
-import { connectedTable } from "../../plan/base/connected-table.ts";
-import { withHintedOptions } from "../../plan/resolve/hints.ts";
-import type { InsertNode, Statement } from "../../syntax/statements.ts";
-import type { PlacedCall, TableNode } from "../../syntax/tree.ts";
-import { namedTables } from "../discover.ts";
-import { isModulePlace } from "../module-function.ts";
-import { plannerFor } from "../planner.ts";
-import { Session } from "../session.ts";
-import { functionsOf } from "../user-functions.ts";
-import { expressionFindings } from "./expressions.ts";
-import { differs, type FlinkFinding, fails, finding, nodesOf } from "./finding.ts";
-import { optionFindings } from "./tables.ts";
+import type { CatalogTable } from "../catalog/table.ts";
+import type { Abilities } from "../connectors/connector.ts";
+import type { Connectors } from "../connectors/index.ts";
+import { type Place, SqlError } from "../errors.ts";
+import { connectedTable } from "../plan/base/connected-table.ts";
+import { withHintedOptions } from "../plan/resolve/hints.ts";
+import type { InsertNode, Statement } from "../syntax/statements.ts";
+import type { PlacedCall, TableNode } from "../syntax/tree.ts";
+import { namedTables } from "./discover.ts";
+import { expressionFindings } from "./flink-rules/expressions.ts";
+import { differs, type FlinkFinding, fails, finding, nodesOf } from "./flink-rules/finding.ts";
+import { optionFindings } from "./flink-rules/tables.ts";
+import { isModulePlace } from "./module-function.ts";
+import { plannerFor } from "./planner.ts";
+import { Session } from "./session.ts";
+import { functionsOf } from "./user-functions.ts";
 
 type TableName = Extract<TableNode, { kind: "tableName" }>;
 
