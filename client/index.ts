@@ -94,6 +94,7 @@ export type {
   TopicInput,
   TopicPartitionInput,
 } from "./base/records.ts";
+export { joinHeaders } from "./base/records.ts";
 export type { Callback, WaitOptions } from "./base/waiting.ts";
 export type { BrokerAddress } from "./connection/addresses.ts";
 export type { AuthenticationSession, Authenticator } from "./connection/broker-connection.ts";

@@ -2,6 +2,7 @@
 
 import type { MessageHeaders, Serde } from "@blumfeld/client";
 import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
+import { refuseIdInHeader } from "../codecs/serde-headers.ts";
 import {
   decodeSessionWithHeaders,
   decodeTimestamped,
@@ -53,7 +54,9 @@ export class StoreSerde<T> {
   encode(value: T): Uint8Array | string {
     try {
       checkSettled(value);
-      return this.#serde.serialize(value, this.#context);
+      const bytes = this.#serde.serialize(value, this.#context);
+      if (this.#serde.headers !== undefined) refuseIdInHeader(this.#serde, value, this.#context);
+      return bytes;
     } catch (error) {
       if (value === undefined) throw new UndefinedError(this.#context.part, `the store ${this.#store}`, error);
       throw this.#failure("written", error);

@@ -3,6 +3,7 @@
 // a sink lets its record wait. If a serde still lacks something elsewhere, the tasks stop with a MissingSchemaError. Once
 // the missing schema has been fetched, they begin again from their last commit.
 import type { Serde, SerdeContext } from "@blumfeld/client";
+import { withSerdeHeaders } from "../codecs/serde-headers.ts";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
 import type { PendingWork } from "./context.ts";
 
@@ -29,8 +30,6 @@ export function missingSchemaOf(error: unknown): MissingSchemaError | null {
 /** If a serde could not fetch what it needs to read a record, such as a schema, the error is kept here. The key is the record. */
 export const fetchFailures = new WeakMap<object, unknown>();
 
-const noHeaders = { header: () => undefined };
-
 /**
  * Returns a serde that throws a MissingSchemaError when it must first fetch something, such as a schema. Returns `serde` itself if it never fetches anything.
  */
@@ -55,7 +54,9 @@ export function fetchingSerde<T>(serde: Serde<T>, fetches: Fetches): Serde<T> {
       if (!readable.has(context.topic) && serde.prepareRead !== undefined && typeof bytes !== "string") {
         // The program may put this value into a store, and read it again while it handles the next record. If the serde must fetch something before it can read
         // the value, such as a schema, it begins now. The task processes no record until that is done.
-        const missing = serde.prepareRead(Buffer.from(bytes), context, noHeaders);
+        const headers = withSerdeHeaders([], serde, value, context);
+        const header = (wanted: string) => headers.find(({ key }) => key === wanted)?.value;
+        const missing = serde.prepareRead(Buffer.from(bytes), context, { header });
         if (missing === null) readable.add(context.topic);
         else fetches.add(missing);
       }

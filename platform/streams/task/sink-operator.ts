@@ -5,6 +5,7 @@ import { type Headers, Operator } from "@blumfeld/flow";
 import { computeBefore, isPromise, refusePromise } from "../calls/promises.ts";
 import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
 import { encodeChange } from "../codecs/index.ts";
+import { refuseIdInHeader, withSerdeHeaders } from "../codecs/serde-headers.ts";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
 import { StreamsError } from "../errors.ts";
 import type { ChangelogRecord, RecordContext } from "../stores/context.ts";
@@ -83,7 +84,9 @@ export class SinkOperator extends Operator {
           ? this.#ownKey(keyBytes)
           : partitionOf(value);
     const valueBytes = this.#encode(valueSerde, value, this.#valueContext);
-    collector.send(this.#keyContext.topic, keyBytes, valueBytes, time, headers, partition);
+    const ofKey = withSerdeHeaders(headers, keySerde, key, this.#keyContext);
+    const all = withSerdeHeaders(ofKey, valueSerde, value, this.#valueContext);
+    collector.send(this.#keyContext.topic, keyBytes, valueBytes, time, all, partition);
   }
 
   override onChange(key: unknown, value: unknown, old: unknown, time: number, headers: Headers): void {
@@ -91,6 +94,8 @@ export class SinkOperator extends Operator {
     const newValue = toBytes(this.#encode(valueSerde, value, this.#valueContext));
     const oldValue = toBytes(this.#encode(valueSerde, old, this.#valueContext));
     const keyBytes = this.#encode(keySerde, key, this.#keyContext);
+    refuseIdInHeader(keySerde, key, this.#keyContext);
+    refuseIdInHeader(valueSerde, value, this.#valueContext);
     const partition = this.#ownKey(keyBytes);
     collector.send(this.#keyContext.topic, keyBytes, encodeChange({ newValue, oldValue }), time, headers, partition);
   }

@@ -37,6 +37,8 @@ export function storeSerde(serde: Serde<unknown>): Serde<unknown> {
     name: serde.name,
     serialize: (value, context) =>
       replacement !== null && value instanceof Encoded ? value.bytes : serde.serialize(value, context),
+    headers:
+      serde.headers && ((value, context) => (value instanceof Encoded ? undefined : serde.headers!(value, context))),
     deserialize: (bytes, context, headers) =>
       replacement === null ? serde.deserialize(bytes, context, headers) : replacement(bytes, context, headers, serde),
   };

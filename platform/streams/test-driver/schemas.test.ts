@@ -140,3 +140,27 @@ test("a test that reads before the schemas have come is told to wait", () => {
   driver.createInputTopic("in", orders).pipeInput("k", { item: "tea" });
   expect(() => driver.createOutputTopic("out", orders).isEmpty).toThrow("await driver.settled()");
 });
+
+test.each(["header", "payload"] as const)("a sink writes the id of its own schema into the %s", (idIn) => {
+  const registry = mock();
+  const input = keyed(avro<Order>({ registry, schema: first, idIn: "header" }));
+  const output = keyed(avro<Order>({ registry, schema: second, idIn }));
+  const builder = new StreamsBuilder();
+  builder
+    .stream("in", input)
+    .mapValues(({ item }): Order => ({ item, note: "new" }))
+    .to("out", output);
+  const driver = new TopologyTestDriver(builder.build());
+  driver.createInputTopic("in", input).pipeInput("k", { item: "pear" }, 0, [{ key: "trace", value: null }]);
+  const { headers, value } = driver.createOutputTopic("out", output).readRecord();
+  expect(value).toEqual({ item: "pear", note: "new" });
+  expect(headers.map(({ key }) => key)).toEqual(idIn === "header" ? ["__value_schema_id", "trace"] : ["trace"]);
+});
+
+test("a store refuses a serde that has the id of its schema in a header", () => {
+  const serdes = keyed(avro<Order>({ registry: mock(), schema: first, idIn: "header" }));
+  const builder = new StreamsBuilder();
+  builder.stream("in", serdes).toTable({ store: "orders", ...serdes });
+  const input = new TopologyTestDriver(builder.build()).createInputTopic("in", serdes);
+  expect(() => input.pipeInput("k", { item: "pear" })).toThrow('use idIn: "payload"');
+});

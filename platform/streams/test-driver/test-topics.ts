@@ -2,6 +2,7 @@
 
 import type { Serde } from "@blumfeld/client";
 import { type Headers, type KeyValue, noHeaders } from "@blumfeld/flow";
+import { withSerdeHeaders } from "../codecs/serde-headers.ts";
 import { allOf, type Missing, missingToRead } from "./driver-schemas.ts";
 import { withHeaderLookUp } from "./driver-topics.ts";
 
@@ -82,7 +83,12 @@ export class TestInputTopic<K, V> {
         key: encode(keySerde, "key", key),
         value: encode(valueSerde, "value", value),
         timestamp: time,
-        headers,
+        headers: withSerdeHeaders(
+          withSerdeHeaders(headers, keySerde, key, { topic: this.#topic, part: "key" }),
+          valueSerde,
+          value,
+          { topic: this.#topic, part: "value" },
+        ),
       }),
     );
   }
