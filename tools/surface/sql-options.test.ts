@@ -11,6 +11,7 @@ import type { ConnectedTable } from "../../platform/sql/connectors/connector.ts"
 import { builtInConnectors } from "../../platform/sql/connectors/index.ts";
 import { OptionsError, type OptionsReport } from "../../platform/sql/connectors/table-options.ts";
 import { formatFinder } from "../../platform/sql/formats/index.ts";
+import { ownOptions } from "../../platform/sql/session/flink-rules/tables.ts";
 import { stringType } from "../../platform/sql/types/index.ts";
 import { optionLists, weighty } from "./option-lists.ts";
 
@@ -48,11 +49,20 @@ function reportOn(component: string, option: string): OptionsReport {
   throw new Error(`${component} accepts an unknown option`);
 }
 
+/** Flink takes these options too, though its factories do not list them. */
+const alsoOfFlink = ["connector", "property-version", "schema-registry.url", "schema-registry.subject"];
+
 const lists = [...optionLists()].filter(([name]) => name.startsWith("sql:"));
 
 describe.each(lists)("%s", (component, options) => {
   test("each option of Flink works, is refused, or is declared to be without effect", () => {
     expect(options.flatMap((name) => reportOn(component, name).unknown.filter((each) => each === name))).toEqual([]);
+  });
+
+  test("blum sql check knows each option that Flink lacks", () => {
+    const own = ownOptions[component.split(":").at(-1)!] ?? [];
+    const listed = new Set([...options, ...own, ...alsoOfFlink]);
+    expect(reportOn(component, "no-such-option").known.filter((name) => !listed.has(name))).toEqual([]);
   });
 
   test("an option without effect is one of Flink's, has a reason, and does not bear on results", () => {

@@ -55,7 +55,10 @@ export interface ShownDrop {
 export interface ShellSession {
   /** Runs one statement. The statement ends when its result is complete, or when the caller stops reading the result. */
   run(statement: string): AsyncIterable<ShownPage>;
-  /** Waits for the jobs that run in this process and would end with it, but no longer than until the signal aborts. If a job fails, rejects with what `failureOf` returns. */
+  /**
+   * Waits for the jobs that run in this process and would end with it, but no longer than until the signal aborts. If a
+   * job fails, rejects with what `failureOf` returns.
+   */
   finish(signal: AbortSignal, failureOf: (statement: string, error: unknown) => unknown): Promise<void>;
   /** Whether statements now run in batch mode. Missing: it is not known. */
   isBatch?(): boolean;

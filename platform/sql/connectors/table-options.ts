@@ -19,6 +19,8 @@ export function sizeBytes(text: string): number | null {
 export interface OptionsReport {
   /** The table's options that were neither read nor declared. */
   readonly unknown: readonly string[];
+  /** The options that were read or declared. */
+  readonly known: readonly string[];
   /** The reason for each option that is declared to be without effect. */
   readonly withoutEffect: ReadonlyMap<string, string>;
 }
@@ -150,6 +152,7 @@ export class TableOptions {
     if (problems.length > 0)
       throw new OptionsError(`${this.#owner} refuses the table's options: ${problems.join("; ")}`, {
         unknown,
+        known: [...this.#known],
         withoutEffect: this.#withoutEffect,
       });
   }

@@ -11,7 +11,7 @@ import type { PlacedCall, TableNode } from "../syntax/tree.ts";
 import { namedTables } from "./discover.ts";
 import { expressionFindings } from "./flink-rules/expressions.ts";
 import { differs, type FlinkFinding, fails, finding, nodesOf } from "./flink-rules/finding.ts";
-import { optionFindings } from "./flink-rules/tables.ts";
+import { optionFindings, topicFindings } from "./flink-rules/tables.ts";
 import { isModulePlace } from "./module-function.ts";
 import { plannerFor } from "./planner.ts";
 import { Session } from "./session.ts";
@@ -131,6 +131,7 @@ class ScriptCheck {
       );
     if (options.get("connector") === "postgres-cdc" && !options.has("slot.name"))
       found.push(fails(at, `Flink CDC has no default replication slot. Add 'slot.name' to ${name}.`));
+    found.push(...topicFindings(table, at));
     this.#hasWatermark ||= table.watermark !== null;
     if (abilities.repeats !== undefined && this.#setting("table.exec.source.cdc-events-duplicate") === undefined)
       found.push(

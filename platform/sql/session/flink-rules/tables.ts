@@ -1,4 +1,5 @@
 // The connectors, formats and options of a table that Flink lacks, or for which it needs a JAR file.
+import type { CatalogTable } from "../../catalog/table.ts";
 import type { Place } from "../../errors.ts";
 import { type FlinkFinding, fails, finding } from "./finding.ts";
 
@@ -13,6 +14,9 @@ const onlyHere: ReadonlyMap<string, string> = new Map([
 /** The options that exist only here, by connector or format. tools/surface/sql-options.test.ts holds them against the code. */
 export const ownOptions: Readonly<Record<string, readonly string[]>> = {
   filesystem: ["csv.header", "csv.ignore-first-line", "sink.compression"],
+  kafka: ["scan.hide-metadata-columns"],
+  "upsert-kafka": ["scan.hide-metadata-columns"],
+  protobuf: ["message-name", "schema"],
 };
 
 const jars: ReadonlyMap<string, string> = new Map([
@@ -51,4 +55,16 @@ export function optionFindings(options: ReadonlyMap<string, string>, at: Place):
         : []),
     ];
   });
+}
+
+/** What Flink refuses of a Kafka table that is read. */
+export function topicFindings({ columns, options }: CatalogTable, at: Place): FlinkFinding[] {
+  const connector = options.get("connector");
+  if (connector !== "kafka" && connector !== "upsert-kafka") return [];
+  const found: FlinkFinding[] = [];
+  if (columns.some(({ metadata }) => metadata?.key === "key"))
+    found.push(fails(at, "Flink has no metadata 'key'. Read the key with 'key.format' and 'key.fields'."));
+  if (connector === "kafka" && !options.has("scan.startup.mode") && !options.has("properties.group.id"))
+    found.push(fails(at, "Flink needs to know where to begin. Add 'scan.startup.mode' = 'earliest-offset'."));
+  return found;
 }
