@@ -11,7 +11,7 @@ import type { PlacedCall, TableNode } from "../syntax/tree.ts";
 import { namedTables } from "./discover.ts";
 import { expressionFindings } from "./flink-rules/expressions.ts";
 import { differs, type FlinkFinding, fails, finding, nodesOf } from "./flink-rules/finding.ts";
-import { optionFindings, topicFindings } from "./flink-rules/tables.ts";
+import { optionFindings, sourceFindings } from "./flink-rules/tables.ts";
 import { isModulePlace } from "./module-function.ts";
 import { plannerFor } from "./planner.ts";
 import { Session } from "./session.ts";
@@ -120,18 +120,7 @@ class ScriptCheck {
           `In batch mode, Flink reads no table without an end. Give ${name} one, such as 'scan.bounded.mode' = 'latest-offset'.`,
         ),
       );
-    const { options } = table;
-    if (
-      options.get("connector") === "kafka" &&
-      !options.has("scan.startup.mode") &&
-      !options.has("properties.group.id")
-    )
-      found.push(
-        fails(at, `Flink does not know where to begin in ${name}. Add 'scan.startup.mode' = 'earliest-offset'.`),
-      );
-    if (options.get("connector") === "postgres-cdc" && !options.has("slot.name"))
-      found.push(fails(at, `Flink CDC has no default replication slot. Add 'slot.name' to ${name}.`));
-    found.push(...topicFindings(table, at));
+    found.push(...sourceFindings(table, at));
     this.#hasWatermark ||= table.watermark !== null;
     if (abilities.repeats !== undefined && this.#setting("table.exec.source.cdc-events-duplicate") === undefined)
       found.push(

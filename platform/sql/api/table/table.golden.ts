@@ -14,8 +14,7 @@ import { transcribed } from "./testing/transcribe.ts";
 
 const file = "sql/tables.jsonl";
 const cases = goldenObjects<GoldenCase>(file).filter(
-  ({ error, fault, id, query }) =>
-    query !== undefined && error === undefined && fault === undefined && !ownAnswers.has(id),
+  ({ error, fault, query }) => query !== undefined && error === undefined && fault === undefined,
 );
 /** For each query, the Table API and SQL must lead to the same plan. Equal plans have equal results, so only one query in four is also run. */
 const planOnlyCount = 4;
@@ -36,6 +35,8 @@ test.skipIf(missingGolden(file))(
       expect(planQuery(made.query, context).explain(), each.id).toBe(planQuery(parsed, context).explain());
       // Calls of JSON functions have keywords that the Table API leaves out when it writes a query as SQL text. So the text of such a query cannot be run.
       if (count++ % planOnlyCount !== 0 || each.query!.includes("JSON_")) continue;
+      // The recorded result of such a case is not ours, so only its plan is compared.
+      if (ownAnswers.has(each.id)) continue;
       const query = queryText(made.query);
       const { got, wanted } = compare(
         each,

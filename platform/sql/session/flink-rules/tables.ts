@@ -57,9 +57,11 @@ export function optionFindings(options: ReadonlyMap<string, string>, at: Place):
   });
 }
 
-/** What Flink refuses of a Kafka table that is read. */
-export function topicFindings({ columns, options }: CatalogTable, at: Place): FlinkFinding[] {
+/** What Flink refuses of a table that is read. */
+export function sourceFindings({ columns, options }: CatalogTable, at: Place): FlinkFinding[] {
   const connector = options.get("connector");
+  if (connector === "postgres-cdc" && !options.has("slot.name"))
+    return [fails(at, "Flink CDC has no default replication slot. Add 'slot.name'.")];
   if (connector !== "kafka" && connector !== "upsert-kafka") return [];
   const found: FlinkFinding[] = [];
   if (columns.some(({ metadata }) => metadata?.key === "key"))
