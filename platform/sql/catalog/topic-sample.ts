@@ -3,10 +3,12 @@ import type { Consumer, Message } from "@blumfeld/client";
 
 /** How many of the newest records of each partition are read first. */
 const newestCount = 50;
-/** A topic within both bounds is read whole. Of a larger one, this much is read, in evenly spaced slices. */
-const recordsMax = 250_000;
-const bytesMax = 64 * 2 ** 20;
-const sliceCount = 8;
+/** A topic within both bounds is read whole. Of a larger one, this share of the bounds is read, in evenly spaced slices. */
+const sizes = {
+  full: { recordsMax: 250_000, bytesMax: 64 * 2 ** 20, share: 1, sliceCount: 8 },
+  quick: { recordsMax: 2000, bytesMax: 2 ** 20, share: 0.1, sliceCount: 1 },
+} as const;
+export type SampleSize = keyof typeof sizes;
 /** How long the newest records, and then all others, are waited for. */
 const [newestMsMax, olderMsMax] = [5_000, 20_000];
 
@@ -17,14 +19,16 @@ interface Range {
   readonly until: number;
 }
 
+const countOf = (ranges: readonly Range[]): number => ranges.reduce((sum, { from, until }) => sum + until - from, 0);
+
 /** Chooses at most about `count` records of the ranges. The ranges in each list of the result can be read together. */
-export function slicesOf(ranges: readonly Range[], count: number): Range[][] {
-  const share = count / ranges.reduce((sum, { from, until }) => sum + until - from, 0);
+export function slicesOf(ranges: readonly Range[], count: number, sliceCount = 8): Range[][] {
+  const share = count / countOf(ranges);
   if (share >= 1) return [[...ranges]];
   return Array.from({ length: sliceCount }, (_, slice) =>
     ranges.map(({ from, partition, until }) => {
       const length = Math.ceil(((until - from) * share) / sliceCount);
-      const start = from + Math.floor(((until - from - length) * slice) / (sliceCount - 1));
+      const start = from + Math.floor(((until - from - length) * slice) / Math.max(1, sliceCount - 1));
       return { partition, from: start, until: start + length };
     }),
   );
@@ -61,10 +65,12 @@ export class TopicSample {
   }
 
   /** Reads records from all over the topic, each partition in its order. `recordBytes`: the expected size of one. */
-  async throughout(recordBytes: number, take: (message: Message) => void): Promise<void> {
+  async throughout(size: SampleSize, recordBytes: number, take: (message: Message) => void): Promise<void> {
+    const { bytesMax, recordsMax, share, sliceCount } = sizes[size];
+    const bound = Math.min(recordsMax, bytesMax / Math.max(1, recordBytes));
+    const count = countOf(this.#ranges) <= bound ? bound : bound * share;
     const signal = AbortSignal.timeout(olderMsMax);
-    for (const ranges of slicesOf(this.#ranges, Math.min(recordsMax, bytesMax / Math.max(1, recordBytes))))
-      await this.#read(ranges, signal, take);
+    for (const ranges of slicesOf(this.#ranges, count, sliceCount)) await this.#read(ranges, signal, take);
   }
 
   async #read(ranges: readonly Range[], signal: AbortSignal, take: (message: Message) => void): Promise<void> {

@@ -25,7 +25,7 @@ import {
 import { Lateness, ObjectColumns, type TimeColumn } from "./columns-of-objects.ts";
 import { RegisteredSchemas } from "./registered-schemas.ts";
 import type { CatalogTable } from "./table.ts";
-import { TopicSample } from "./topic-sample.ts";
+import { type SampleSize, TopicSample } from "./topic-sample.ts";
 
 /** Older records add no field to an object that has this many. Its keys are probably data, such as ids. */
 const olderFieldsMax = 1000;
@@ -86,10 +86,12 @@ export class TopicTables {
   }
 
   /** Makes the tables for a topic. Null if there is no such topic. */
-  async tables(topic: string): Promise<TablesOfTopic | null> {
+  async tables(topic: string, size: SampleSize = "full"): Promise<TablesOfTopic | null> {
     if (!(await this.names()).includes(topic)) return null;
     const { options } = consumerOptionsFromProperties(this.#properties);
-    await using consumer = new Consumer({ ...options, autoCommit: false });
+    // A quick sample needs little of each place, so a large fetch would be wasted.
+    const fetches = size === "quick" ? { partitionBytesMax: 64 * 1024 } : {};
+    await using consumer = new Consumer({ ...options, ...fetches, autoCommit: false });
     const sample = await TopicSample.open(consumer, topic);
     const records = (await sample.newest()).filter(({ value }) => value !== null);
     const [keys, values]: [Buffer[], Buffer[]] = [[], []];
@@ -102,7 +104,7 @@ export class TopicTables {
     const registered = await this.#schemas.formatOf(topic, values, keys);
     const { format, newest, times } =
       registered === null
-        ? await plainFormats(sample, values, lateness)
+        ? await plainFormats(sample, size, values, lateness)
         : { format: registered, newest: registered, times: new Map<string, TimeColumn>() };
     const { rows } = format;
     return {
@@ -153,14 +155,14 @@ function jsonFormat({ columns }: ObjectColumns): TopicFormat {
 }
 
 /** Finds the columns of records that have no registered schema. Also adds the records' timestamps to `lateness`. */
-async function plainFormats(sample: TopicSample, values: readonly Buffer[], lateness: Lateness) {
+async function plainFormats(sample: TopicSample, size: SampleSize, values: readonly Buffer[], lateness: Lateness) {
   const objects = new ObjectColumns();
   // The newest records come first, so their fields do too. Each is a sequence of its own, because it is read again.
   const others = values.filter((value, at) => !objects.add(value.toString(), -1 - at));
   const newest = others.length === 0 ? jsonFormat(objects) : rawFormat;
   let majority = 0;
   const recordBytes = values.reduce((sum, { length }) => sum + length, 0) / Math.max(1, values.length);
-  await sample.throughout(recordBytes, ({ partition, timestamp, value }) => {
+  await sample.throughout(size, recordBytes, ({ partition, timestamp, value }) => {
     if (value === null) return;
     lateness.add(timestamp, partition);
     majority += objects.add((value as Buffer).toString(), partition, olderFieldsMax) ? 1 : -1;

@@ -5,9 +5,12 @@ import { isDefault } from "../catalog/catalogs.ts";
 import { ColumnUses } from "../catalog/column-uses.ts";
 import type { CatalogTable } from "../catalog/table.ts";
 import { readForm, shownForm, type TopicForm, writtenForm } from "../catalog/topic-forms.ts";
+import type { SampleSize } from "../catalog/topic-sample.ts";
 import type { TablesOfTopic, TopicTables } from "../catalog/topic-tables.ts";
+import { isAggregate } from "../expressions/index.ts";
+import { nodesOf } from "../syntax/nodes.ts";
 import type { Statement } from "../syntax/statements.ts";
-import type { QueryNode } from "../syntax/tree.ts";
+import type { PlacedCall, QueryNode, SelectNode } from "../syntax/tree.ts";
 import type { Session } from "./session.ts";
 
 /** After a topic's name, this asks for a row for each record, even if the records are changes of a table. */
@@ -19,13 +22,28 @@ export async function discoverTopics(topics: TopicTables, statement: Statement, 
     catalogs.topics.names = await topics.names();
     return;
   }
-  for (const name of tableNames(statement, session)) {
-    if (catalogs.find([name]) !== null && !catalogs.topics.tables.has(name)) continue;
-    const wantsRecords = name.endsWith(recordsSuffix);
-    const found = await topics.tables(wantsRecords ? name.slice(0, -recordsSuffix.length) : name);
-    if (found !== null) catalogs.topics.found.set(name, wantsRecords ? { ...found, rows: null } : found);
+  const sizes: readonly SampleSize[] = showsRowsAtOnce(statement, session) ? ["quick", "full"] : ["full"];
+  for (const size of sizes) {
+    for (const name of tableNames(statement, session)) {
+      if (catalogs.find([name]) !== null && !catalogs.topics.tables.has(name)) continue;
+      const wantsRecords = name.endsWith(recordsSuffix);
+      const found = await topics.tables(wantsRecords ? name.slice(0, -recordsSuffix.length) : name, size);
+      if (found !== null) catalogs.topics.found.set(name, wantsRecords ? { ...found, rows: null } : found);
+    }
+    if (catalogs.topics.found.size === 0 || chooseTables(statement, session)) return;
   }
-  if (catalogs.topics.found.size > 0) chooseTables(statement, session);
+}
+
+/** Whether the statement only picks and computes rows of one table. Its user expects the first of them without delay. */
+function showsRowsAtOnce(statement: Statement, { state }: Session): boolean {
+  if (statement.kind !== "query" || statement.query.orderBy.length > 0) return false;
+  const [select, ...others] = nodesOf<SelectNode>(statement, "select");
+  const [path, ...joined] = namedTables(statement);
+  if (select === undefined || path === undefined || others.length + joined.length > 0) return false;
+  const isView = state.catalogs.find(path)?.table.kind === "view";
+  return (
+    !isView && !select.isDistinct && select.groupBy === null && !nodesOf<PlacedCall>(select, "call").some(isAggregate)
+  );
 }
 
 /** Makes the table with a row for each record of a topic. */
@@ -64,9 +82,9 @@ function choicesFor(statement: Statement, { state }: Session): readonly (readonl
 /**
  * Gives the topics the first form with which the statement is valid. A topic with changes stands for the rows of their
  * table. It stands for its records in a statement that is valid only then, such as one that names `after` and `op`, or
- * one that writes into the topic.
+ * one that writes into the topic. Returns false if the statement is valid with no form.
  */
-function chooseTables(statement: Statement, session: Session): void {
+function chooseTables(statement: Statement, session: Session): boolean {
   const { catalogs, settings } = session.state;
   const { found, tables } = catalogs.topics;
   // In batch mode a query must end, so it reads only the records that are there when it starts.
@@ -84,11 +102,12 @@ function chooseTables(statement: Statement, session: Session): void {
     for (const wantsRows of [true, false])
       for (const choice of choices) {
         const isNew = tried.size < tried.add(apply(choice, wantsRows)).size;
-        if (isNew && session.canPlan(statement)) return;
+        if (isNew && session.canPlan(statement)) return true;
       }
   // The statement fails. With the last form but one, it has all that it names, and no time that it takes for a string.
   const choices = groups.at(-1)!;
   apply(choices.at(-2) ?? choices[0]!, true);
+  return false;
 }
 
 /** The names that may be topics, in a statement and in the views that it reads. A stored view names its tables in full. */

@@ -85,6 +85,15 @@ describe("the columns of a topic", () => {
     expect(await valuesOf("sales")).toEqual(expect.arrayContaining(['{"total":0.25}', '{"total":1.0,"coupon":"y"}']));
   });
 
+  test("include the field of one record among thousands, if a query names it", async () => {
+    await fill(
+      "rare",
+      Array.from({ length: 8000 }, (_, n) => (n === 500 ? '{"n":0.5,"note":"x"}' : '{"n":1}')),
+    );
+    expect(await batch("SELECT n, note FROM rare WHERE note IS NOT NULL")).toEqual(["0.5 | x"]);
+    expect(await batch("SELECT SUM(n) FROM rare")).toEqual(["7999.5"]);
+  });
+
   test("outlast a record that is no JSON, which is counted", async () => {
     await fill("mixed", ['{"id":1}', "hello", '{"id":2}']);
     expect(await batch("SELECT SUM(id) FROM mixed")).toEqual(["3"]);

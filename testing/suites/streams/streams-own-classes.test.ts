@@ -76,6 +76,6 @@ test.each(["at_least_once", "exactly_once_v2"] as const)(
     await using second = world.newApp(topology, options);
     await second.start();
     await until(() => second.state === "running" && second.stores("words").length === 1);
-    expect([...second.stores<Words>("words")[0]!.known]).toEqual(["tea", "milk", "none"]);
+    expect([...(second.stores("words")[0] as Words).known]).toEqual(["tea", "milk", "none"]);
   },
 );

@@ -1,8 +1,9 @@
 // The calls and clauses of a statement that Flink refuses, or computes in another way.
+import { nodesOf } from "../../syntax/nodes.ts";
 import type { Statement } from "../../syntax/statements.ts";
 import type { ExpressionNode, PlacedCall, SelectNode, TableNode } from "../../syntax/tree.ts";
 import { typeText } from "../../types/index.ts";
-import { differs, type FlinkFinding, fails, nodesOf } from "./finding.ts";
+import { differs, type FlinkFinding, fails } from "./finding.ts";
 
 const jsonValueTypes: ReadonlySet<string> = new Set(["BOOLEAN", "INT", "DOUBLE", "VARCHAR"]);
 

@@ -43,6 +43,10 @@ import { AllClaims, noClaims } from "./task-claims.ts";
 import { ThreadList } from "./thread-list.ts";
 import { WorkerThread } from "./worker-thread.ts";
 
+/** A store of any class. With this type among its results, `app.stores(name)[0] as OwnStore` compiles. */
+// biome-ignore lint/suspicious/noExplicitAny: only an index signature of `any` is fulfilled by every class.
+type AnyStore = StateStore & { readonly [member: string]: any };
+
 export type { StreamsState } from "./application-thread.ts";
 
 export interface CloseOptions {
@@ -178,7 +182,7 @@ export class KafkaStreams implements AsyncDisposable {
    * `includesStandby`: also the copies that this instance keeps of other instances' stores. They may be a little behind.
    * The type is that of a table's store, unless you give another one.
    */
-  stores<Store extends StateStore = ReadOnlyKeyValueStore<unknown, ValueAndTimestamp<unknown>>>(
+  stores<Store extends StateStore = ReadOnlyKeyValueStore<unknown, ValueAndTimestamp<unknown>> | AnyStore>(
     name: string,
     options: { readonly includesStandby?: boolean } = {},
   ): Store[] {
