@@ -108,3 +108,12 @@ test("a bug keeps its stack trace", () => {
   const bug = new TypeError("x is not a function");
   expect(jobFailure(bug)).toBe(bug);
 });
+
+test.each([
+  ["SUM(n)", "2147483647", "overflowed INT and wrapped around; CAST its values to BIGINT. The last one: 2147483648"],
+  ["AVG(n)", "9223372036854775807", "overflowed BIGINT"],
+  ["SUM(n)", `CAST('${"9".repeat(38)}' AS DECIMAL(38, 0))`, "more than 38 digits"],
+])("%s warns if %s + 1 overflows", async (call, largest, warning) => {
+  const { error } = await blum("", "sql", "--json", `SELECT ${call} FROM (VALUES (${largest}), (1)) AS t(n)`);
+  expect(error).toContain(warning);
+});

@@ -7,7 +7,7 @@ import type { PlacedCall } from "../syntax/tree.ts";
 import type { SqlType } from "../types/index.ts";
 import type { Scope } from "./scope.ts";
 import { typeExpression } from "./type-expression.ts";
-import type { AggregateFunction, TypedExpression } from "./typed.ts";
+import type { AggregateFunction, CountChanged, TypedExpression } from "./typed.ts";
 
 export interface AggregateCall {
   readonly name: string;
@@ -26,7 +26,7 @@ export interface AggregateCall {
    * Makes the aggregate function; DISTINCT is already applied in it. `retracts` says whether rows will not only be added, but also taken back: after an update
    * or a deletion, or when they leave an OVER window. The result's `retract` is null if the function cannot do that.
    */
-  make(retracts: boolean): AggregateFunction;
+  make(retracts: boolean, changed?: CountChanged): AggregateFunction;
 }
 
 /** Whether a call names a built-in aggregate function. */
@@ -62,8 +62,8 @@ export function typeAggregate(node: PlacedCall, scope: Scope, definition?: Aggre
     canMerge: typed.canMerge !== false,
     filter,
     at: node.at,
-    make(retracts) {
-      const fn = typed.make(retracts);
+    make(retracts, changed) {
+      const fn = typed.make(retracts, changed);
       return node.isDistinct ? distinctOnly(fn, types) : fn;
     },
   };

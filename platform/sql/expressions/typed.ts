@@ -25,7 +25,12 @@ export interface RunContext {
   readonly timeZone: string;
   /** The current watermark when the row is processed, for CURRENT_WATERMARK. Null before the first watermark. */
   watermark(): number | null;
+  /** Missing: nobody counts such values. */
+  readonly changed?: CountChanged | undefined;
 }
+
+/** Counts a value that does not fit its type, and was replaced by another. `sample` is the text of the right value. */
+export type CountChanged = (reason: string, sample: string) => void;
 
 export type Compute = (row: Row) => Value;
 

@@ -114,6 +114,7 @@ export class JobHost {
     return {
       now: steadyClock(connector.now),
       random: connector.random,
+      onChanged: this.connector.changed,
       onDropped: (operator, reason) => this.#dropped.add(`${reason} in ${operator}`, ""),
       openLookUp: (table, key, columns) => {
         const lookUp = this.#options.connectors.of(table).lookUp!(table, key, columns, connector);

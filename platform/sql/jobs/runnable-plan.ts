@@ -34,6 +34,8 @@ export interface PlanHost {
    * `3: WindowAggregate`.
    */
   onDropped?(operator: string, reason: RowDropReason): void;
+  /** Called when a computed value does not fit its type. */
+  readonly onChanged?: ((reason: string, sample: string) => void) | undefined;
   /**
    * Makes the function with which a lookup join asks a table for the rows that have certain values in the columns `key`. The rows that it finds consist of the
    * columns `columns`.

@@ -1,6 +1,6 @@
 // How a built-in aggregate function is declared: its names, its documentation, and how a call is checked and computed.
 import type { Place } from "../../errors.ts";
-import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
+import type { AggregateFunction, CountChanged, TypedExpression } from "../../expressions/typed.ts";
 import type { PlacedCall } from "../../syntax/tree.ts";
 import type { SqlType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
@@ -25,7 +25,7 @@ export interface TypedAggregate {
    * Makes the aggregate function. `retracts` says whether rows will not only be added, but also taken back, for example after an update; then the accumulator
    * must keep more.
    */
-  make(retracts: boolean): AggregateFunction;
+  make(retracts: boolean, changed?: CountChanged): AggregateFunction;
 }
 
 export interface AggregateDefinition {

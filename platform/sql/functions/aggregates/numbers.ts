@@ -1,6 +1,6 @@
 // The aggregate functions COUNT, SUM and AVG.
 import { SqlError } from "../../errors.ts";
-import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
+import type { AggregateFunction, CountChanged, TypedExpression } from "../../expressions/typed.ts";
 import {
   averageShape,
   bigintType,
@@ -65,11 +65,18 @@ interface Adder {
 
 /**
  * How SUM adds numbers of this type. The sum of whole numbers has their type, and wraps around when it overflows. If the sum of DECIMALs needs more than 38
- * digits, it becomes null.
+ * digits, it becomes null. Both are as in Flink, and are reported to `changed`.
  */
-function sumAdder(type: SqlType): Adder {
+function sumAdder(type: SqlType, changed?: CountChanged): Adder {
   if (type.kind === "DECIMAL") {
     const sumType: SqlType = { kind: "DECIMAL", precision: 38, scale: type.scale, nullable: true };
+    const fitted = (sum: Value, value: Value, compute: (left: Whole, right: Whole) => Whole): Value => {
+      if (sum === null) return null;
+      const result = compute(sum as Whole, value as Whole);
+      if (fitsDecimal(result, 38)) return result;
+      changed?.("a sum has more than 38 digits, and became NULL", "");
+      return null;
+    };
     return {
       type: sumType,
       add: (sum, value) => fitted(sum, value, addWhole),
@@ -85,17 +92,18 @@ function sumAdder(type: SqlType): Adder {
     };
   }
   const { kind } = type;
+  const wider = kind === "BIGINT" ? "DECIMAL(38, 0)" : "BIGINT";
+  const wrapped = (sum: Whole): Value => {
+    const result = wrapInteger(sum, kind);
+    if (result !== sum)
+      changed?.(`a sum has overflowed ${kind} and wrapped around; CAST its values to ${wider}`, `${sum}`);
+    return result;
+  };
   return {
     type: orNull(type),
-    add: (sum, value) => wrapInteger(addWhole(sum as Whole, value as Whole), kind),
-    subtract: (sum, value) => wrapInteger(subtractWhole(sum as Whole, value as Whole), kind),
+    add: (sum, value) => wrapped(addWhole(sum as Whole, value as Whole)),
+    subtract: (sum, value) => wrapped(subtractWhole(sum as Whole, value as Whole)),
   };
-}
-
-function fitted(sum: Value, value: Value, compute: (left: Whole, right: Whole) => Whole): Value {
-  if (sum === null) return null;
-  const result = compute(sum as Whole, value as Whole);
-  return fitsDecimal(result, 38) ? result : null;
 }
 
 /**
@@ -130,8 +138,8 @@ function summed(name: string, adder: Adder, result: (sum: Value, count: number) 
 
 function totalled(call: AggregateArguments): TypedAggregate {
   const value = onlyNumber(call);
-  const adder = sumAdder(value.type);
-  return { args: call.args, type: orNull(adder.type), make: () => summed("SUM", adder, (sum) => sum) };
+  const make: TypedAggregate["make"] = (_, changed) => summed("SUM", sumAdder(value.type, changed), (sum) => sum);
+  return { args: call.args, type: orNull(sumAdder(value.type).type), make };
 }
 
 /** AVG. The mean of whole numbers is cut to a whole number. */
@@ -145,15 +153,17 @@ function averaged(call: AggregateArguments): TypedAggregate {
   }
   if (type.kind === "DECIMAL") {
     const shape = averageShape(type);
-    const fn = summed("AVG", sumAdder(type), (sum, count) =>
-      sum === null ? null : divideDecimal(sum as Whole, type.scale, count, 0, shape.scale),
-    );
-    return { args: call.args, type: { kind: "DECIMAL", ...shape, nullable: true }, make: () => fn };
+    const make: TypedAggregate["make"] = (_, changed) =>
+      summed("AVG", sumAdder(type, changed), (sum, count) =>
+        sum === null ? null : divideDecimal(sum as Whole, type.scale, count, 0, shape.scale),
+      );
+    return { args: call.args, type: { kind: "DECIMAL", ...shape, nullable: true }, make };
   }
-  const fn = summed("AVG", sumAdder(bigintType), (sum, count) =>
-    wrapInteger(divideWhole(sum as Whole, count), type.kind),
-  );
-  return { args: call.args, type: orNull(type), make: () => fn };
+  const make: TypedAggregate["make"] = (_, changed) =>
+    summed("AVG", sumAdder(bigintType, changed), (sum, count) =>
+      wrapInteger(divideWhole(sum as Whole, count), type.kind),
+    );
+  return { args: call.args, type: orNull(type), make };
 }
 
 export const numberAggregates: readonly AggregateDefinition[] = [
@@ -167,7 +177,7 @@ export const numberAggregates: readonly AggregateDefinition[] = [
     names: ["SUM"],
     forms: ["SUM([DISTINCT] number)"],
     about:
-      "The sum. It has the type of the numbers, and starts again at the other end if it goes beyond it. Convert to BIGINT or DECIMAL before, if it may.",
+      "The sum. It has the type of the numbers, and wraps around with a warning if it overflows. CAST the values to BIGINT or DECIMAL if it may.",
     type: totalled,
   },
   {

@@ -149,6 +149,7 @@ function resolved({ values, zone }: Fields): LocalTime | null {
     : dayOf(year, month, Math.min(get("d", 1), daysOfMonth(year, month)));
   const half = values.get("K") ?? (values.has("h") ? get("h", 12) % 12 : undefined);
   const hour = get("H", values.has("k") ? get("k", 24) % 24 : (half ?? 0) + get("a", 0) * 12);
+  if (values.has("a") && get("a", 0) !== Math.floor(hour / 12)) return null;
   const nanos = get("S", get("n", 0));
   const ms = get("A", hour * hourMs + get("m", 0) * minuteMs + get("s", 0) * 1000 + Math.floor(nanos / 1_000_000));
   return { ms: day * dayMs + ms, nanos: nanos % 1_000_000, zone };

@@ -48,6 +48,7 @@ export interface JobHost {
   random(): number;
   /** Called when an operator has left out a row. `operator` is the operator's number in the plan and its name, such as `3: WindowAggregate`. */
   onDropped?(operator: string, reason: RowDropReason): void;
+  readonly onChanged?: RunContext["changed"];
   readonly openLookUp: OpenLookUp;
   /** The subtask for which the operators are made. Missing: the job has only one. */
   readonly subtask?: PlannedSubtask;
@@ -136,7 +137,13 @@ class JobBuilder {
   constructor(timeZone: string, host: JobHost) {
     this.#host = host;
     this.#placement = host.subtask === undefined ? null : new Placement(host.subtask);
-    this.#run = { now: () => host.now(), random: () => host.random(), timeZone, watermark: () => null };
+    this.#run = {
+      now: () => host.now(),
+      random: () => host.random(),
+      timeZone,
+      watermark: () => null,
+      changed: host.onChanged,
+    };
   }
 
   build(outputs: readonly PlannedOutput[]): Job {

@@ -34,6 +34,7 @@ export class OperatorContext {
       now: () => run.now(),
       random: () => run.random(),
       timeZone: run.timeZone,
+      changed: run.changed,
       watermark: () =>
         this.#owner === null || this.#owner.watermark === Number.NEGATIVE_INFINITY ? null : this.#owner.watermark,
     };
@@ -76,7 +77,7 @@ export class OperatorContext {
   aggregates(calls: readonly AggregateCall[], retracts: boolean): Aggregates {
     return new Aggregates(
       calls.map((call) => ({
-        aggregation: call.make(retracts),
+        aggregation: call.make(retracts, this.#run.changed),
         args: call.args.map((arg) => this.value(arg)),
         filter: call.filter === null ? null : this.value(call.filter),
         keepsArgs: call.isDistinct,

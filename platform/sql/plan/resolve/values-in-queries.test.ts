@@ -11,6 +11,7 @@ test.each<[string, unknown]>([
   ["CAST(i AS DOUBLE) * 0.5 > CAST(i AS DOUBLE) * 0.05", true],
   ["CAST(i AS DOUBLE) + 1.5 = CAST(i AS DOUBLE) + 15", false],
   ["CAST(i AS DOUBLE) * 0.5 IS DISTINCT FROM CAST(i AS DOUBLE) * 5", true],
+  ["TO_TIMESTAMP('2026-01-02 03:04:05 PM', 'yyyy-MM-dd HH:mm:ss a')", null],
   ["UPPER('straße')", "STRASS"],
   ["CAST(p AS DATE)", "1960-05-05"],
   ["CAST(TIMESTAMPADD(YEAR, -1962, p) AS STRING)", "-0002-05-05 00:00:00.000"],
