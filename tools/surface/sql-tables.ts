@@ -97,7 +97,8 @@ function watch(prototype: object, report: (method: string, args: unknown[]) => v
   const originals = readingMethods.filter((name) => name in methods).map((name) => [name, methods[name]!] as const);
   for (const [name, original] of originals)
     methods[name] = function (this: unknown, ...args) {
-      report(name, args);
+      // The reader of a format is a subclass of that of a connector, and its options are listed separately.
+      if (Object.getPrototypeOf(this) === prototype) report(name, args);
       return original.apply(this, args);
     };
   return () => Object.assign(methods, Object.fromEntries(originals));

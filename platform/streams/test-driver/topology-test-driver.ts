@@ -89,7 +89,8 @@ export class TopologyTestDriver {
   readonly #droppedBefore: DroppedRecords[] = [];
   #now: number;
 
-  constructor(topology: Topology, { disk, startTime = 0, stateDirectory, ...given }: TopologyTestDriverOptions = {}) {
+  constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
+    const { disk, startTime = 0, stateDirectory, ...given } = options;
     const { definition } = topology;
     const streams = { applicationId: "test", ...given };
     this.#definition = definition;

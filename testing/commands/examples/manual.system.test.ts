@@ -28,6 +28,19 @@ const contexts: Readonly<Record<string, string>> = {
     declare const bootstrapServers: string, builder: StreamsBuilder, stream: KStream<string, { item: string }>;
     declare const priceOf: (order: { item: string }) => Promise<number>;
     declare global { var app: KafkaStreams; }`,
+  "docs/streams/asynchronous.md": `import type { KStream } from "@blumfeld/streams";
+    type Order = { customer: string };
+    declare const orders: KStream<string, Order>, stream: KStream<string, Order>;
+    declare const isKnown: (customer: string) => Promise<boolean>, priceOf: (order: Order) => Promise<number>;
+    declare const database: { insert(order: Order): Promise<void> };`,
+  "docs/streams/production.md": `import { createServer } from "node:http";
+    import { KafkaStreams, type KafkaStreamsOptions, type Topology } from "@blumfeld/streams";
+    declare const topology: Topology, bootstrapServers: string, logger: NonNullable<KafkaStreamsOptions["logger"]>;`,
+  "docs/streams/testing.md": `import { string } from "@blumfeld/client";
+    import { avro } from "@blumfeld/schema-registry";
+    import type { TopologyTestDriver } from "@blumfeld/streams/test-driver";
+    type Order = { item: string };
+    declare const schema: string, driver: TopologyTestDriver;`,
   "docs/streams/java.md": `import { readFileSync } from "node:fs";
     import { KafkaStreams, streamsOptionsFromProperties, type Topology } from "@blumfeld/streams";
     declare const topology: Topology;`,
