@@ -10,6 +10,7 @@ export * from "./ports.ts";
 export * from "./prng.ts";
 export { uuidAt } from "./recent-uuids.ts";
 export * from "./roster.ts";
+export * from "./secrets.ts";
 export * from "./text.ts";
 export * from "./tls.ts";
 export * from "./uuid.ts";

@@ -16,3 +16,8 @@ export function textOf(source: Uint8Array | string): string {
     return Buffer.from(source).toString("latin1");
   }
 }
+
+/** Writes a word for a shell: in quotes, unless the shell understands it without them. */
+export function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}

@@ -1,5 +1,6 @@
 // What `blum start --with` says when its services are ready: who can reach them, and how the other `blum` commands find
 // them.
+import { shellWord } from "@blumfeld/core/base";
 import { adminName } from "../secure/how-to-connect.ts";
 import type { ReadyService } from "./service-process.ts";
 import type { ServiceRow } from "./service-row.ts";
@@ -48,6 +49,3 @@ export function howToReach(services: readonly ReachedService[], { bootstrap, sec
   const words = [...variables].map(([name, value]) => `${name}=${shellWord(value)}`);
   return `To reach them with blum commands in another terminal:\n  export ${words.join(" ")}\n`;
 }
-
-const shellWord = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;

@@ -1,7 +1,8 @@
 // Turns the operations that the cluster allows a user into what the page shows: allowed, or which right is missing and the command that gives it.
+
 import { type AclOperationName, type AclResourceType, aclOperations } from "@blumfeld/client";
+import { shellWord } from "@blumfeld/core/base";
 import type { Permission, Permissions } from "../../contract/index.ts";
-import { shellWord } from "./shell.ts";
 
 export interface AskedRight {
   readonly operation: AclOperationName;

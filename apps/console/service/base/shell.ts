@@ -1,11 +1,5 @@
 // Writes command lines that a user can paste into a shell, whatever the names in them are.
-
-const plainWord = /^[\w@%+=:,./-]+$/;
-
-/** Writes a word for a shell: in quotes, unless the shell understands it without them. */
-export function shellWord(word: string): string {
-  return plainWord.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
-}
+import { shellWord } from "@blumfeld/core/base";
 
 /** Writes a `blum` command with these words, each quoted if a shell needs that. Words that are undefined are left out. */
 export function blum(...words: readonly (string | number | undefined)[]): string {

@@ -1,9 +1,11 @@
 // Plans for changes of ACL entries, users and quotas.
+
 import type { Acl, AclOperationName } from "@blumfeld/client";
 import { aclOperations } from "@blumfeld/client";
+import { shellWord } from "@blumfeld/core/base";
 import type { AccessEntry, QuotaEntity } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
-import { blum, shellWord } from "../base/shell.ts";
+import { blum } from "../base/shell.ts";
 import { countText, info, loss, one, outcomes, type Planner, sheet, warning } from "./planned.ts";
 import { regretMs } from "./topic-plans.ts";
 

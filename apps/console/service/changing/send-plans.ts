@@ -1,8 +1,10 @@
 // Plans that write records: new ones, copies of others, and dead letters that go back to their topics.
+
 import { Producer, type ProducerRecord, replayDeadLetters } from "@blumfeld/client";
+import { shellWord } from "@blumfeld/core/base";
 import type { ApplyLine, NewBytes, NewRecord } from "../../contract/index.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
-import { blum, shellWord } from "../base/shell.ts";
+import { blum } from "../base/shell.ts";
 import { readRecord } from "../records/one-record.ts";
 import type { Asked } from "../requests/router.ts";
 import { encodeWithSchema } from "../schemas/record-encoding.ts";

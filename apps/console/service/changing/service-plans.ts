@@ -1,10 +1,12 @@
 // Plans for changes of schemas and connectors, which live in services beside the cluster.
+
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { shellWord } from "@blumfeld/core/base";
 import type { SchemaType } from "@blumfeld/schemas";
 import { checkSchema } from "../../../cli/schema/schema-check.ts";
 import type { Change } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
-import { blum, shellWord } from "../base/shell.ts";
+import { blum } from "../base/shell.ts";
 import { isSecretName, presentConfig, withSecrets } from "../connectors/connector-pages.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { type Asked, neededService } from "../requests/router.ts";

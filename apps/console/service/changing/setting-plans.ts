@@ -1,7 +1,8 @@
 // Plans for changing the settings of topics, brokers and groups.
+import { shellWord } from "@blumfeld/core/base";
 import type { Setting } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
-import { blum, shellWord } from "../base/shell.ts";
+import { blum } from "../base/shell.ts";
 import { readSettings, settingsOwners } from "../topics/settings-page.ts";
 import { info, outcomes, type Planner, refusal, sheet, warning } from "./planned.ts";
 

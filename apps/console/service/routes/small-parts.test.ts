@@ -1,12 +1,13 @@
 // Tests small parts of the console's service: lists that send only changed rows, rates from counts, texts for positions in topics, words of shell commands,
 // cells of CSV files, and checks of host names and paths.
+
 import { execFileSync } from "node:child_process";
+import { shellWord } from "@blumfeld/core/base";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { List } from "../../contract/index.ts";
 import { CountHistory } from "../base/count-history.ts";
 import { RowVersions } from "../base/row-versions.ts";
-import { shellWord } from "../base/shell.ts";
 import { csvCell } from "../records/download.ts";
 import { parsePosition, positionText } from "../records/position.ts";
 import { pageGuard } from "../requests/page-guard.ts";
