@@ -1,18 +1,12 @@
-// Collects audit events and writes them to a topic once a second. Equal events within a second become one record with a count, so a producer that sends a
-// million records a second causes no more audit records than one that sends ten. Events beyond `auditEntriesMax` are only counted, and that count is written
-// too. Holds events only until they are written, and never delays a request.
+// Collects a broker's audit events and writes them to a topic once a second. It never delays a request.
 import type { Clock, Logger, Meter, TimerHandle, Timers } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
+import { AuditTally, auditTopicConfigs, auditWriteMs } from "@blumfeld/core/security";
 import type { TopicWriter } from "../coordinators/topic-writer.ts";
 import { type AuditEvent, auditFields } from "./audit-entry.ts";
 
-export const auditWriteMs = 1_000;
-/** At most this many distinct events wait to be written. Further ones are only counted. */
-export const auditEntriesMax = 10_000;
-export const auditBatchBytesMax = 512 * 1024;
-/** How long the audit topic keeps its records by default: 90 days. */
-export const auditRetentionMsDefault = 90 * 86_400_000;
+const batchCharsMax = 256 * 1024;
 
 export interface AuditLogParts {
   readonly nodeId: number;
@@ -24,17 +18,9 @@ export interface AuditLogParts {
   readonly topic: () => string;
 }
 
-interface Entry {
-  readonly fields: ReturnType<typeof auditFields>;
-  readonly firstMs: number;
-  lastMs: number;
-  count: number;
-}
-
 export class AuditLog {
   private readonly parts: AuditLogParts;
-  private entries = new Map<string, Entry>();
-  private missedCount = 0;
+  private readonly entries = new AuditTally();
   private timer: TimerHandle | null = null;
   private writer: TopicWriter | null = null;
   private writing: Promise<void> | null = null;
@@ -61,18 +47,8 @@ export class AuditLog {
 
   note(event: AuditEvent): void {
     if (!this.isOn) return;
-    const fields = auditFields(event);
-    const key = JSON.stringify(fields);
-    const nowMs = this.parts.clock.wallMs();
-    const known = this.entries.get(key);
-    if (known !== undefined) {
-      known.count++;
-      known.lastMs = nowMs;
-    } else if (this.entries.size >= auditEntriesMax) this.missedCount++;
-    else {
-      this.entries.set(key, { fields, firstMs: nowMs, lastMs: nowMs, count: 1 });
-      this.schedule();
-    }
+    this.entries.note(auditFields(event), this.parts.clock.wallMs());
+    this.schedule();
   }
 
   /** Writes the events that have not been written yet to the audit topic, without retries. */
@@ -113,63 +89,20 @@ export class AuditLog {
     const { writer } = this;
     if (writer === null) return ErrorCode.NONE;
     if (writer.partitionCountOf(topic) === 0) {
-      // The topic has one partition, so that consumers read the events in order.
-      const configs = { "cleanup.policy": "delete", "retention.ms": String(auditRetentionMsDefault) };
-      await writer.create(topic, { partitionCount: 1, configs });
+      await writer.create(topic, { partitionCount: 1, configs: auditTopicConfigs });
       if (writer.partitionCountOf(topic) === 0) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
+    const { clock, nodeId } = this.parts;
     while (this.entries.size > 0) {
-      const { missedCount } = this;
-      const { batch, keys } = this.nextBatch(missedCount);
-      // Takes the events of this batch out of `entries` before they are written. If an equal event arrives during the write, it is counted from 1 again, in a
-      // new record.
-      const taken = keys.map((key): [string, Entry] => [key, this.entries.get(key)!]);
-      for (const key of keys) this.entries.delete(key);
-      const errorCode = await writer.write(topic, 0, batch);
+      const { putBack, records } = this.entries.take(batchCharsMax, clock.wallMs(), { nodeId });
+      const builder = new RecordBatchBuilder();
+      for (const { key, timestampMs, value } of records) builder.append(timestampMs, key, value);
+      const errorCode = await writer.write(topic, 0, builder.build());
       if (errorCode !== ErrorCode.NONE) {
-        this.putBack(taken);
+        putBack();
         return errorCode;
       }
-      this.missedCount -= missedCount;
     }
     return ErrorCode.NONE;
   }
-
-  private putBack(taken: readonly [string, Entry][]): void {
-    const newer = this.entries;
-    this.entries = new Map(taken);
-    for (const [key, entry] of newer) {
-      const older = this.entries.get(key);
-      if (older !== undefined) {
-        older.count += entry.count;
-        older.lastMs = entry.lastMs;
-      } else if (this.entries.size < auditEntriesMax) this.entries.set(key, entry);
-      else this.missedCount += entry.count;
-    }
-  }
-
-  private nextBatch(missedCount: number): { readonly batch: Buffer; readonly keys: readonly string[] } {
-    const builder = new RecordBatchBuilder();
-    const keys: string[] = [];
-    const { nodeId } = this.parts;
-    if (missedCount > 0) {
-      const nowMs = this.parts.clock.wallMs();
-      builder.append(
-        nowMs,
-        null,
-        JSON.stringify({ time: timeText(nowMs), event: "missed", count: missedCount, nodeId }),
-      );
-    }
-    for (const [key, { count, fields, firstMs, lastMs }] of this.entries) {
-      const value = JSON.stringify({ time: timeText(firstMs), ...fields, count, until: timeText(lastMs), nodeId });
-      builder.append(firstMs, String(fields.principal), value);
-      keys.push(key);
-      if (builder.sizeBytes >= auditBatchBytesMax) break;
-    }
-    return { batch: builder.build(), keys };
-  }
-}
-
-function timeText(ms: number): string {
-  return new Date(ms).toISOString();
 }

@@ -10,6 +10,7 @@ export {
   type Answer,
   answer,
   type BodyKind,
+  type DeclaredRoute,
   type Handler,
   type HttpMethod,
   type HttpRequest,
@@ -21,6 +22,10 @@ export type { TextSocket } from "./http/text-socket.ts";
 export { type Leader, LeaderElection, type LeaderElectionOptions } from "./leader-election/leader-election.ts";
 export type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
 export type { User } from "./login/user.ts";
+export type { Access } from "./rights/audit.ts";
+export { type Owner, ownerIn } from "./rights/owners.ts";
+export { type Host, hostsIn, type PlaceRefusal, Places } from "./rights/places.ts";
+export type { RightOptions, UserRights } from "./rights/user-rights.ts";
 export {
   defineService,
   type Service,

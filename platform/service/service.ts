@@ -10,6 +10,9 @@ import type { MediaTypes } from "./http/media-type.ts";
 import type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
 import type { Credentials } from "./login/logins.ts";
 import type { User } from "./login/user.ts";
+import type { Audit } from "./rights/audit.ts";
+import type { Owners } from "./rights/owners.ts";
+import type { Rights } from "./rights/rights.ts";
 import type { ServiceDefinitions } from "./settings/definition.ts";
 import type { HttpSettings } from "./settings/http-settings.ts";
 
@@ -82,6 +85,12 @@ export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinition
    * the service for its users. Throws an HttpError 503 if too many logins are being checked.
    */
   readonly logInByExchange: (mechanism: ScramMechanism) => LoginExchange;
+  /** Decides what a user may do, and watches work that outlasts a request. */
+  readonly rights: Omit<Rights, "close">;
+  /** Lets stored work run as its owner. */
+  readonly owners: Omit<Owners, "close">;
+  /** The audit log. Refused HTTP requests and those that change something are written to it without the service's help. */
+  readonly audit: Pick<Audit, "access" | "failedLogin">;
   /** The service's addresses for clients on this machine. */
   readonly urls: readonly string[];
   /** The service's addresses for clients on other machines, in the same order as `urls`. */

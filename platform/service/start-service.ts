@@ -14,8 +14,11 @@ import { holdLock } from "./hold-lock.ts";
 import { errorBody, HttpError } from "./http/http-error.ts";
 import { HttpService } from "./http/http-service.ts";
 import { bind, certificateNames, listenersFrom, tlsTextOf } from "./http/listeners.ts";
-import { answer } from "./http/route.ts";
+import { answer, type DeclaredRoute } from "./http/route.ts";
 import { type LoginMethod, type LoginParts, Logins } from "./login/logins.ts";
+import { Audit } from "./rights/audit.ts";
+import { Owners } from "./rights/owners.ts";
+import { Rights } from "./rights/rights.ts";
 import type { Service, ServiceContext, ServiceProtocol, StartedService } from "./service.ts";
 import type { ServiceDefinitions } from "./settings/definition.ts";
 import { type HttpSettings, httpSettings } from "./settings/http-settings.ts";
@@ -63,6 +66,8 @@ export interface RunningService extends AsyncDisposable {
   readonly takenPort: number | undefined;
   /** Whether requests need a login or a client certificate. */
   readonly hasLogin: boolean;
+  /** The HTTP routes that the service has. */
+  readonly routes: readonly DeclaredRoute[];
   /** The setting `shutdown.graceful.ms`. */
   readonly gracefulMs: number;
   readonly metrics: MetricRegistry;
@@ -131,6 +136,15 @@ export async function startService<D extends ServiceDefinitions>(
     closers.push(() => logins.close());
     const admin = new Admin(cluster);
     closers.push(() => admin.close());
+    const { delegation } = logins;
+    const audit = new Audit({ ...ports, ...delegation, ...auditFrom(http), serviceName: service.name });
+    const rights = new Rights({ ...ports, ...delegation, audit });
+    const owners = new Owners(delegation, logins.self, rights);
+    closers.push(
+      () => audit.close(),
+      () => owners.close(),
+      () => rights.close(),
+    );
     const state: { started: StartedService | null } = { started: null };
     const server = new HttpServer(limitsFrom(http, service.protocol), (request, response) => {
       // `/live` must answer while the service is loading its state. Otherwise a supervisor such as Kubernetes might end the process.
@@ -150,6 +164,7 @@ export async function startService<D extends ServiceDefinitions>(
       mediaTypes: service.mediaTypes ?? ["application/json"],
       errorBody: service.errorBody ?? errorBody,
       logIn: (credentials) => logins.userOf(credentials),
+      audit,
       cors: corsFrom(http),
       openPaths: http.get("authentication.skip.paths"),
     });
@@ -183,6 +198,9 @@ export async function startService<D extends ServiceDefinitions>(
       logIn: (credentials) => logins.userOf(credentials),
       logInWithPassword: (name, password) => logins.withPassword(name, password),
       logInByExchange: (mechanism) => logins.exchange(mechanism),
+      rights,
+      owners,
+      audit,
       urls,
       remoteUrls,
       peerFetch: peerFetchFrom(http, ports),
@@ -198,7 +216,7 @@ export async function startService<D extends ServiceDefinitions>(
     logger.info({ urls }, `${service.title} is ready`);
     const takenPort = otherPorts.length > 0 && !urls[0]!.endsWith(`:${place.port}`) ? place.port : undefined;
     const facts = { name: service.name, url: urls[0]!, urls, remoteUrls, usualPort, takenPort, ...factsFrom(http) };
-    return { ...facts, metrics, close, [Symbol.asyncDispose]: close };
+    return { ...facts, routes: routes.routes, metrics, close, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
@@ -209,6 +227,11 @@ const factsFrom = (settings: Settings<HttpSettings>): Pick<RunningService, "grac
   gracefulMs: settings.get("shutdown.graceful.ms"),
   hasLogin:
     settings.get("authentication.method") !== "NONE" || tlsTextOf(settings, "")("ssl.client.auth") === "required",
+});
+
+const auditFrom = (settings: Settings<HttpSettings>) => ({
+  isOn: settings.isGiven("blumfeld.audit.enable") ? settings.get("blumfeld.audit.enable") : null,
+  topic: settings.get("blumfeld.audit.topic"),
 });
 
 /** Returns a function that calls the closers in reverse order, each only once. If one fails, the others still run. */
@@ -298,7 +321,7 @@ function corsFrom(settings: Settings<HttpSettings>) {
 function loginFrom(
   settings: Settings<HttpSettings>,
   cluster: ClientOptions,
-): Pick<LoginParts, "method" | "realm" | "mechanism" | "cluster" | "nameIn"> {
+): Pick<LoginParts, "method" | "realm" | "mechanism" | "cluster" | "nameIn" | "nameClaim"> {
   const method = settings.get("authentication.method") as LoginMethod;
   if (method !== "NONE" && cluster.sasl === undefined) {
     const nextStep =
@@ -314,6 +337,7 @@ function loginFrom(
     cluster,
     mechanism: mechanism as LoginParts["mechanism"],
     realm: settings.get("authentication.realm") ?? "",
+    nameClaim: settings.get("sasl.oauthbearer.sub.claim.name") ?? "sub",
     nameIn: certificateNames(settings),
   };
 }

@@ -60,7 +60,11 @@ export async function openSecureFolder(
   }
   return {
     path,
-    properties: { ...propertiesOf(path, node), ...registryPropertiesOf(path, passwords.get(adminName)!) },
+    properties: {
+      ...propertiesOf(path, node),
+      "delegation.token.secret.key": tokenKeyIn(path),
+      ...registryPropertiesOf(path, passwords.get(adminName)!),
+    },
     firstAccess: {
       users: [...passwords].map(([name, password]) => ({ name, mechanism, secret: { password } })),
       rights: [ResourceType.Topic, ResourceType.Group, ResourceType.TransactionalId].map((resourceType) => ({
@@ -110,6 +114,12 @@ function readAuthority(path: string): PemPair {
 
 function writeSecret(path: string, name: string, text: string): void {
   writeFileSync(join(path, name), text, { mode: 0o600 });
+}
+
+/** The secret of delegation tokens, with which the services act for the owners of connectors and jobs. */
+function tokenKeyIn(path: string): string {
+  if (!existsSync(join(path, "token.key"))) writeSecret(path, "token.key", newPassword() + newPassword());
+  return readFileSync(join(path, "token.key"), "utf8").trim();
 }
 
 function newPassword(): string {

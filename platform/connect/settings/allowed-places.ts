@@ -1,16 +1,10 @@
-// Decides which files and hosts the connectors of a worker may use. Whoever may create a connector could otherwise read every file of the worker's machine, and
-// send requests to every server that the machine reaches.
-import { sep } from "node:path";
-import { realPath } from "@blumfeld/host/disk";
-import { AddressRanges, addressesOf, isAddress } from "@blumfeld/host/transport";
+// Finds the files and hosts that a connector's settings lead to, and checks that it may use them.
+import { hostsIn, Places } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { ConfigProblem, PluginSettings } from "../api/settings.ts";
 
 const foldersSetting = "blumfeld.connector.folders";
 const hostsSetting = "blumfeld.connector.hosts";
-
-/** Addresses at which a cloud gives each of its machines the secrets of that machine. Connectors may use them only if the worker's configuration lists them. */
-const linkLocal = new AddressRanges(["169.254.0.0/16", "fe80::/10", "fd00:ec2::254"]);
 
 export interface PlaceCheck {
   /**
@@ -21,20 +15,16 @@ export interface PlaceCheck {
 }
 
 export class AllowedPlaces {
-  /** The folders whose files connectors may use. Null: all folders. */
-  readonly #folders: readonly string[] | null;
-  readonly #hosts: { readonly names: readonly string[]; readonly ranges: AddressRanges; readonly text: string } | null;
+  readonly #places: Places;
 
   /** Reads from the worker's configuration which files and hosts its connectors may use. */
   constructor(worker: Config) {
-    const hosts = listIn(worker[hostsSetting]);
-    const isRange = (entry: string): boolean => isAddress(entry.replace(/\/\d+$/, ""));
-    this.#folders = listIn(worker[foldersSetting]);
-    this.#hosts = hosts && {
-      names: hosts.filter((entry) => !isRange(entry)).map((name) => name.toLowerCase()),
-      ranges: new AddressRanges(hosts.filter(isRange)),
-      text: hosts.join(","),
-    };
+    const listOf = (setting: string) => ({ setting, list: listIn(worker[setting]) });
+    this.#places = new Places({
+      users: "this worker's connectors",
+      folders: listOf(foldersSetting),
+      hosts: listOf(hostsSetting),
+    });
   }
 
   /** Finds the settings that lead to a file or a host which connectors may not use. */
@@ -60,39 +50,20 @@ export class AllowedPlaces {
   #complaint(leadsTo: "file" | "address", value: string, check: PlaceCheck): Promise<string | null> {
     if (leadsTo === "file") return this.#fileComplaint(value);
     const [, database] = /^jdbc:sqlite:(?:file:)?([^?]*)/.exec(value) ?? [];
-    return database === undefined
-      ? this.#hostsComplaint(hostsIn(value), check)
-      : this.#fileComplaint(decoded(database));
+    return database === undefined ? this.#hostsComplaint(value, check) : this.#fileComplaint(decoded(database));
   }
 
   async #fileComplaint(path: string): Promise<string | null> {
-    if (this.#folders === null || path === "" || path === ":memory:") return null;
-    const real = await realPath(path);
-    for (const folder of this.#folders) {
-      const allowed = await realPath(folder);
-      if (real === allowed || real.startsWith(allowed.endsWith(sep) ? allowed : allowed + sep)) return null;
-    }
-    return `leads to ${real}, and this worker's connectors may only use ${this.#folders.join(", ")} (${foldersSetting})`;
+    if (path === "" || path === ":memory:") return null;
+    return (await this.#places.fileRefusal(path, "read", null))?.complaint ?? null;
   }
 
-  async #hostsComplaint(hosts: readonly string[], { asksNames }: PlaceCheck): Promise<string | null> {
-    for (const host of hosts) {
-      const addresses = isAddress(host) ? [host] : asksNames ? await addressesOf(host) : null;
-      if (!this.#isAllowed(host, addresses)) {
-        const allowed = this.#hosts === null ? "not use link-local addresses" : `only use ${this.#hosts.text}`;
-        return `leads to ${host}, and this worker's connectors may ${allowed} (${hostsSetting})`;
-      }
+  async #hostsComplaint(url: string, { asksNames }: PlaceCheck): Promise<string | null> {
+    for (const host of hostsIn(url)) {
+      const refusal = await this.#places.hostRefusal(host, null, asksNames);
+      if (refusal !== null) return refusal.complaint;
     }
     return null;
-  }
-
-  #isAllowed(host: string, addresses: readonly string[] | null): boolean {
-    const allowed = this.#hosts;
-    const isListed = (address: string): boolean => allowed?.ranges.has(address) === true;
-    if (addresses?.some((address) => linkLocal.has(address) && !isListed(address)) === true) return false;
-    if (allowed === null || allowed.names.some((name) => isNamed(host, name))) return true;
-    if (addresses === null) return !allowed.ranges.isEmpty;
-    return addresses.length > 0 && addresses.every(isListed);
   }
 }
 
@@ -100,11 +71,6 @@ function listIn(text: string | undefined): readonly string[] | null {
   const entries = (text ?? "").split(",").map((entry) => entry.trim());
   const given = entries.filter((entry) => entry !== "");
   return given.length === 0 ? null : given;
-}
-
-/** `*.example.com` stands for all names below example.com. */
-function isNamed(host: string, name: string): boolean {
-  return name.startsWith("*.") ? host.toLowerCase().endsWith(name.slice(1)) : host.toLowerCase() === name;
 }
 
 /** Paths in URLs may be percent-encoded. If a percent sign encodes nothing, the text stays as it is. */
@@ -124,15 +90,4 @@ function clientKeysIn(config: Config): [name: string, path: string][] {
     return /^ssl(key|cert)$/i.test(name) ? [["connection.url", path]] : [];
   });
   return [...inUrl, ...Object.entries(config).filter(([name]) => /^connection\.ssl(key|cert)$/i.test(name))];
-}
-
-/** Returns the hosts of a URL. A URL for JDBC may have several. An address without a protocol counts as an http URL. */
-function hostsIn(text: string): string[] {
-  const bare = (host: string): string => host.replace(/^\[|\]$/g, "");
-  const url = /^jdbc:|:\/\//i.test(text) ? text : `http://${text}`;
-  // An http URL may contain an IP address in an unusual form, such as a single number. The class URL converts it to the usual form.
-  if (/^https?:/i.test(url) && URL.canParse(url)) return [bare(new URL(url).hostname)];
-  const [, authority = ""] = /^[^/]*\/\/([^/?#]*)/.exec(url) ?? [];
-  const hosts = authority.replace(/^.*@/s, "").split(",");
-  return hosts.map((host) => bare(host.replace(/:\d*$/, "")) || "localhost");
 }

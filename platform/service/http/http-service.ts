@@ -6,6 +6,7 @@ import { clientCertificateOf, type HttpServer } from "@blumfeld/host/http";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import type { Credentials } from "../login/logins.ts";
 import type { User } from "../login/user.ts";
+import type { Audit } from "../rights/audit.ts";
 import { sendAnswer, wholeAnswer } from "./answers.ts";
 import { ArrivingBody } from "./arriving-body.ts";
 import { AskedRequest, pathOf } from "./asked-request.ts";
@@ -19,6 +20,7 @@ import { RequestMetrics } from "./request-metrics.ts";
 import {
   type Answer,
   type BodyKind,
+  type DeclaredRoute,
   type Handler,
   type HttpMethod,
   type HttpRequest,
@@ -40,6 +42,7 @@ export interface HttpServiceParts {
   readonly mediaTypes: MediaTypes;
   readonly errorBody: (error: HttpError) => unknown;
   readonly logIn: (credentials: Credentials) => User | Promise<User>;
+  readonly audit: Pick<Audit, "failedLogin" | "request">;
   readonly cors: Cors | null;
   /** Paths that need no login. A `*` at the end includes everything below a path. */
   readonly openPaths: readonly string[];
@@ -75,6 +78,8 @@ function refuseSchemas(): never {
 }
 
 export class HttpService {
+  /** The routes that were declared. */
+  readonly routes: DeclaredRoute[] = [];
   readonly #app: FastifyInstance;
   readonly #parts: HttpServiceParts;
   readonly #bodies: BodyReader;
@@ -136,10 +141,12 @@ export class HttpService {
     const known = this.#methodsOf.get(path);
     if (known === undefined) this.#methodsOf.set(path, [method]);
     else known.push(method);
+    const isOpen = options.isOpen === true;
+    this.routes.push({ method, path, isOpen, hasWebSocket: options.webSocket !== undefined });
     this.#app.route({
       method,
       url: path,
-      config: { isOpen: options.isOpen === true },
+      config: { isOpen },
       handler: (request, reply) => {
         const { contentType, user } = (request as Asked).kept;
         if (options.webSocket !== undefined && request.raw.headers.upgrade !== undefined)
@@ -148,6 +155,7 @@ export class HttpService {
         const madeAt = revision?.();
         const respond = (result: unknown): FastifyReply | Promise<FastifyReply> => {
           const answer = answerOf(result);
+          this.#audit(request as Asked, answer.status, options.isChange ?? method !== "GET");
           const type = this.#typeFor(request.raw.headers.accept);
           // With CORS, the headers of an answer depend on the request, so the answer is not cached for other requests.
           if (madeAt !== undefined && this.#parts.cors === null) {
@@ -326,8 +334,18 @@ export class HttpService {
     const told = httpErrorOf(error);
     if (told.status >= 500 && told.cause !== undefined && !(reply.raw.destroyed && isEndOfRequest(told.cause)))
       this.#parts.logger.error({ err: told.cause, path: pathOf(reply.request.url) }, "a request failed");
+    this.#audit(reply.request as Asked, told.status, false);
     const answer = { status: told.status, headers: told.headers, body: this.#parts.errorBody(told) };
     return sendAnswer(reply, answer, this.#typeFor(reply.request.raw.headers.accept));
+  }
+
+  /** Writes refusals and successful changes to the audit log. */
+  #audit({ kept, method, raw, url }: Asked, status: number, isChange: boolean): void {
+    if (status !== 401 && status !== 403 && !(isChange && status < 300)) return;
+    const { audit } = this.#parts;
+    const address = raw.socket.remoteAddress ?? "";
+    if (status === 401) audit.failedLogin(claimedName(raw.headers.authorization), address);
+    else audit.request(kept?.user?.name ?? null, address, method, pathOf(url), status);
   }
 
   /** The response to bytes that are not valid HTTP, or that came too slowly. There is no request object to reply to. */
@@ -363,4 +381,10 @@ function refusalOfClient(code: string | undefined): HttpError {
 
 function isListed(paths: readonly string[], path: string): boolean {
   return paths.some((one) => (one.endsWith("*") ? path.startsWith(one.slice(0, -1)) : path === one));
+}
+
+/** The name in a header `Authorization` of the scheme Basic, for the audit log. Nothing has checked it. */
+function claimedName(authorization: string | undefined): string | null {
+  const text = Buffer.from(/^basic +(\S+)/i.exec(authorization ?? "")?.[1] ?? "", "base64").toString("utf8");
+  return text.indexOf(":") > 0 ? text.slice(0, text.indexOf(":")) : null;
 }

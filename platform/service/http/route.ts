@@ -54,12 +54,25 @@ export interface RouteOptions<Kind extends BodyKind> {
   /** Whether clients may use the route without a login. */
   readonly isOpen?: boolean;
   /**
+   * Whether the audit log gets each successful request. Default: for every method but GET. Say false for a route that only
+   * reads, or whose work the brokers audit under the user's name, such as producing records.
+   */
+  readonly isChange?: boolean;
+  /**
    * Only for GET. A number that changes whenever an answer of this route may have changed. With it, answers to requests without a login are kept, and the
    * handler is not called again for the same address until the number changes.
    */
   readonly revision?: () => number;
   /** Only for GET. Talks to clients that ask for a WebSocket at this path. The connection ends when the promise is settled. */
   readonly webSocket?: SocketHandler;
+}
+
+/** A row of a running service's table of routes. */
+export interface DeclaredRoute {
+  readonly method: HttpMethod;
+  readonly path: string;
+  readonly isOpen: boolean;
+  readonly hasWebSocket: boolean;
 }
 
 export type SocketHandler = (request: HttpRequest, socket: TextSocket) => Promise<void>;

@@ -1,11 +1,22 @@
-// A user who has proved their name without giving the service anything with which it could log in to the cluster: by a certificate, or by an exchange with a
-// broker that the service only passed on. The service asks the cluster for a delegation token of that user (KIP-373), which the service's own user must be
-// allowed to create.
-import { Admin, type ClientOptions, type DelegationToken, type SaslOptions } from "@blumfeld/client";
-import type { Remembered } from "./logins.ts";
+// A user for whom the service has nothing with which it could log in to the cluster: one who has shown a certificate, one
+// whose SCRAM exchange the service only passed on, or the owner of stored work. The service asks the cluster for a
+// delegation token of that user (KIP-373), which the service's own user must be allowed to create. The token stays in
+// memory, and is replaced when half of its time is over.
+import { Admin, type ClientOptions, type DelegationToken, KafkaError } from "@blumfeld/client";
+import type { Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import type { ScramMechanism } from "@blumfeld/core/security";
+import { HttpError } from "../http/http-error.ts";
+import type { ScramUsers } from "./scram-users.ts";
+import type { OpenUser, User } from "./user.ts";
 
-/** How long a delegation token is valid. The service forgets a login earlier than that (`loginMsMax`), so no request begins with an expired token. */
-const tokenMsMax = 15 * 60_000;
+const tokenMsMax = 24 * 3_600_000;
+/** A broker knows a new token a moment after the controller. The first login is tried this often, with this delay. */
+const loginTryCountMax = 50;
+const loginDelayMs = 100;
+/** How long a stop waits for the cluster to make a token invalid. */
+const expireMsMax = 3_000;
+/** The delay before another attempt to replace a token. */
+const replaceDelayMs = 10_000;
 
 /**
  * Requests with a delegation token have this scheme in the header `Authorization`. If an instance passes on a request to another one, and the user has logged
@@ -17,48 +28,139 @@ const delegationAuthorization = ({ hmac, id }: DelegationToken): string =>
   `${scheme} ${Buffer.from(`${id}:${hmac.toString("base64")}`).toString("base64")}`;
 
 /** Returns the login in an Authorization header that contains a delegation token. Null if the header has another scheme. */
-export function delegationLogin(authorization: string): SaslOptions | null {
+export function delegationLogin(authorization: string, mechanism: ScramMechanism) {
   const [found, encoded = ""] = authorization.split(" ");
   if (found !== scheme) return null;
   const [username = "", password = ""] = Buffer.from(encoded, "base64").toString("utf8").split(":");
-  return { mechanism: "SCRAM-SHA-256", username, password, isDelegationToken: true };
+  return { mechanism, username, password, isDelegationToken: true };
 }
 
-/** Creates the user with this name. The delegation token is requested when the user's clients are first needed. */
-export function delegatedUser(name: string, cluster: ClientOptions, service: Admin): Remembered {
-  interface Acting {
-    readonly admin: Admin;
-    readonly options: ClientOptions;
-    readonly token: DelegationToken;
-  }
-  let acting: Promise<Acting> | null = null;
-  const act = (): Promise<Acting> => {
-    acting ??= service.createToken({ owner: `User:${name}`, lifetimeMsMax: tokenMsMax }).then(
-      (token) => {
-        const password = token.hmac.toString("base64");
-        const sasl = { mechanism: "SCRAM-SHA-256", username: token.id, password, isDelegationToken: true } as const;
-        const options: ClientOptions = { ...cluster, sasl };
-        return { admin: new Admin(options), options, token };
-      },
-      (error: unknown) => {
-        acting = null;
+export interface DelegationParts {
+  /** How the service itself connects to the cluster, and its admin client. */
+  readonly cluster: ClientOptions;
+  readonly service: Admin;
+  readonly mechanism: ScramMechanism;
+  readonly scramUsers: ScramUsers;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+const principals = new WeakMap<Admin, string>();
+
+/** The principal as which a client has logged in. The cluster tells it only as the owner of a token. */
+async function principalOf(admin: Admin): Promise<string> {
+  if (!principals.has(admin)) principals.set(admin, (await admin.createToken({ lifetimeMsMax: 1_000 })).owner);
+  return principals.get(admin)!;
+}
+
+export class DelegatedUser implements OpenUser {
+  readonly user: User;
+  readonly #name: string;
+  readonly #parts: DelegationParts;
+  #acting: Promise<{ readonly admin: Admin; readonly options: ClientOptions }> | null = null;
+  #token!: DelegationToken;
+  #timer: TimerHandle | null = null;
+  #isClosed = false;
+
+  /** The delegation token is requested when the user's clients are first needed. */
+  constructor(name: string, isScramUser: boolean, parts: DelegationParts) {
+    this.#name = name;
+    this.#parts = parts;
+    const act = async () => {
+      try {
+        if (isScramUser) await parts.scramUsers.confirm(name);
+      } catch (error) {
+        // Brokers go on accepting the tokens of a deleted user.
+        if (error instanceof HttpError) await this.#end();
         throw error;
-      },
-    );
-    return acting;
-  };
-  return {
-    user: {
+      }
+      this.#acting ??= this.#begin().catch((error: unknown) => {
+        this.#acting = null;
+        throw error;
+      });
+      return this.#acting;
+    };
+    this.user = {
       name,
+      isScramUser,
       admin: async () => (await act()).admin,
       clientOptions: async () => (await act()).options,
-      authorization: async () => delegationAuthorization((await act()).token),
-    },
-    async close() {
-      if (acting === null) return;
-      const { admin, token } = await acting;
-      await admin.close();
-      await service.expireToken(token.hmac);
-    },
-  };
+      authorization: () => act().then(() => delegationAuthorization(this.#token)),
+    };
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#end();
+  }
+
+  async #end(): Promise<void> {
+    const acting = this.#acting;
+    this.#acting = null;
+    if (acting === null) return;
+    try {
+      const { admin } = await acting;
+      this.#timer?.cancel();
+      await Promise.all([admin.close(), this.#parts.service.expireToken(this.#token.hmac, { timeoutMs: expireMsMax })]);
+    } catch (error) {
+      this.#parts.logger.info({ err: error, user: this.#name }, "the user's delegation token stays until it expires");
+    }
+  }
+
+  async #begin() {
+    await this.#replaceToken();
+    const options = this.#optionsFor(() => this.#token);
+    return { admin: new Admin(options), options };
+  }
+
+  /** A client reads the name and the password at each login, so it always uses the current token. */
+  #optionsFor(token: () => DelegationToken): ClientOptions {
+    const { cluster, mechanism } = this.#parts;
+    const sasl = {
+      mechanism,
+      isDelegationToken: true,
+      get username() {
+        return token().id;
+      },
+      get password() {
+        return token().hmac.toString("base64");
+      },
+    };
+    return { ...cluster, sasl };
+  }
+
+  async #replaceToken(): Promise<void> {
+    const { service } = this.#parts;
+    // Only a token's owner and its renewers may make it invalid.
+    const renewers = [await principalOf(service)];
+    const token = await service.createToken({ owner: `User:${this.#name}`, renewers, lifetimeMsMax: tokenMsMax });
+    await this.#awaitKnown(token);
+    this.#token = token;
+    this.#replaceAfter((token.expiresMs - token.issuedMs) / 2);
+  }
+
+  #replaceAfter(delayMs: number): void {
+    if (this.#isClosed) return;
+    this.#timer = this.#parts.timers.after(delayMs, () =>
+      this.#replaceToken().catch((err: unknown) => {
+        this.#parts.logger.warn({ err, user: this.#name }, "the user's delegation token cannot be replaced yet");
+        this.#replaceAfter(replaceDelayMs);
+      }),
+    );
+  }
+
+  async #awaitKnown(token: DelegationToken): Promise<void> {
+    for (let count = 1; ; count++) {
+      const admin = new Admin(this.#optionsFor(() => token));
+      try {
+        return void (await admin.describeCluster());
+      } catch (error) {
+        const isUnknown = error instanceof KafkaError && error.code === "SASL_AUTHENTICATION_FAILED";
+        if (!isUnknown || count === loginTryCountMax) throw error;
+      } finally {
+        await admin.close();
+      }
+      await new Promise<void>((resolve) => this.#parts.timers.after(loginDelayMs, resolve));
+    }
+  }
 }

@@ -4,9 +4,11 @@ import { createHmac } from "node:crypto";
 import { Admin, type ClientOptions, type SaslOptions } from "@blumfeld/client";
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
 import { HttpError } from "../http/http-error.ts";
-import { delegatedUser, delegationLogin } from "./delegated-user.ts";
+import { DelegatedUser, type DelegationParts, delegationLogin } from "./delegated-user.ts";
 import { type LoginExchange, RelayedExchange, type ScramMechanism } from "./login-exchange.ts";
-import type { User } from "./user.ts";
+import { recheckMs } from "./recent-answer.ts";
+import { ScramUsers } from "./scram-users.ts";
+import type { OpenUser, User } from "./user.ts";
 
 export type LoginMethod = "NONE" | "BASIC" | "BEARER";
 
@@ -16,6 +18,8 @@ export interface LoginParts {
   readonly realm: string;
   /** The SASL mechanism with which the cluster checks passwords. */
   readonly mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
+  /** The claim of a bearer token that has the user's name. */
+  readonly nameClaim: string;
   /** How the service itself connects to the cluster. */
   readonly cluster: ClientOptions;
   /** Returns the name of the Kafka user that a client certificate belongs to, or null if it belongs to none. */
@@ -33,8 +37,11 @@ export interface Credentials {
   readonly certificate: Uint8Array | null;
 }
 
-/** How long a login is remembered. A changed password or a deleted user takes effect after this time at the latest. */
-export const loginMsMax = 5 * 60_000;
+/**
+ * How long a login counts after the cluster has checked it. A changed password, an expired token or a deleted user takes
+ * effect after this time at the latest. From `recheckMs` on it is checked in the background, so that no request waits.
+ */
+const loginMsMax = 2 * recheckMs;
 /** How many logged-in users are remembered. If there is one more, the login that has been unused for longest ends. */
 export const loginCountMax = 1_000;
 /** How many logins the cluster checks at the same time. Further requests are refused with 503, so that wrong passwords cannot flood the brokers. */
@@ -46,13 +53,10 @@ const checkMsMax = 10_000;
 /** The longest header `Authorization` that is read. A longer one is refused unread. */
 const authorizationCharsMax = 16_384;
 
-export interface Remembered {
-  readonly user: User;
-  close(): Promise<void>;
-}
-
-interface Login extends Remembered {
-  readonly endMs: number;
+interface Login extends OpenUser {
+  /** The user's own clients. Null for a delegated user. */
+  readonly clients: { readonly admin: Admin; readonly options: ClientOptions } | null;
+  checkedMs: number;
 }
 
 export class Logins {
@@ -60,18 +64,31 @@ export class Logins {
   readonly #hashKey: Buffer;
   /** Logins by the keyed hash of their credentials, the least recently used first. */
   readonly #logins = new Map<string, Login>();
-  readonly #checks = new Map<string, Promise<User>>();
+  readonly #checks = new Map<string, Promise<Login>>();
   readonly #exchanges = new Set<LoginExchange>();
   /** Ended logins whose Kafka clients stay open for a while, because requests may still use them. */
   readonly #ending = new Set<Login>();
   readonly #self: User;
   readonly #selfAdmin: Admin;
+  /** What the service needs to act for users who have given it no password. */
+  readonly delegation: DelegationParts;
 
   constructor(parts: LoginParts) {
     this.#parts = parts;
     this.#hashKey = parts.random.bytes(32);
     this.#selfAdmin = new Admin(parts.cluster);
-    this.#self = userOf(null, this.#selfAdmin, parts.cluster);
+    const { clock, cluster, logger, timers } = parts;
+    const service = this.#selfAdmin;
+    this.#self = { name: null, ...actingBy(() => ({ admin: service, options: cluster })) };
+    const mechanism = parts.mechanism === "PLAIN" ? "SCRAM-SHA-256" : parts.mechanism;
+    this.delegation = {
+      cluster,
+      service,
+      mechanism,
+      timers,
+      logger,
+      scramUsers: new ScramUsers(service, clock, logger),
+    };
   }
 
   /** The user for requests without a login, who is the service itself. */
@@ -82,14 +99,14 @@ export class Logins {
   /** Finds the user who sends a request. Throws an HttpError: 401 if the credentials are missing or wrong, 503 if the cluster cannot check them now. */
   userOf({ authorization, certificate }: Credentials): User | Promise<User> {
     const { method } = this.#parts;
-    const delegated = authorization === undefined ? null : delegationLogin(authorization);
+    const delegated = authorization === undefined ? null : delegationLogin(authorization, this.delegation.mechanism);
     if (delegated !== null) return this.#known(authorization!, () => delegated);
     if (method !== "NONE" && authorization !== undefined)
       return this.#known(`${method} ${authorization}`, () => this.#saslOf(authorization));
     if (certificate !== null) {
       const name = this.#parts.nameIn(certificate);
       if (name === null) throw this.#refusal("The certificate's name stands for no user");
-      return this.#named(name);
+      return this.#named(name, false);
     }
     if (method === "NONE") return this.#self;
     throw this.#refusal("Unauthorized");
@@ -112,7 +129,7 @@ export class Logins {
   exchange(mechanism: ScramMechanism): LoginExchange {
     if (this.#checks.size + this.#exchanges.size >= loginChecksMax) throw busy();
     const exchange: LoginExchange = new RelayedExchange(this.#parts.cluster, mechanism, {
-      userOf: (name) => this.#named(name),
+      userOf: (name) => this.#named(name, true),
       told: (error) => this.#told(error),
       ended: () => this.#exchanges.delete(exchange),
     });
@@ -132,53 +149,96 @@ export class Logins {
   }
 
   #known(credentials: string, saslOf: () => SaslOptions): User | Promise<User> {
-    const key = this.#keyOf(credentials);
-    const login = this.#current(key);
-    if (login !== null) return login.user;
-    const running = this.#checks.get(key);
-    if (running !== undefined) return running;
-    const sasl = saslOf();
-    if (this.#checks.size + this.#exchanges.size >= loginChecksMax) throw busy();
-    const check = this.#check(key, sasl).finally(() => this.#checks.delete(key));
-    this.#checks.set(key, check);
-    return check;
+    const login = this.#valid(this.#keyOf(credentials), saslOf);
+    return login instanceof Promise ? login.then(({ user }) => user) : login.user;
   }
 
-  async #check(key: string, sasl: SaslOptions): Promise<User> {
+  /** The login with this key, checked by the cluster now or a short time ago. */
+  #valid(key: string, saslOf: () => SaslOptions): Login | Promise<Login> {
+    const login = this.#current(key);
+    const ageMs = this.#parts.clock.monotonicMs() - (login?.checkedMs ?? Number.NEGATIVE_INFINITY);
+    if (ageMs < recheckMs) return login!;
+    let check = this.#checks.get(key);
+    if (check === undefined) {
+      const sasl = saslOf();
+      if (this.#checks.size + this.#exchanges.size >= loginChecksMax) {
+        if (ageMs < loginMsMax) return login!;
+        throw busy();
+      }
+      check = this.#check(key, sasl).finally(() => this.#checks.delete(key));
+      this.#checks.set(key, check);
+    }
+    if (ageMs >= loginMsMax) return check;
+    check.catch(() => {
+      // A login that the cluster has refused is forgotten, and any other error is logged: the next request finds out.
+    });
+    return login!;
+  }
+
+  async #check(key: string, sasl: SaslOptions): Promise<Login> {
+    const checkedMs = this.#parts.clock.monotonicMs();
     const options: ClientOptions = { ...this.#parts.cluster, sasl };
     const admin = new Admin(options);
     try {
       await admin.describeCluster({ timeoutMs: checkMsMax });
+      const known = this.#current(key);
+      if (known !== null) {
+        known.checkedMs = checkedMs;
+        await admin.close();
+        return known;
+      }
+      const user: User = {
+        ...(await this.#identityOf(sasl)),
+        ...actingBy(async () => (await this.#valid(key, () => sasl)).clients!),
+      };
+      return this.#remember(key, { user, checkedMs, clients: { admin, options }, close: () => admin.close() });
     } catch (error) {
       await admin.close();
-      throw this.#told(error);
+      const told = error instanceof HttpError ? error : this.#told(error);
+      if (told.status === 401) this.#forget(key);
+      throw told;
     }
-    const name = "username" in sasl ? sasl.username : nameInToken(await (sasl as { token(): Promise<string> }).token());
-    return this.#remember(key, () => ({ user: userOf(name, admin, options), close: () => admin.close() }));
   }
 
-  #remember(key: string, create: () => Remembered): User {
-    const known = this.#current(key);
-    if (known !== null) return known.user;
-    const { user, close } = create();
-    this.#logins.set(key, { user, close, endMs: this.#parts.clock.monotonicMs() + loginMsMax });
+  /** Who has logged in with credentials that the cluster has accepted. */
+  async #identityOf(sasl: SaslOptions): Promise<Pick<User, "name" | "isScramUser">> {
+    if (sasl.mechanism === "OAUTHBEARER") {
+      const name = claimIn(await sasl.token(), this.#parts.nameClaim);
+      if (name !== null) return { name };
+      throw this.#refusal(
+        `The token has no claim ${this.#parts.nameClaim}; set sasl.oauthbearer.sub.claim.name as the brokers do`,
+      );
+    }
+    const { isDelegationToken, mechanism, username } = sasl as Extract<SaslOptions, { password: string }>;
+    if (isDelegationToken !== true) return { name: username, isScramUser: mechanism !== "PLAIN" };
+    // Another instance has passed on a request. Only tokens that the service's own user has asked for count here.
+    const token = (await this.#selfAdmin.describeTokens(null, { timeoutMs: checkMsMax })).find(
+      ({ id }) => id === username,
+    );
+    if (token === undefined || token.requester === token.owner) throw this.#refusal("Unauthorized");
+    return { name: token.owner.replace(/^User:/, "") };
+  }
+
+  #remember(key: string, login: Login): Login {
+    this.#logins.set(key, login);
     if (this.#logins.size > loginCountMax) this.#forget(this.#logins.keys().next().value!);
-    return user;
+    return login;
   }
 
   /** Returns the user with this name. Call this only if a certificate or a SCRAM login has proved who the user is. */
-  #named(name: string): User {
-    return this.#remember(this.#keyOf(`name ${name}`), () => delegatedUser(name, this.#parts.cluster, this.#selfAdmin));
+  #named(name: string, isScramUser: boolean): User {
+    const key = this.#keyOf(`name ${isScramUser} ${name}`);
+    const known = this.#current(key);
+    if (known !== null) return known.user;
+    const delegated = new DelegatedUser(name, isScramUser, this.delegation);
+    return this.#remember(key, { user: delegated.user, checkedMs: 0, clients: null, close: () => delegated.close() })
+      .user;
   }
 
-  /** The remembered login with this key. Null if there is none or it is too old. */
+  /** The remembered login with this key, which now is the most recently used one. */
   #current(key: string): Login | null {
     const login = this.#logins.get(key);
     if (login === undefined) return null;
-    if (this.#parts.clock.monotonicMs() >= login.endMs) {
-      this.#forget(key);
-      return null;
-    }
     this.#logins.delete(key);
     this.#logins.set(key, login);
     return login;
@@ -238,23 +298,20 @@ function busy(): HttpError {
   });
 }
 
-function userOf(name: string | null, admin: Admin, options: ClientOptions): User {
-  return {
-    name,
-    admin: () => Promise.resolve(admin),
-    clientOptions: () => Promise.resolve(options),
-    authorization: () => Promise.resolve(null),
-  };
-}
+type Clients = NonNullable<Login["clients"]>;
 
-/** The claim `sub` of a token that the cluster has accepted, for the log. The cluster may take the user's name from another claim. */
-function nameInToken(token: string): string {
+const actingBy = (clients: () => Clients | Promise<Clients>): Omit<User, "name"> => ({
+  admin: async () => (await clients()).admin,
+  clientOptions: async () => (await clients()).options,
+  authorization: () => Promise.resolve(null),
+});
+
+/** A claim of a token that the cluster has accepted. */
+function claimIn(token: string, claim: string): string | null {
   try {
-    const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString("utf8")) as {
-      sub?: unknown;
-    };
-    return typeof claims.sub === "string" ? claims.sub : "token";
+    const value: unknown = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString("utf8"))[claim];
+    return typeof value === "string" && value.trim() !== "" ? value.trim() : null;
   } catch {
-    return "token";
+    return null;
   }
 }

@@ -1,9 +1,12 @@
 // The Kafka user who sends a request. A service acts on the cluster through clients that log in as this user, so that the cluster's ACLs decide.
 import type { Admin, ClientOptions } from "@blumfeld/client";
 
+/** `admin` and `clientOptions` reject with an HttpError 401 once the login is no longer valid. */
 export interface User {
   /** The user's name in Kafka, such as `alice` or `CN=orders`. Null if the service asks for no login: requests then act as the service itself. */
   readonly name: string | null;
+  /** Whether the cluster's list of SCRAM users has this user. Only such users can be deleted. */
+  readonly isScramUser?: boolean;
   /** An admin client that acts as this user, for the time of a request. Several requests share it, so do not close it. */
   admin(): Promise<Admin>;
   /** Options for other clients that act as this user, such as a producer. */
@@ -13,4 +16,10 @@ export interface User {
    * if the header of the client's own request is enough.
    */
   authorization(): Promise<string | null>;
+}
+
+/** A user with the Kafka clients that the service has opened for them. */
+export interface OpenUser {
+  readonly user: User;
+  close(): Promise<void>;
 }

@@ -40,6 +40,18 @@ export const httpSettings = defineServiceSettings({
     string(null, medium, oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")),
     "How the cluster checks passwords. Default: as the service itself logs in, else SCRAM-SHA-512.",
   ),
+  "sasl.oauthbearer.sub.claim.name": setting(
+    string("sub", medium),
+    "The claim of a bearer token that has the user's name. It must be the one that the brokers use.",
+  ),
+  "blumfeld.audit.enable": setting(
+    bool(false, medium),
+    "Whether refusals and changes go to the audit topic. Default: as the brokers have it.",
+  ),
+  "blumfeld.audit.topic": setting(
+    string(null, low),
+    "The audit topic. Default: that of the brokers, else `audit-log`.",
+  ),
   "access.control.allow.origin": setting(
     string("", medium),
     "The sites whose pages may read answers, separated by commas, or `*`. Empty: none.",
