@@ -1,47 +1,53 @@
 // Parses and formats the parts of ACLs in the form in which users write them: resources such as `topic:orders`, `topic:orders-*` and `cluster`, and operations
 // by name.
-import {
-  type Acl,
-  type AclOperationName,
-  type AclResourceType,
-  aclOperations,
-  aclResourceTypes,
-} from "@blumfeld/client";
+import { type Acl, type AclOperationName, type AclResourceType, aclOperations } from "@blumfeld/client";
+import type { ResourcePattern } from "@blumfeld/core/security";
 import { CliFailure } from "../base/failure.ts";
 import { exitCode } from "../base/io.ts";
+import {
+  entryProblem,
+  isResourceType,
+  type Problem,
+  type ResourceType,
+  resourceTypeNames,
+  shown,
+  stored,
+} from "./platform-access.ts";
 
-export function resourceText({ patternType, resourceName, resourceType }: Acl): string {
+export function resourceText(pattern: ResourcePattern<AclResourceType>): string {
+  const { patternType, resourceName, resourceType } = shown(pattern);
   return `${resourceType}:${resourceName}${patternType === "prefixed" ? "*" : ""}`;
 }
 
-/** Parses the resource in a search for ACLs: "topic:orders" finds all ACLs that apply to this topic, whatever their pattern type. */
-export function askedOf(resource: string): {
-  resourceType: AclResourceType;
-  resourceName: string;
-  patternType: "match";
-} {
-  return { ...named(resource), patternType: "match" };
-}
-
-/** Parses the resource of a new ACL: "topic:orders" is literal, "topic:orders-*" is a prefix, "topic:*" is every topic. */
-export function patternOf(resource: string): Pick<Acl, "resourceType" | "resourceName" | "patternType"> {
-  const { resourceName, resourceType } = named(resource);
+/** Parses the resource of an ACL: "topic:orders" is literal, "topic:orders-*" is a prefix, "topic:*" is every topic. */
+export function patternOf(resource: string): ResourcePattern<ResourceType> {
+  const { resourceName, resourceType } = resourceOf(resource);
   if (resourceName === "*" || !resourceName.endsWith("*"))
     return { resourceType, resourceName, patternType: "literal" };
   return { resourceType, resourceName: resourceName.slice(0, -1), patternType: "prefixed" };
 }
 
-function named(resource: string): { resourceType: AclResourceType; resourceName: string } {
+export function resourceOf(resource: string): { resourceType: ResourceType; resourceName: string } {
   const colon = resource.indexOf(":");
   const type = colon < 0 ? resource : resource.slice(0, colon);
   if (type === "cluster") return { resourceType: "cluster", resourceName: "kafka-cluster" };
-  if (colon > 0 && Object.hasOwn(aclResourceTypes, type))
-    return { resourceType: type as AclResourceType, resourceName: resource.slice(colon + 1) };
+  if (colon > 0 && isResourceType(type)) return { resourceType: type, resourceName: resource.slice(colon + 1) };
   throw new CliFailure(
     `${resource} is not a resource`,
-    `write it as topic:orders; the types are ${Object.keys(aclResourceTypes).join(", ")}`,
+    `write it as topic:orders; the types are ${resourceTypeNames.join(", ")}`,
     exitCode.usage,
   );
+}
+
+/** An entry to create, as the cluster stores it. Refuses one that the services would never apply. */
+export function newAcl(resource: string, rest: Omit<Acl, keyof ResourcePattern>): Acl {
+  const pattern = patternOf(resource);
+  refuse(entryProblem({ ...pattern, ...rest }));
+  return { ...stored(pattern), ...rest };
+}
+
+export function refuse(found: Problem | null): void {
+  if (found !== null) throw new CliFailure(found.problem, found.nextStep, exitCode.usage);
 }
 
 export function operationOf(text: string): AclOperationName {

@@ -92,3 +92,8 @@ test("a role of one's own is read back from its entries", () => {
   } as const;
   expect(rolesIn(definitionEntries(role)).roles.at(-1)).toEqual(role);
 });
+
+test("a custom role of an earlier release wins over a new built-in role of its name", () => {
+  const role = { name: "viewer", isBuiltIn: false, parts: [{ resourceType: "topic", operations: ["read"] }] } as const;
+  expect(rolesIn(definitionEntries(role)).roles.filter(({ name }) => name === "viewer")).toEqual([role]);
+});

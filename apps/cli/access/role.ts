@@ -1,12 +1,16 @@
 // Roles: named sets of permissions. Granting a role creates ordinary ACLs, so every broker enforces it. The definitions of roles and the grants are stored as
 // ACLs too. These ACLs have the resource type `user` and a principal of type `Role`, and nobody can log in as such a principal. docs/decisions/0008 gives the
 // reasons.
-import type { Acl, AclOperationName, AclResourceType } from "@blumfeld/client";
+import type { Acl, AclOperationName } from "@blumfeld/client";
+import { coversName, isPlatformResourceType, type ResourcePattern } from "@blumfeld/core/security";
+import { entryProblem, type Problem, type ResourceType, stored } from "./platform-access.ts";
 
 /** The operations that a role allows on resources of one type. */
 export interface RolePart {
-  readonly resourceType: AclResourceType;
+  readonly resourceType: ResourceType;
   readonly operations: readonly AclOperationName[];
+  /** What the names of these resources have before the scope, such as `connect-` for the groups of sink connectors. */
+  readonly namePrefix?: string;
 }
 
 export interface Role {
@@ -29,10 +33,11 @@ export interface Grant {
 export const roleNamePattern = /^[A-Za-z0-9._-]{1,100}$/;
 
 /** The types of resources that a grant's scope can limit. Resources of other types belong to the whole cluster. */
-const scopedTypes: ReadonlySet<AclResourceType> = new Set(["topic", "group", "transactional-id"]);
+const isScopedType = (type: ResourceType): boolean =>
+  ["topic", "group", "transactional-id"].includes(type) || isPlatformResourceType(type);
 
 const builtIn = (name: string, ...parts: readonly RolePart[]): Role => ({ name, parts, isBuiltIn: true });
-const on = (resourceType: AclResourceType, ...operations: readonly AclOperationName[]): RolePart => ({
+const on = (resourceType: ResourceType, ...operations: readonly AclOperationName[]): RolePart => ({
   resourceType,
   operations,
 });
@@ -44,6 +49,11 @@ const on = (resourceType: AclResourceType, ...operations: readonly AclOperationN
 export const builtInRoles: readonly Role[] = [
   builtIn("developer-read", on("topic", "read", "describe-configs"), on("group", "read")),
   builtIn("developer-write", on("topic", "write", "describe-configs"), on("transactional-id", "write")),
+  builtIn("developer-manage", on("connector", "all"), on("job", "all"), on("subject", "all"), {
+    ...on("group", "read"),
+    namePrefix: "connect-",
+  }),
+  builtIn("viewer", on("connector", "describe"), on("job", "describe"), on("subject", "read")),
   builtIn(
     "operator",
     on("topic", "create", "delete", "alter", "alter-configs"),
@@ -51,6 +61,8 @@ export const builtInRoles: readonly Role[] = [
     on("transactional-id", "describe"),
     // The operation `alter` is not in this role, because it would allow operators to write ACLs.
     on("cluster", "create", "describe", "alter-configs"),
+    on("connector", "alter"),
+    on("job", "alter"),
   ),
   builtIn(
     "security-admin",
@@ -71,30 +83,60 @@ export const builtInRoles: readonly Role[] = [
 ];
 
 export function isScoped({ parts }: Role): boolean {
-  return parts.some(({ resourceType }) => scopedTypes.has(resourceType));
+  return parts.some(({ resourceType }) => isScopedType(resourceType));
 }
 
 /**
  * The ACLs that give a principal the role's permissions. With a scope other than `*`, permissions that concern the whole cluster are left out, because a scope
  * cannot limit them.
  */
-export function entriesOf(role: Role, { host, principal, scope }: Omit<Grant, "role">): readonly Acl[] {
-  return role.parts.flatMap(({ operations, resourceType }) => {
-    const pattern = patternFor(resourceType, scope);
-    if (pattern === null) return [];
-    return operations.map(
-      (operation): Acl => ({ ...pattern, resourceType, principal, host, operation, permission: "allow" }),
+export function entriesOf(role: Role, grant: Omit<Grant, "role">): readonly Acl[] {
+  const { host, principal, scope } = grant;
+  return role.parts.flatMap((part) => {
+    const pattern = patternFor(part, scope);
+    if (pattern === null || (host !== "*" && isPlatformResourceType(part.resourceType))) return [];
+    return part.operations.map(
+      (operation): Acl => ({ ...stored(pattern), principal, host, operation, permission: "allow" }),
     );
   });
 }
 
-function patternFor(resourceType: AclResourceType, scope: string): Pick<Acl, "resourceName" | "patternType"> | null {
-  if (scope === "*")
-    return { resourceName: resourceType === "cluster" ? "kafka-cluster" : "*", patternType: "literal" };
-  if (!scopedTypes.has(resourceType)) return null;
-  return scope.endsWith("*")
-    ? { resourceName: scope.slice(0, -1), patternType: "prefixed" }
-    : { resourceName: scope, patternType: "literal" };
+function patternFor({ namePrefix = "", resourceType }: RolePart, scope: string): ResourcePattern<ResourceType> | null {
+  const name = namePrefix + scope;
+  if (name === "*")
+    return { resourceType, resourceName: resourceType === "cluster" ? "kafka-cluster" : "*", patternType: "literal" };
+  if (!isScopedType(resourceType)) return null;
+  return name.endsWith("*")
+    ? { resourceType, resourceName: name.slice(0, -1), patternType: "prefixed" }
+    : { resourceType, resourceName: name, patternType: "literal" };
+}
+
+/** Null if the role can be granted in this way. */
+export function grantProblem(role: Role, grant: Grant): Problem | null {
+  // An operator may be limited to an address, and then gets only the permissions that brokers enforce.
+  const host = role.name === "operator" ? "*" : grant.host;
+  for (const part of role.parts) {
+    const pattern = patternFor(part, grant.scope);
+    const found = pattern && entryProblem({ ...grant, ...pattern, host, operation: "all", permission: "allow" });
+    if (found !== null) return found;
+  }
+  if (entriesOf(role, grant).length > 0) return null;
+  const problem = `${role.name} applies to the whole cluster, so it has no scope ${grant.scope}`;
+  return { problem, nextStep: "leave out the scope" };
+}
+
+/** What a grant gives less or more than its user may expect. Null: nothing. */
+export function grantNote({ parts }: Role, { host, scope }: Grant): string | null {
+  const types = parts.map(({ resourceType }) => resourceType).filter(isPlatformResourceType);
+  if (host !== "*" && types.length > 0)
+    return `A grant that is limited to an address gives no permission on a ${types.join(" or a ")}.`;
+  if (parts.some((part) => part.namePrefix !== undefined && coversName(patternFor(part, scope)!, "connect-cluster")))
+    return "This scope includes the group connect-cluster. If Connect's workers use it, add an ACL that denies it.";
+  return null;
+}
+
+export function partText({ namePrefix, operations, resourceType }: RolePart): string {
+  return `${resourceType}:${operations.join(",")}${namePrefix === undefined ? "" : ` (${namePrefix}SCOPE)`}`;
 }
 
 const rolePrefix = "Role:";
@@ -135,7 +177,7 @@ export function definitionEntries({ name, parts }: Role): readonly Acl[] {
 /** Reads roles and grants from a cluster's ACLs. The result includes the built-in roles. */
 export function rolesIn(acls: readonly Acl[]): { readonly roles: readonly Role[]; readonly grants: readonly Grant[] } {
   const grants: Grant[] = [];
-  const own = new Map<string, Map<AclResourceType, AclOperationName[]>>();
+  const own = new Map<string, Map<ResourceType, AclOperationName[]>>();
   for (const { host, operation, principal, resourceName, resourceType } of acls) {
     if (resourceType !== "user") continue;
     if (principal.startsWith(rolePrefix)) {
@@ -143,8 +185,8 @@ export function rolesIn(acls: readonly Acl[]): { readonly roles: readonly Role[]
       grants.push({ role: role!, principal: resourceName, scope: scope.join(":"), host });
     } else if (principal.startsWith(partPrefix) && resourceName.startsWith(rolePrefix)) {
       const name = resourceName.slice(rolePrefix.length);
-      const parts = own.get(name) ?? new Map<AclResourceType, AclOperationName[]>();
-      const type = principal.slice(partPrefix.length) as AclResourceType;
+      const parts = own.get(name) ?? new Map<ResourceType, AclOperationName[]>();
+      const type = principal.slice(partPrefix.length) as ResourceType;
       parts.set(type, [...(parts.get(type) ?? []), operation]);
       own.set(name, parts);
     }
@@ -156,7 +198,9 @@ export function rolesIn(acls: readonly Acl[]): { readonly roles: readonly Role[]
       parts: [...parts].map(([resourceType, operations]) => ({ resourceType, operations: operations.sort() })),
     }),
   );
-  return { roles: [...builtInRoles, ...ownRoles.sort((a, b) => (a.name < b.name ? -1 : 1))], grants };
+  // A custom role keeps its meaning when a later release adds a built-in role of the same name.
+  const builtIns = builtInRoles.filter(({ name }) => !own.has(name));
+  return { roles: [...builtIns, ...ownRoles.sort((a, b) => (a.name < b.name ? -1 : 1))], grants };
 }
 
 /** Returns the ACLs to delete when a grant is revoked: those that the grant created, except the ones that other grants of the same principal need. */

@@ -1,8 +1,15 @@
 // `blum acl`: lists, adds and removes ACLs, and shows who may do something.
 import { type Acl, type AclFilter, aclOperations, aclResourceTypes } from "@blumfeld/client";
+import {
+  isPlatformResourceType,
+  type PlatformRight,
+  platformPattern,
+  platformResourceTypes,
+} from "@blumfeld/core/security";
 import { Command, Option } from "commander";
-import { askedOf, operationOf, patternOf, resourceText } from "../access/acl-text.ts";
+import { newAcl, operationOf, patternOf, refuse, resourceOf, resourceText } from "../access/acl-text.ts";
 import { authorizerOf } from "../access/authorizer-of.ts";
+import { covers, decisionsAbout, operationProblem, otherRights, stored } from "../access/platform-access.ts";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";
@@ -17,7 +24,16 @@ Examples:
   blum acl add allow User:app write 'topic:orders-*'      every topic whose name begins with orders-
   blum acl add deny User:bob all 'group:*' --host 10.0.0.7
   blum acl remove topic:orders --principal User:alice
-  blum acl who-can read topic:orders`;
+  blum acl who-can read topic:orders
+  blum acl add allow User:alice write 'connector:orders-*'
+  blum acl add allow User:alice read 'file:/data/*'
+  blum acl add allow User:alice read host:db:5432
+  blum acl add allow 'User:*' write 'mqtt-topic:devices/{user}/#'
+
+The services enforce these types and operations:
+${Object.entries(platformResourceTypes)
+  .map(([type, { operations }]) => `  ${type.padEnd(17)}${operations.join(", ")}`)
+  .join("\n")}`;
 
 interface FilterFlags extends ConnectionFlags {
   readonly principal?: string;
@@ -70,8 +86,17 @@ type AddFlags = ConnectionFlags & { readonly host: readonly string[] };
 
 async function list(io: CliIo, resource: string | undefined, flags: FilterFlags): Promise<void> {
   const filter = filterOf(flags);
-  const named = resource === undefined ? {} : askedOf(resource);
-  const acls = await withAdmin(io, flags, (admin) => admin.describeAcls({ ...filter, ...named }));
+  const asked = resource === undefined ? null : resourceOf(resource);
+  const acls = await withAdmin(io, flags, async (admin) => {
+    if (asked === null) return admin.describeAcls(filter);
+    const { resourceName, resourceType } = asked;
+    if (!isPlatformResourceType(resourceType))
+      return admin.describeAcls({ ...filter, resourceType, resourceName, patternType: "match" });
+    return (await admin.describeAcls({ ...filter, resourceType: "user" })).filter((acl) => {
+      const pattern = platformPattern(acl);
+      return pattern?.resourceType === resourceType && covers(pattern, resourceName, null);
+    });
+  });
   showAcls(io, flags, acls);
 }
 
@@ -93,11 +118,10 @@ async function add(
       exitCode.usage,
     );
   const hosts = flags.host.length === 0 ? ["*"] : flags.host;
-  const pattern = patternOf(resource);
   const acls = operations
     .split(",")
     .flatMap((operation) =>
-      hosts.map((host): Acl => ({ ...pattern, principal, host, operation: operationOf(operation), permission })),
+      hosts.map((host) => newAcl(resource, { principal, host, operation: operationOf(operation), permission })),
     );
   const created = await withAdmin(io, flags, (admin) => admin.createAcls(acls));
   for (const { error } of created) if (error !== null) throw error;
@@ -105,7 +129,7 @@ async function add(
 }
 
 async function remove(io: CliIo, resource: string | undefined, flags: FilterFlags): Promise<void> {
-  const filter: AclFilter = { ...filterOf(flags), ...(resource === undefined ? {} : patternOf(resource)) };
+  const filter: AclFilter = { ...filterOf(flags), ...(resource === undefined ? {} : stored(patternOf(resource))) };
   if (Object.keys(filter).length === 0)
     throw new CliFailure(
       "this would remove every ACL",
@@ -120,7 +144,9 @@ async function remove(io: CliIo, resource: string | undefined, flags: FilterFlag
 /** Finds who may do something according to the ACLs. Brokers also allow everything to the users in their setting super.users, which no ACL mentions. */
 async function whoCan(io: CliIo, operationName: string, resource: string, flags: ConnectionFlags): Promise<void> {
   const operation = operationOf(operationName);
-  const { resourceName, resourceType } = askedOf(resource);
+  const { resourceName, resourceType } = resourceOf(resource);
+  if (isPlatformResourceType(resourceType))
+    return whoCanInServices(io, { type: resourceType, name: resourceName, operation } as PlatformRight, flags);
   const acls = await withAdmin(io, flags, (admin) =>
     admin.describeAcls({ resourceType, resourceName, patternType: "match" }),
   );
@@ -148,11 +174,40 @@ async function whoCan(io: CliIo, operationName: string, resource: string, flags:
   });
 }
 
+async function whoCanInServices(io: CliIo, right: PlatformRight, flags: ConnectionFlags): Promise<void> {
+  const { name, operation, type } = right;
+  refuse(operationProblem(type, operation));
+  const decisions = decisionsAbout(await withAdmin(io, flags, (admin) => admin.describeAcls()), right);
+  const [allowed, denied] = [true, false].map((wanted) =>
+    decisions
+      .filter(({ isAllowed }) => isAllowed === wanted)
+      .map(({ principal, reason }) => ({ principal, host: "*", reason })),
+  );
+  const note = otherRights[type];
+  report(io, flags, { operation, resource: `${type}:${name}`, allowed, denied, note }, () => {
+    const table = textTable(
+      [
+        { title: "PRINCIPAL", cell: ({ principal }) => principal },
+        { title: "WHY", cell: ({ reason }) => reason },
+      ],
+      allowed!,
+    );
+    const lines = [
+      "and super.users, which are a setting of the brokers",
+      ...denied!.map(({ principal, reason }) => `but not ${principal}: ${reason}`),
+      ...(note === undefined ? [] : [note]),
+    ];
+    return `${table}\n${lines.join("\n")}\n`;
+  });
+}
+
+/** The JSON has the entries as the cluster stores them. Those about the platform also have the field `resource`. */
 function showAcls(io: CliIo, flags: ConnectionFlags, acls: readonly Acl[]): void {
-  report(io, flags, { acls }, () =>
+  const named = acls.map((acl) => (platformPattern(acl) === null ? acl : { ...acl, resource: resourceText(acl) }));
+  report(io, flags, { acls: named }, () =>
     textTable(
       [
-        { title: "RESOURCE", cell: resourceText },
+        { title: "RESOURCE", cell: (acl) => resourceText(acl) },
         { title: "PRINCIPAL", cell: ({ principal }) => principal },
         { title: "PERMISSION", cell: ({ permission }) => permission },
         { title: "OPERATION", cell: ({ operation }) => operation },

@@ -1,15 +1,19 @@
 // `blum role`: gives users permissions by roles instead of single ACLs.
-import { type Acl, type Admin, aclResourceTypes } from "@blumfeld/client";
+import type { Acl, Admin } from "@blumfeld/client";
 import { Command } from "commander";
-import { operationOf } from "../access/acl-text.ts";
+import { operationOf, refuse } from "../access/acl-text.ts";
+import { isResourceType, operationProblem, resourceTypeNames } from "../access/platform-access.ts";
 import {
   definitionEntries,
   entriesOf,
   entriesToRevoke,
   type Grant,
   grantEntry,
+  grantNote,
+  grantProblem,
   isSame,
   isScoped,
+  partText,
   type Role,
   type RolePart,
   roleNamePattern,
@@ -25,9 +29,10 @@ Examples:
   blum role list
   blum role grant developer-read User:alice 'orders-*'     topics, groups … whose names begin with orders-
   blum role grant developer-write User:shop orders         what is called orders
+  blum role grant developer-manage User:bob 'orders-*'     connectors, SQL jobs and subjects
   blum role grant admin User:carol '*'                     everything
   blum role revoke developer-read User:alice 'orders-*'
-  blum role create auditor topic:read,describe-configs group:describe cluster:describe
+  blum role create auditor topic:read,describe-configs group:describe connector:describe
 
 A grant is written as ordinary access control entries: \`blum acl list\` shows them, Apache Kafka's nodes obey them.`;
 
@@ -86,10 +91,6 @@ async function list(io: CliIo, flags: ConnectionFlags): Promise<void> {
   });
 }
 
-function partText({ operations, resourceType }: RolePart): string {
-  return `${resourceType}:${operations.join(",")}`;
-}
-
 function grantsTable(grants: readonly Grant[]): string {
   return textTable(
     [
@@ -121,13 +122,15 @@ async function create(io: CliIo, name: string, texts: readonly string[], flags: 
 
 function partOf(text: string): RolePart {
   const [type = "", operations = "", ...more] = text.split(":");
-  if (!Object.hasOwn(aclResourceTypes, type) || operations === "" || more.length > 0)
+  if (!isResourceType(type) || operations === "" || more.length > 0)
     throw new CliFailure(
       `${text} is not type:operations`,
-      `write it as topic:read,describe; the types are ${Object.keys(aclResourceTypes).join(", ")}`,
+      `write it as topic:read,describe; the types are ${resourceTypeNames.join(", ")}`,
       exitCode.usage,
     );
-  return { resourceType: type as RolePart["resourceType"], operations: operations.split(",").map(operationOf) };
+  const part = { resourceType: type, operations: operations.split(",").map(operationOf) };
+  for (const operation of part.operations) refuse(operationProblem(type, operation));
+  return part;
 }
 
 async function remove(io: CliIo, name: string, flags: ConnectionFlags): Promise<void> {
@@ -155,20 +158,16 @@ interface GrantWords {
 }
 
 async function grant(io: CliIo, words: GrantWords, flags: GrantFlags): Promise<void> {
-  const { entries, given } = await withAdmin(io, flags, async (admin) => {
+  const { entries, given, note } = await withAdmin(io, flags, async (admin) => {
     const role = roleBy(words.name, await knownBy(admin));
     const meant = grantOf(role, words, flags);
     const needed = entriesOf(role, meant);
-    if (needed.length === 0)
-      throw new CliFailure(
-        `${role.name} applies to the whole cluster, so it has no scope ${meant.scope}`,
-        "leave out the scope",
-        exitCode.usage,
-      );
+    refuse(grantProblem(role, meant));
     await write(admin, [grantEntry(meant), ...needed]);
-    return { given: meant, entries: needed };
+    return { given: meant, entries: needed, note: grantNote(role, meant) };
   });
   report(io, flags, { grant: given, entries }, () => grantsTable([given]));
+  if (note !== null) io.error(`${note}\n`);
 }
 
 async function revoke(io: CliIo, words: GrantWords, flags: GrantFlags): Promise<void> {

@@ -142,6 +142,69 @@ test("a role is granted, works, and is revoked", { timeout: 60_000 }, async () =
   );
 });
 
+const admin = (line: string): Promise<BlumRun> => blum("admin", "", ...line.split(" "));
+const adminJson = async (line: string) => JSON.parse((await admin(`${line} --json`)).out);
+const whoCan = async (question: string): Promise<string[]> =>
+  (await adminJson(`acl who-can ${question}`)).allowed.map(({ principal }: { principal: string }) => principal).sort();
+
+test("entries for the platform are written, shown and decided by their own types", { timeout: 60_000 }, async () => {
+  for (const entry of [
+    "allow User:* write connector:orders-*",
+    "allow User:pia alter connector:*",
+    "deny User:pia all connector:orders-eu --host 10.0.0.7",
+    "allow User:pia read file:/data/*",
+    "allow User:pia read host:DB",
+    "allow User:* write mqtt-topic:devices/{user}/#",
+    "allow User:root alter,alter-configs cluster",
+  ])
+    expect(await admin(`acl add ${entry}`)).toMatchObject({ code: 0 });
+  expect((await adminJson("acl list connector:other")).acls).toMatchObject([
+    { resourceType: "user", resourceName: "Connector:", patternType: "prefixed", resource: "connector:*" },
+  ]);
+  expect((await admin("acl list")).out).toMatch(/file:\/data\/\* +User:pia +allow +read/);
+  expect(await whoCan("describe connector:orders-us")).toEqual(["User:*", "User:pia", "User:root"]);
+  expect((await admin("acl who-can alter connector:orders-eu")).out).toMatch(/but not User:pia: denied.*\nIts owner/);
+  expect(await whoCan("read file:/data")).toEqual(["User:pia", "User:root"]);
+  expect(await whoCan("read file:/database")).toEqual(["User:root"]);
+  expect(await whoCan("read host:db:5432")).toEqual(["User:pia", "User:root"]);
+  expect(await whoCan("write mqtt-topic:devices/d7/heat")).toEqual(["User:d7", "User:root"]);
+  for (const [line, complaint] of [
+    ["acl add allow User:pia read connector:x", "use describe, alter, write, delete, all"],
+    ["acl who-can write host:db", "not an operation on a host"],
+    ["acl add allow User:pia alter job:x --host 10.0.0.7", "cannot be limited to the address"],
+    ["acl add allow User:pia read file:data", "not an absolute path"],
+    ["acl add allow User:pia read mqtt-topic:a/#/b", "not a topic filter"],
+    ["role create runner job:write", "not an operation on a job"],
+    ["role grant viewer User:pia * --host 10.0.0.7", "cannot be limited to the address"],
+  ] as const)
+    expect(await admin(line)).toMatchObject({ code: 2, error: expect.stringContaining(complaint) });
+  expect((await adminJson("acl remove connector:*")).acls).toHaveLength(1);
+  expect(await whoCan("alter connector:other")).toEqual(["User:root"]);
+});
+
+test("roles reach the platform, and grants of earlier releases are upgraded", { timeout: 60_000 }, async () => {
+  await admin("role grant developer-manage User:max shop-*");
+  expect(await whoCan("delete subject:shop-value")).toContain("User:max");
+  expect(await whoCan("alter job:other")).not.toContain("User:max");
+  expect(await whoCan("read group:connect-shop-sink")).toEqual(["User:max"]);
+  const asEarlier = async (): Promise<void> => {
+    await admin("role grant operator User:max shop-*");
+    for (const type of ["connector", "job"]) await admin(`acl remove ${type}:shop-* --operation alter`);
+  };
+  await admin("role revoke developer-manage User:max shop-*");
+  await asEarlier();
+  expect(await whoCan("alter job:shop-1")).not.toContain("User:max");
+  await admin("role grant operator User:max shop-*");
+  expect(await whoCan("alter job:shop-1")).toContain("User:max");
+  await asEarlier();
+  expect(await admin("role revoke operator User:max shop-*")).toMatchObject({ code: 0 });
+  expect((await adminJson("acl list --principal User:max")).acls).toEqual([]);
+  expect(await admin("role grant operator User:max * --host 10.0.0.7")).toMatchObject({
+    code: 0,
+    error: expect.stringContaining("no permission on a connector or a job"),
+  });
+});
+
 test("a client without a login is told that it may need one", async () => {
   const { code, error } = await runBlumWith({}, "topic", "list", "--bootstrap", broker.bootstrap, "--timeout", "3");
   expect([code, error]).toEqual([1, expect.stringContaining("If it requires a login, set SASL_SSL or SASL_PLAINTEXT")]);

@@ -1,6 +1,7 @@
 // Finds the ACLs, users and quotas that differ between the file with the desired state and the cluster.
 import type { Acl, Admin } from "@blumfeld/client";
-import { operationOf, patternOf, resourceText } from "../access/acl-text.ts";
+import { newAcl, operationOf, patternOf, resourceText } from "../access/acl-text.ts";
+import { stored } from "../access/platform-access.ts";
 import { CliFailure } from "../base/failure.ts";
 import { exitCode } from "../base/io.ts";
 import type { Absent, DesiredQuota, DesiredUser } from "./desired-state.ts";
@@ -9,8 +10,8 @@ import { type PlannedChange, throwRefused } from "./planned-change.ts";
 const iterationsDefault = 4096;
 
 /** Parses ACLs in the form `allow User:alice read,describe topic:orders [from HOST]`. */
-export function aclsOf(text: string): Acl[] {
-  const match = /^(allow|deny)\s+(\S+)\s+(\S+)\s+(\S+)(?:\s+from\s+(\S+))?$/.exec(text.trim());
+export function aclsOf(text: string, aclOf = newAcl): Acl[] {
+  const match = /^(allow|deny)\s+(\S+)\s+(\S+)\s+(\S+|(?:file|mqtt-topic):.+?)(?:\s+from\s+(\S+))?$/.exec(text.trim());
   if (match === null)
     throw new CliFailure(
       `${text} is not an ACL`,
@@ -18,13 +19,14 @@ export function aclsOf(text: string): Acl[] {
       exitCode.usage,
     );
   const [, permission, principal, operations, resource, host = "*"] = match;
-  return operations!.split(",").map((operation) => ({
-    ...patternOf(resource!),
-    principal: principal!,
-    host,
-    operation: operationOf(operation),
-    permission: permission as Acl["permission"],
-  }));
+  return operations!.split(",").map((operation) =>
+    aclOf(resource!, {
+      principal: principal!,
+      host,
+      operation: operationOf(operation),
+      permission: permission as Acl["permission"],
+    }),
+  );
 }
 
 function aclText(acl: Acl): string {
@@ -39,8 +41,9 @@ export async function aclChanges(
 ): Promise<PlannedChange[]> {
   if (wanted.length === 0 && absent.length === 0) return [];
   const there = new Set((await admin.describeAcls()).map(aclText));
-  const created = wanted.flatMap(aclsOf).filter((acl) => !there.has(aclText(acl)));
-  const deleted = absent.flatMap(aclsOf).filter((acl) => there.has(aclText(acl)));
+  const created = wanted.flatMap((text) => aclsOf(text)).filter((acl) => !there.has(aclText(acl)));
+  const anyAcl: typeof newAcl = (resource, rest) => ({ ...stored(patternOf(resource)), ...rest });
+  const deleted = absent.flatMap((text) => aclsOf(text, anyAcl)).filter((acl) => there.has(aclText(acl)));
   return [
     ...created.map((acl): PlannedChange => {
       const make = async (to: Admin): Promise<void> => throwRefused(await to.createAcls([acl]));

@@ -125,6 +125,23 @@ export function coversName({ patternType, resourceName }: ResourcePattern, name:
   return patternType === "prefixed" ? name.startsWith(resourceName) : resourceName === "*" || resourceName === name;
 }
 
+/** The prefix `/data/` also covers the folder `/data` itself. */
+export function coversFile(pattern: ResourcePattern, path: string, separator: string): boolean {
+  return coversName(pattern, path) || coversName(pattern, path + separator);
+}
+
+/** `name`: `HOST:PORT` or `HOST`, in lower case. An entry without a port covers all ports. */
+export function coversHost(entry: ResourcePattern, name: string): boolean {
+  const pattern = { ...entry, resourceName: entry.resourceName.toLowerCase() };
+  const host = name.replace(/:\d+$/, "");
+  return coversName(pattern, name) || (entry.patternType === "literal" && isHostNamed(host, pattern.resourceName));
+}
+
+/** `*.example.com` stands for all names below example.com. `name` is in lower case. */
+export function isHostNamed(host: string, name: string): boolean {
+  return name.startsWith("*.") ? host.toLowerCase().endsWith(name.slice(1)) : host.toLowerCase() === name;
+}
+
 /**
  * Whether a user with these operations on the cluster (a bit mask, as in KIP-430) administers the platform: Alter and
  * AlterConfigs. Super users and the role `admin` have both; `operator` and `security-admin` have one each.

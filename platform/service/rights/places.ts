@@ -4,7 +4,7 @@
 // An operator's list is the limit for everybody, and opens its places to every user. Without a list, administrators may
 // use all places, and other users those for which they have a right. An entry that denies also wins over the list.
 import { sep } from "node:path";
-import { coversName, type PlatformRight, type ResourcePattern } from "@blumfeld/core/security";
+import { coversFile, coversHost, isHostNamed, type PlatformRight, type ResourcePattern } from "@blumfeld/core/security";
 import { realPath } from "@blumfeld/host/disk";
 import { AddressRanges, addressesOf, isAddress } from "@blumfeld/host/transport";
 import { grantingStep, type UserRights } from "./user-rights.ts";
@@ -65,8 +65,7 @@ export class Places {
         right,
         complaint: `leads to ${real}, and ${users} may only use ${folders.list.join(", ")} (${folders.setting})`,
       };
-    // The prefix `/data/` also covers the folder `/data` itself.
-    return refusalByRights(right, rights, folders, (entry) => coversName(entry, real) || coversName(entry, real + sep));
+    return refusalByRights(right, rights, folders, (entry) => coversFile(entry, real, sep));
   }
 
   /**
@@ -77,14 +76,8 @@ export class Places {
     const { hosts, users } = this.#options;
     const name = (host.includes(":") ? `[${host}]` : host).toLowerCase();
     const right = { operation: "read", type: "host", name: port === null ? name : `${name}:${port}` } as const;
-    const covers = (entry: ResourcePattern): boolean => {
-      const pattern = { ...entry, resourceName: entry.resourceName.toLowerCase() };
-      return (
-        coversName(pattern, right.name) || (entry.patternType === "literal" && isNamed(name, pattern.resourceName))
-      );
-    };
     // The rights come first: a lookup would carry a name that the user has chosen to a server of the user's choice.
-    const refusal = refusalByRights(right, rights, hosts, covers);
+    const refusal = refusalByRights(right, rights, hosts, (entry) => coversHost(entry, right.name));
     if (refusal !== null) return refusal;
     if (this.#isListed(host, isAddress(host) ? [host] : asksNames ? await addressesOf(host) : null)) return null;
     const allowed = hosts.list === null ? "not use link-local addresses" : `only use ${hosts.list.join(",")}`;
@@ -93,7 +86,8 @@ export class Places {
 
   #isListed(host: string, addresses: readonly string[] | null): boolean {
     if (addresses?.some((address) => linkLocal.has(address) && !this.#ranges.has(address)) === true) return false;
-    if (this.#options.hosts.list === null || this.#names.some((name) => isNamed(host, name.toLowerCase()))) return true;
+    if (this.#options.hosts.list === null || this.#names.some((name) => isHostNamed(host, name.toLowerCase())))
+      return true;
     if (addresses === null) return !this.#ranges.isEmpty;
     return addresses.length > 0 && addresses.every((address) => this.#ranges.has(address));
   }
@@ -114,11 +108,6 @@ function refusalByRights(
     right,
     complaint: `leads to ${right.name}, on which User:${rights.name} has no ${right.operation} permission; ${nextStep}`,
   };
-}
-
-/** `*.example.com` stands for all names below example.com. */
-function isNamed(host: string, name: string): boolean {
-  return name.startsWith("*.") ? host.toLowerCase().endsWith(name.slice(1)) : host.toLowerCase() === name;
 }
 
 /** Returns the hosts of a URL. A URL for JDBC may have several. An address without a protocol counts as an http URL. */
