@@ -1,5 +1,6 @@
 // Tests a node from its start to its end: what it offers to clients, what is still there after a restart, and how a refused start is reported.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -110,6 +111,10 @@ test("metrics and health are served over HTTP", async () => {
   expect([health.status, await health.text()]).toEqual([200, "ok\n"]);
   expect((await fetch(broker.metricsUrl!.replace("/metrics", "/other"))).status).toBe(404);
   expect((await fetch(broker.metricsUrl!, { method: "POST" })).status).toBe(405);
+  const foreign = { headers: { host: "other.example" } };
+  expect(await new Promise((done) => get(broker.metricsUrl!, foreign, (got) => done(got.resume().statusCode)))).toBe(
+    403,
+  );
 });
 
 describe("a start that cannot be is told, with the next step, and holds nothing", () => {

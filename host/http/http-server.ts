@@ -125,8 +125,8 @@ export class HttpServer {
     this.handler = handler;
   }
 
-  /** From now on, accepts another protocol besides HTTP. */
-  async serve(other: OtherProtocol): Promise<void> {
+  /** From now on, accepts another protocol besides HTTP. `refusalOf`: why a request may not open a WebSocket for it. */
+  async serve(other: OtherProtocol, refusalOf?: (request: IncomingMessage) => string | null): Promise<void> {
     const { WebSocketServer } = await import("ws");
     const webSockets = new WebSocketServer({
       noServer: true,
@@ -134,11 +134,17 @@ export class HttpServer {
       maxPayload: other.frameBytesMax,
       handleProtocols: (names) => (names.has(other.webSocketProtocol) ? other.webSocketProtocol : false),
     });
-    this.openOther = (request, socket, first) =>
+    this.openOther = (request, socket, first) => {
+      const refusal = refusalOf?.(request) ?? null;
+      if (refusal !== null) {
+        refusableUpgrade(request, socket, first).writeHead(403, { "content-type": "text/plain" }).end(`${refusal}\n`);
+        return;
+      }
       webSockets.handleUpgrade(request, socket, first, (webSocket) => {
         const channel = new WebSocketChannel(webSocket, socket);
         channel.open(other.accept(channel));
       });
+    };
     this.acceptUpgrades();
     this.other = other;
   }

@@ -1,11 +1,14 @@
 // A small HTTP server for metrics and health checks. Supports only GET and HEAD on exact paths, without request bodies.
 import { createServer, type Server, type ServerResponse } from "node:http";
+import { machineName } from "../process/index.ts";
 import { listenOn } from "../transport/listening.ts";
+import { isProbePath, PageGuard } from "./page-guard.ts";
 
 export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
 export { freeChunk } from "./free-chunk.ts";
 export * from "./http-server.ts";
+export * from "./page-guard.ts";
 export { type HttpProxy, proxiedFetch } from "./proxied-fetch.ts";
 export { type HttpFetch, securedFetch } from "./secured-fetch.ts";
 export { takeUpgrade } from "./upgraded.ts";
@@ -50,7 +53,8 @@ export async function listenHttp(
   options: { readonly host: string; readonly port: number },
   pages: Pages,
 ): Promise<HttpListener> {
-  const { host, port, servers } = await listenOn(options, () => serverOf(pages));
+  const guard = new PageGuard({ listening: [options.host], own: [machineName()] });
+  const { host, port, servers } = await listenOn(options, () => serverOf(pages, guard));
   const close = (server: Server): Promise<void> =>
     new Promise((closed) => {
       server.close(() => closed());
@@ -59,7 +63,7 @@ export async function listenHttp(
   return { host, port, close: () => Promise.all(servers.map(close)).then(() => {}) };
 }
 
-function serverOf(pages: Pages): Server {
+function serverOf(pages: Pages, guard: PageGuard): Server {
   const server = createServer({
     headersTimeout: httpHeadersMsMax,
     keepAliveTimeout: httpIdleMsMax,
@@ -69,6 +73,11 @@ function serverOf(pages: Pages): Server {
   server.on("request", (request, response) => {
     const path = (request.url ?? "").split("?", 1)[0]!;
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
+    if (!guard.acceptsHost(request.headers.host) && !isProbePath(path)) {
+      const refusal = "this server listens on loopback only: address it as localhost or by its IP address\n";
+      response.writeHead(403, { "content-type": "text/plain" }).end(refusal);
+      return;
+    }
     if (request.method !== "GET" && request.method !== "HEAD") {
       response.writeHead(405, { allow: "GET, HEAD" }).end();
       return;

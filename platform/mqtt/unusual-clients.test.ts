@@ -22,6 +22,7 @@ beforeAll(async () => {
   const properties = {
     "blumfeld.topic.rules": "anew=anew,jobs=jobs,sites/{site}/{device}=sites:{site}-{device}",
     "blumfeld.topic.partitions": "1",
+    "access.control.allow.origin": "https://pages.example",
     "metadata.max.age.ms": "200",
     "producer.compression.type": "gzip",
   };
@@ -115,6 +116,19 @@ test("over a WebSocket, a packet may be divided among frames, and a text frame e
   expect((await once(socket, "message"))[0]).toEqual(Buffer.of(packetType.connack << 4, 2, 0, 0));
   socket.send("text");
   expect((await once(socket, "close"))[0]).toBe(1003);
+});
+
+test("only the gateway's own pages and those of allowed sites may open a WebSocket", async () => {
+  const statusOf = (headers: Record<string, string>) =>
+    new Promise((done) => {
+      const socket = new WebSocket(gateway.url.replace("mqtt:", "ws:"), "mqtt", { headers });
+      socket.on("open", () => socket.close()).on("close", () => done(101));
+      socket.on("unexpected-response", (_, response) => done(response.resume().statusCode));
+    });
+  expect(await statusOf({ origin: gateway.url.replace("mqtt:", "https:") })).toBe(101);
+  expect(await statusOf({ origin: "https://pages.example" })).toBe(101);
+  expect(await statusOf({ origin: "https://other.example" })).toBe(403);
+  expect(await statusOf({ origin: "http://other.example", host: "other.example" })).toBe(403);
 });
 
 test("a shared subscription reads only so far beyond an unacknowledged message, and then goes on", {

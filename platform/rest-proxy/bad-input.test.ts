@@ -101,7 +101,7 @@ test.each(["schema.registry.", "client.", "client.schema.registry."])(
 );
 
 test("a body that is larger than the limit is refused before it has arrived", async () => {
-  const head = `POST /topics/t HTTP/1.1\r\nHost: t\r\nContent-Type: application/vnd.kafka.json.v2+json\r\n`;
+  const head = `POST /topics/t HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/vnd.kafka.json.v2+json\r\n`;
   expect(
     await rest.raw(`${head}Content-Length: ${restLimits.produceBodyBytesMax + 1}\r\nConnection: close\r\n\r\n{`),
   ).toMatch(/^HTTP\/1.1 413 /);
@@ -134,7 +134,7 @@ test("a client that reads only when it has sent everything learns what was wrong
     let text = "";
     const socket = connect(Number(port), hostname, () => {
       socket.pause();
-      socket.write(`POST ${records} HTTP/1.1\r\nHost: t\r\nContent-Length: ${body.length}\r\n\r\n`);
+      socket.write(`POST ${records} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`);
       socket.write(body, () => socket.resume());
     });
     socket.on("data", (chunk) => {
@@ -156,7 +156,7 @@ test("a stream that goes on for too long ends with 408", async () => {
     const { hostname, port } = new URL(brief.url);
     let text = "";
     const socket = connect(Number(port), hostname, () =>
-      socket.write(`POST ${records} HTTP/1.1\r\nHost: t\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n`),
+      socket.write(`POST ${records} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n`),
     );
     socket.on("data", (chunk) => {
       text += chunk;

@@ -243,9 +243,9 @@ test("pages of other sites, topics that are not there, requests for other protoc
   expect((await open("/topics/none/records").closed)[0]).toBe(1008);
   const rest = new RestClient(proxy.url);
   const body = '{"records":[{"value":1}]}';
-  const head = `POST /topics/events HTTP/1.1\r\nHost: t\r\nContent-Type: application/vnd.kafka.json.v2+json\r\nContent-Length: ${body.length}`;
+  const head = `POST /topics/events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/vnd.kafka.json.v2+json\r\nContent-Length: ${body.length}`;
   const answer = await rest.raw(
-    `${head}\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n\r\n${body}GET / HTTP/1.1\r\nHost: t\r\nConnection: close\r\n\r\n`,
+    `${head}\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n\r\n${body}GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`,
   );
   expect(answer.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(2);
   for (const from of ["someday", "begin%201"])

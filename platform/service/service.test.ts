@@ -14,7 +14,11 @@ beforeAll(async () => {
   echo = await startService(echoService, {
     bootstrapServers: broker.bootstrap,
     port: 0,
-    properties: { "echo.repeat": 2, "access.control.allow.origin": "https://pages.example" },
+    properties: {
+      "echo.repeat": 2,
+      "access.control.allow.origin": "https://pages.example",
+      "blumfeld.hosts": "proxy.example",
+    },
   });
 }, startMsMax);
 afterAll(async () => {
@@ -133,13 +137,16 @@ describe("refusals", () => {
 
   test("what is no HTTP is told so, and disconnected", async () => {
     expect(await raw("GET /who HTTP/1.1\r\nhost\r\n\r\n")).toMatch(/^HTTP\/1.1 400 [\s\S]*"error_code":400/);
-    expect(await raw(`GET /who HTTP/1.1\r\nhost: a\r\nx: ${"y".repeat(20_000)}\r\n\r\n`)).toMatch(/^HTTP\/1.1 431 /);
-    const both = "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 3\r\ntransfer-encoding: chunked\r\n\r\n0\r\n\r\n";
+    expect(await raw(`GET /who HTTP/1.1\r\nhost: localhost\r\nx: ${"y".repeat(20_000)}\r\n\r\n`)).toMatch(
+      /^HTTP\/1.1 431 /,
+    );
+    const both =
+      "POST /echo HTTP/1.1\r\nhost: localhost\r\ncontent-length: 3\r\ntransfer-encoding: chunked\r\n\r\n0\r\n\r\n";
     expect(await raw(both)).toMatch(/^HTTP\/1.1 400 /);
   });
 
   test("a client that breaks off in its body leaves nothing behind", async () => {
-    await raw("POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 30\r\n\r\n{", (socket) =>
+    await raw("POST /echo HTTP/1.1\r\nhost: localhost\r\ncontent-length: 30\r\n\r\n{", (socket) =>
       setTimeout(() => socket.resetAndDestroy(), 50),
     );
     expect((await json("/who"))[0]).toBe(200);
@@ -168,6 +175,17 @@ test("pages of one site may read answers, others not", async () => {
   expect(allowed.get("access-control-allow-origin")).toBe("https://pages.example");
   expect(allowed.get("access-control-allow-methods")).toContain("POST");
   expect((await preflight("https://other.example")).headers.get("access-control-allow-origin")).toBeNull();
+});
+
+test("a name that is not the service's is refused, also for an answer that is kept", async () => {
+  const statusOf = async (path: string, host: string, more = "") =>
+    Number((await raw(`GET ${path} HTTP/1.1\r\nhost: ${host}\r\n${more}connection: close\r\n\r\n`)).split(" ")[1]);
+  for (const path of ["/kept", "/who", "/metrics"]) {
+    expect([await statusOf(path, "localhost"), await statusOf(path, "proxy.example:80")]).toEqual([200, 200]);
+    expect(await statusOf(path, "other.example")).toBe(403);
+    expect(await statusOf(path, "other.example", "x-forwarded-host: proxy.example\r\n")).toBe(403);
+  }
+  expect([await statusOf("/live", "other.example"), await statusOf("/health", "other.example")]).toEqual([200, 200]);
 });
 
 test("a stop lets a running request end, and refuses new ones", async () => {

@@ -13,7 +13,7 @@ import { type BesideBroker, clientIdPrefixOf, removePredecessors } from "./besid
 import { holdLock } from "./hold-lock.ts";
 import { errorBody, HttpError } from "./http/http-error.ts";
 import { HttpService } from "./http/http-service.ts";
-import { bind, certificateNames, listenersFrom, tlsTextOf } from "./http/listeners.ts";
+import { bind, certificateNames, listenersFrom, pageGuardFrom, tlsTextOf } from "./http/listeners.ts";
 import { answer, type DeclaredRoute } from "./http/route.ts";
 import { type LoginMethod, type LoginParts, Logins } from "./login/logins.ts";
 import { Audit } from "./rights/audit.ts";
@@ -166,6 +166,7 @@ export async function startService<D extends ServiceDefinitions>(
       logIn: (credentials) => logins.userOf(credentials),
       audit,
       cors: corsFrom(http),
+      pageGuard: pageGuardFrom(http, listeners, factsFrom(http).hasLogin),
       openPaths: http.get("authentication.skip.paths"),
     });
     closers.push(
@@ -194,7 +195,7 @@ export async function startService<D extends ServiceDefinitions>(
       ...ports,
       settings,
       http: routes,
-      serve: (protocol) => server.serve(protocol),
+      serve: (protocol) => server.serve(protocol, (request) => routes.refusalOfSocket(request)),
       logIn: (credentials) => logins.userOf(credentials),
       logInWithPassword: (name, password) => logins.withPassword(name, password),
       logInByExchange: (mechanism) => logins.exchange(mechanism),

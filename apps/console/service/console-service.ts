@@ -35,7 +35,7 @@ export const consoleService = defineService({
   async start(context) {
     const { clock, http, settings } = context;
     const isLoginNeeded = needsLogin(context);
-    http.guard(pageGuard({ hosts: isLoginNeeded ? null : settings.get(hostsSetting) }));
+    http.guard(pageGuard({ hosts: settings.get(hostsSetting), isLoginNeeded }), { checksHost: true });
     const viewers = new Viewers(context, {
       isLoginNeeded,
       sessionIdleMsMax: settings.get("blumfeld.session.idle.ms"),

@@ -26,11 +26,6 @@ export function isAllowedPage(cors: Pick<Cors, "origins"> | null, origin: string
   return cors !== null && (cors.origins.includes("*") || (origin !== undefined && cors.origins.includes(origin)));
 }
 
-/** Whether a request comes from a page that has the service's own address, or from a program that is no browser. Such programs send no header `Origin`. */
-export function isOwnPage({ host, origin }: IncomingHttpHeaders): boolean {
-  return origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
-}
-
 /** Whether this is a CORS preflight request, with which a browser asks whether it may send the actual request. Such a request has no login. */
 export function isPreflight({ headers, method }: IncomingMessage): boolean {
   return method === "OPTIONS" && headers.origin !== undefined && headers["access-control-request-method"] !== undefined;

@@ -2,7 +2,7 @@
 // sockets; host/http does.
 import type { Clock, Logger, Meter, Timers } from "@blumfeld/core/base";
 import type { HttpHandler, IncomingMessage, ServerResponse } from "@blumfeld/host/http";
-import { clientCertificateOf, type HttpServer } from "@blumfeld/host/http";
+import { clientCertificateOf, type HttpServer, type PageGuard } from "@blumfeld/host/http";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import type { Credentials } from "../login/logins.ts";
 import type { User } from "../login/user.ts";
@@ -11,8 +11,8 @@ import { sendAnswer, wholeAnswer } from "./answers.ts";
 import { ArrivingBody } from "./arriving-body.ts";
 import { AskedRequest, pathOf } from "./asked-request.ts";
 import { BodyReader, bodyBytesMax, parseJson } from "./body.ts";
-import { type Cors, corsHeaders, isAllowedPage, isOwnPage, isPreflight } from "./cors.ts";
-import { foreignSite } from "./foreign-page.ts";
+import { type Cors, corsHeaders, isPreflight } from "./cors.ts";
+import { ForeignPages } from "./foreign-page.ts";
 import { HttpError, httpErrorOf } from "./http-error.ts";
 import { KeptAnswers, sendKept } from "./kept-answers.ts";
 import { type MediaTypes, mediaTypeChooser } from "./media-type.ts";
@@ -44,6 +44,7 @@ export interface HttpServiceParts {
   readonly logIn: (credentials: Credentials) => User | Promise<User>;
   readonly audit: Pick<Audit, "failedLogin" | "request">;
   readonly cors: Cors | null;
+  readonly pageGuard: PageGuard;
   /** Paths that need no login. A `*` at the end includes everything below a path. */
   readonly openPaths: readonly string[];
 }
@@ -88,11 +89,14 @@ export class HttpService {
   readonly #methodsOf = new Map<string, HttpMethod[]>();
   readonly #kept = new KeptAnswers();
   readonly #guards: ((request: RequestHead) => void)[] = [];
+  readonly #pages: ForeignPages;
+  #isHostChecked = true;
   #handler!: HttpHandler;
   #hasWebSockets = false;
 
   constructor(parts: HttpServiceParts) {
     this.#parts = parts;
+    this.#pages = new ForeignPages(parts.pageGuard, parts.cors);
     this.#bodies = new BodyReader(parts.timers);
     this.#typeFor = mediaTypeChooser(parts.mediaTypes);
     this.#metrics = new RequestMetrics(parts.meter, parts.requestLog);
@@ -185,9 +189,20 @@ export class HttpService {
     });
   }
 
-  /** Adds a check that every request has to pass before anything else, whatever its path is. It throws an HttpError to refuse the request. */
-  guard(check: (request: RequestHead) => void): void {
+  /**
+   * Adds a check that every request has to pass before anything else, whatever its path is. It throws an HttpError to
+   * refuse the request. `checksHost`: it replaces the check of `Host`, for a service that has logins of its own.
+   */
+  guard(check: (request: RequestHead) => void, { checksHost = false } = {}): void {
     this.#guards.push(check);
+    if (checksHost) this.#isHostChecked = false;
+  }
+
+  /** Why a request may not open a WebSocket for the service's other protocol. Null if it may. */
+  refusalOfSocket({ headers, socket, url = "" }: IncomingMessage): string | null {
+    const refusal = this.#pages.refusalOfSocket(headers);
+    if (refusal !== null) this.#parts.audit.request(null, socket.remoteAddress ?? "", "GET", pathOf(url), 403);
+    return refusal?.message ?? null;
   }
 
   has(path: string): boolean {
@@ -217,7 +232,8 @@ export class HttpService {
     if (this.#hasWebSockets) server.handleUpgrades(this.#handler);
     server.handle((request, response) => {
       const kept = this.#kept.find(request);
-      if (kept === null) return this.#handler(request, response);
+      if (kept === null || !this.#pages.guard.acceptsHost(request.headers.host))
+        return this.#handler(request, response);
       const startedMs = clock.monotonicMs();
       sendKept(response, kept);
       kept.note(request, clock.monotonicMs() - startedMs);
@@ -239,6 +255,8 @@ export class HttpService {
     } catch (error) {
       return done(error as Error);
     }
+    const foreignHost = this.#isHostChecked ? this.#pages.refusalOfHost(headers, request.url) : null;
+    if (foreignHost !== null) return done(foreignHost);
     // fastify refuses content types that it cannot parse, but routes read bodies of any type. So the header is hidden from fastify, and the handler gets it
     // back.
     if (contentType !== undefined) delete headers["content-type"];
@@ -246,11 +264,8 @@ export class HttpService {
       reply.headers(corsHeaders(cors, headers));
       if (isPreflight(request.raw)) return void reply.code(200).send();
     }
-    const site = foreignSite({ method: request.method, headers, contentType }, cors);
-    if (site !== null) {
-      const nextStep = "allow the site with access.control.allow.origin, or send a body of type application/json";
-      return done(new HttpError(415, `A page of ${site} may not send this request; ${nextStep}`));
-    }
+    const foreignPost = request.method === "POST" ? this.#pages.refusalOfPost(headers, contentType) : null;
+    if (foreignPost !== null) return done(foreignPost);
     const { isOpen } = request.routeOptions.config as { isOpen?: boolean };
     if (isOpen === true || isListed(openPaths, pathOf(request.url))) return done();
     try {
@@ -280,13 +295,9 @@ export class HttpService {
     asked: HttpRequest<string>,
     handle: SocketHandler,
   ): Promise<void> {
-    const { cors, logger, timers } = this.#parts;
-    const { headers } = request.raw;
-    if (!isOwnPage(headers) && !isAllowedPage(cors, headers.origin))
-      throw new HttpError(
-        403,
-        `Pages of ${headers.origin} may not connect: access.control.allow.origin names the sites that may`,
-      );
+    const { logger, timers } = this.#parts;
+    const refusal = this.#pages.refusalOfSocket(request.raw.headers);
+    if (refusal !== null) throw refusal;
     reply.hijack();
     const { acceptSocket } = await import("./web-socket.ts");
     const socket = await acceptSocket(request.raw, reply.raw, timers);

@@ -9,7 +9,7 @@ import {
   SettingsRefused,
 } from "@blumfeld/core/model/settings";
 import { parsePrincipalMapping, subjectOf } from "@blumfeld/core/security";
-import type { HttpServer } from "@blumfeld/host/http";
+import { type HttpServer, PageGuard } from "@blumfeld/host/http";
 import { machineName } from "@blumfeld/host/process";
 import { TlsSource } from "@blumfeld/host/security";
 import type { HttpSettings } from "../settings/http-settings.ts";
@@ -122,6 +122,22 @@ export function tlsTextOf(settings: Settings<HttpSettings>, prefix: string): (na
     const isOlderForm = own("ssl.client.authentication") === "NONE" && own("ssl.client.auth") === "true";
     return isOlderForm ? "required" : (own("ssl.client.authentication") ?? "none").toLowerCase();
   };
+}
+
+/** The settings in which services say how other instances and clients address them. */
+const advertisingSettings = ["host.name", "rest.advertised.host.name", "advertised.listeners"];
+
+export function pageGuardFrom(settings: Settings<HttpSettings>, listeners: readonly Listener[], hasLogin: boolean) {
+  const advertised = advertisingSettings
+    .filter((name) => Object.hasOwn(settings.definitions, name))
+    .flatMap((name) => (settings.textOf(name as never) ?? "").split(","))
+    .map((text) => text.replace(/^.*:\/\//, "").replace(/\/.*$/, ""));
+  return new PageGuard({
+    listed: settings.get("blumfeld.hosts"),
+    own: [machineName(), ...advertised],
+    listening: listeners.map(({ host }) => host),
+    hasLogin,
+  });
 }
 
 export interface BoundUrls {

@@ -52,6 +52,10 @@ export const httpSettings = defineServiceSettings({
     string(null, low),
     "The audit topic. Default: that of the brokers, else `audit-log`.",
   ),
+  "blumfeld.hosts": setting(
+    list([], medium, distinct),
+    "Names by which clients address the service, besides localhost and IP addresses, such as a proxy's. Without logins, other names are refused. Empty: a service that listens on more than loopback accepts any name, and the console needs logins there.",
+  ),
   "access.control.allow.origin": setting(
     string("", medium),
     "The sites whose pages may read answers, separated by commas, or `*`. Empty: none.",

@@ -1,6 +1,12 @@
 // Answers the questions of other instances about the stores of this one: POST /stores/NAME with the partition, the method and its arguments.
 import { createHash, timingSafeEqual } from "node:crypto";
-import { HttpServer, type IncomingMessage, type HttpServer as Server, type ServerResponse } from "@blumfeld/host/http";
+import {
+  HttpServer,
+  type IncomingMessage,
+  PageGuard,
+  type HttpServer as Server,
+  type ServerResponse,
+} from "@blumfeld/host/http";
 import { fromPackedJson, toPackedJson } from "./packed-json.ts";
 import { type ReadMethod, readMethods, type StoreRead } from "./store-reads.ts";
 
@@ -43,6 +49,7 @@ export class QueryServer {
   readonly #answer: AnswerQuestion;
   /** The hash of the header that requests must have. Null: there is no login. */
   readonly #login: Buffer | null;
+  #guard = new PageGuard({});
 
   constructor(answer: AnswerQuestion, login?: QueryLogin) {
     this.#login = login === undefined ? null : digestOf(authorizationOf(login));
@@ -52,6 +59,7 @@ export class QueryServer {
 
   /** Begins to listen, and returns the address. Port 0 selects a free port. */
   listen(place: { readonly host: string; readonly port: number }): ReturnType<Server["listen"]> {
+    this.#guard = new PageGuard({ listening: [place.host], hasLogin: this.#login !== null });
     return this.#server.listen({ ...place, tls: null });
   }
 
@@ -70,6 +78,8 @@ export class QueryServer {
         response.setHeader("www-authenticate", 'Basic realm="stores"');
         return send(401, { message: "the login is missing or wrong: give all instances the same queryLogin" });
       }
+      if (!this.#guard.acceptsHost(request.headers.host))
+        return send(403, { message: "address this instance by the host of its applicationServer" });
       const store = /^\/stores\/([^/?]+)$/.exec(request.url ?? "")?.[1];
       if (store === undefined) return send(404, { message: "the path is /stores/NAME" });
       // Refuse the requests of web pages. Browsers add this header to them, even if the page has made its own host name point to this address.

@@ -144,7 +144,9 @@ describe("a certificate", () => {
     await expect(get("/who", null, stranger)).rejects.toThrow(/self-signed|unable to verify|issuer/);
     const { hostname, port } = new URL(byCertificate.url);
     const answer = await new Promise<Buffer>((resolve) => {
-      const socket = connect(Number(port), hostname, () => socket.write("GET /who HTTP/1.1\r\nhost: a\r\n\r\n"));
+      const socket = connect(Number(port), hostname, () =>
+        socket.write("GET /who HTTP/1.1\r\nhost: localhost\r\n\r\n"),
+      );
       const chunks: Buffer[] = [];
       socket
         .on("data", (chunk) => chunks.push(chunk))

@@ -18,6 +18,7 @@ export const echoService = defineService({
     const topic = settings.get("echo.topic") ?? "";
     const producer = new Producer(cluster);
     const kept = meter.counter("echo_lines_total", "Lines that were kept.");
+    http.route("GET", "/kept", { revision: () => 1 }, () => ({ kept: true }));
     http.route("GET", "/who", ({ origin, user }) => ({ user: user.name, origin }));
     http.route("GET", "/texts/:text/of/:count", ({ params, query }) => ({ ...params, all: query.getAll("a") }));
     http.route("POST", "/echo", ({ body }) => ({ body, repeat: settings.get("echo.repeat") }));

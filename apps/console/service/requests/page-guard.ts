@@ -1,28 +1,28 @@
 // Refuses requests that the console's own page has not sent. Without a login, every site that is open in a browser on this machine could otherwise use the
 // console. If such a site has made its own name point at this machine, the name shows in `Host`. If its page sends a request to the console's address, that
 // shows in `Origin` and `Sec-Fetch-Site`.
+import { isLoopbackHost, isProbePath, PageGuard } from "@blumfeld/host/http";
 import type { RequestHead } from "@blumfeld/service";
 import { ConsoleError } from "../base/console-error.ts";
 
 export interface GuardOptions {
-  /**
-   * The host names by which browsers may address the console, besides those of this machine's loopback. Null: any name, because every request needs a login.
-   */
-  readonly hosts: readonly string[] | null;
+  /** The host names by which browsers may address the console, besides those of this machine's loopback. */
+  readonly hosts: readonly string[];
+  /** If every request needs a login, the console answers to any name. */
+  readonly isLoginNeeded?: boolean;
 }
 
-const loopbackNames: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "[::1]"]);
-/** Paths for programs that check whether the process is well. These may use any host name, and learn nothing about the cluster. */
-const openPaths: ReadonlySet<string> = new Set(["/live", "/health"]);
+export { isLoopbackHost };
 export const hostsSetting = "blumfeld.hosts";
 
 /** Returns the check that every request has to pass. It throws a ConsoleError for requests that the console's own page has not sent. */
-export function pageGuard({ hosts }: GuardOptions): (request: RequestHead) => void {
-  const named = new Set(hosts?.map((host) => host.toLowerCase()));
+export function pageGuard({ hosts, isLoginNeeded = false }: GuardOptions): (request: RequestHead) => void {
+  const guard = new PageGuard({ listed: hosts });
   return ({ headers, method, path }) => {
-    if (openPaths.has(path)) return;
-    const host = nameOf(headers.host ?? "");
-    if (hosts !== null && !loopbackNames.has(host) && !named.has(host))
+    if (isProbePath(path)) return;
+    const { host = "" } = headers;
+    // The other services also answer to IP addresses and to their machine's name.
+    if (!isLoginNeeded && !isLoopbackHost(host) && !guard.isListed(host))
       throw new ConsoleError(
         "FOREIGN_HOST",
         "the console is not addressed by this name",
@@ -30,21 +30,10 @@ export function pageGuard({ hosts }: GuardOptions): (request: RequestHead) => vo
       );
     if (method === "GET" || method === "HEAD") return;
     const site = headers["sec-fetch-site"];
-    const isOwn = headers.origin === undefined ? site === undefined : isSameHost(headers.origin, headers.host);
+    const isOwn = headers.origin === undefined ? site === undefined : guard.isOwnPage(headers);
     if (!isOwn || (site !== undefined && site !== "same-origin"))
       throw new ConsoleError("FOREIGN_PAGE", "only the console's own page may send this request");
     if (!/^application\/json\s*(;|$)/i.test(headers["content-type"] ?? ""))
       throw new ConsoleError("FOREIGN_PAGE", "the request has to be of the type application/json");
   };
 }
-
-/** The name in a `Host` header, in lower case and without the port. */
-function nameOf(host: string): string {
-  return host.toLowerCase().replace(/:\d+$/, "").replace(/\.$/, "");
-}
-
-function isSameHost(origin: string, host: string | undefined): boolean {
-  return URL.canParse(origin) && new URL(origin).host === (host ?? "").toLowerCase();
-}
-
-export const isLoopbackHost = (host: string): boolean => host === "localhost" || host === "::1" || /^127\./.test(host);

@@ -1,7 +1,6 @@
 // The settings of the console.
-import { atLeast, distinct, high, list, long, low, medium, password, string } from "@blumfeld/core/model/settings";
+import { atLeast, high, long, low, medium, password, string } from "@blumfeld/core/model/settings";
 import { defineServiceSettings, setting } from "@blumfeld/service";
-import { hostsSetting } from "./page-guard.ts";
 
 export const consoleSettings = defineServiceSettings({
   "blumfeld.cluster.label": setting(
@@ -11,10 +10,6 @@ export const consoleSettings = defineServiceSettings({
   "blumfeld.cluster.environment": setting(
     string("", high),
     "What the cluster is for, such as `production` or `test`. The page shows it on top, production in red.",
-  ),
-  [hostsSetting]: setting(
-    list([], medium, distinct),
-    "Names by which browsers address the console, besides those of this machine's loopback. Needed behind a proxy, and where it listens on other addresses for a cluster without logins.",
   ),
   "blumfeld.session.idle.ms": setting(
     long(43_200_000, medium, atLeast(60_000)),
