@@ -21,6 +21,7 @@ export { ServiceRefused } from "./http/service-refused.ts";
 export type { TextSocket } from "./http/text-socket.ts";
 export { type Leader, LeaderElection, type LeaderElectionOptions } from "./leader-election/leader-election.ts";
 export type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
+export { RecentAnswer } from "./login/recent-answer.ts";
 export type { User } from "./login/user.ts";
 export type { Access } from "./rights/audit.ts";
 export { type Owner, ownerIn } from "./rights/owners.ts";

@@ -8,6 +8,7 @@ import type { ClientUser, GatewayPorts, LoginExchange } from "./ports.ts";
 export interface AuthenticatedClient {
   readonly isClosed: boolean;
   readonly user: ClientUser | null;
+  readonly channel: { readonly remoteAddress: string };
   /** Reads nothing more from the client until the returned function is called. */
   block(): () => void;
   sendAuth(code: number, method: string, data: Buffer): void;
@@ -22,13 +23,15 @@ const noBytes = Buffer.alloc(0);
 
 export class Authentication {
   private readonly client: AuthenticatedClient;
-  private readonly ports: Pick<GatewayPorts, "beginLogin">;
+  private readonly ports: Pick<GatewayPorts, "beginLogin" | "audit">;
   private readonly method: string;
   /** The login that is under way; null if none is. */
   private exchange: LoginExchange | null = null;
+  /** The name in the first message of a SCRAM login, for the audit log. */
+  private claimed: string | null = null;
   private onLoggedIn: LoggedIn = () => {};
 
-  constructor(client: AuthenticatedClient, ports: Pick<GatewayPorts, "beginLogin">, method: string) {
+  constructor(client: AuthenticatedClient, ports: Pick<GatewayPorts, "beginLogin" | "audit">, method: string) {
     this.client = client;
     this.ports = ports;
     this.method = method;
@@ -39,6 +42,7 @@ export class Authentication {
     this.exchange = this.ports.beginLogin(this.method);
     if (this.exchange === null)
       throw new MqttProblem(reason.badAuthenticationMethod, "logins are by password, token, certificate or SCRAM");
+    this.claimed = /,n=([^,]+)/.exec(data?.toString("utf8", 0, 512) ?? "")?.[1] ?? null;
     this.onLoggedIn = done;
     this.next(this.exchange, data);
   }
@@ -66,6 +70,8 @@ export class Authentication {
     exchange.next(data, (step) => {
       if (this.client.isClosed) return;
       if ("code" in step) {
+        if (step.code === reason.badLogin)
+          this.ports.audit.failedLogin(this.claimed, this.client.channel.remoteAddress);
         // `step.code` is a code for a CONNACK. A client that logs in again on its open connection gets a DISCONNECT instead, with the code "not authorized".
         const code = this.client.user === null ? step.code : reason.notAuthorized;
         return this.client.refuse(new MqttProblem(code, "the login was refused"));

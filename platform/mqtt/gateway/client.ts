@@ -28,6 +28,7 @@ import { PacketStream } from "../packets/packet-stream.ts";
 import type { Properties } from "../packets/properties.ts";
 import { MqttProblem, protocolError, reason, UnsupportedVersion } from "../packets/reason-codes.ts";
 import { neverExpires, type Session } from "../session/session.ts";
+import { NameRights } from "../topics/name-rights.ts";
 import { Authentication } from "./authentication.ts";
 import type { Gateway } from "./gateway.ts";
 import type { Channel, ClientUser } from "./ports.ts";
@@ -42,6 +43,8 @@ export class Client {
   silenceMsMax: number = limits.connectMsMax;
   session: Session | null = null;
   user: ClientUser | null = null;
+  /** The identifier in the CONNECT, or the one that the gateway has assigned. */
+  clientId = "";
   version: Version = 4;
   /** Whether the client is a bridge that speaks MQTT 3.1.1, and so cannot ask for the options that a bridge needs. */
   isBridge = false;
@@ -61,6 +64,8 @@ export class Client {
   private blocks = 0;
   private isReading = false;
   private isThrottled = false;
+  private isHeld = false;
+  private nameRights: NameRights | null = null;
   /** Whether the connection has ended. Packets that arrived before may still wait to be handled. */
   private isPeerGone = false;
   /** `bytes`: how many bytes the client has received. `sinceMs`: since when this number has not changed although more bytes wait to be sent. */
@@ -80,7 +85,22 @@ export class Client {
 
   /** Whether messages may be sent to the client now. `Gateway.pump` is called when that becomes true again. */
   get isReady(): boolean {
-    return this.stage === "open" && !this.isThrottled && !this.isPeerGone && !this.channel.isFull;
+    return this.stage === "open" && !this.isThrottled && !this.isHeld && !this.isPeerGone && !this.channel.isFull;
+  }
+
+  /** The MQTT topic names that the client may read and write now. Null: all. */
+  get names(): NameRights | null {
+    const rules = this.user!.nameRules ?? null;
+    if (rules === null) return null;
+    if (this.nameRights?.rules !== rules) this.nameRights = new NameRights(rules, this.user!.name, this.clientId);
+    return this.nameRights;
+  }
+
+  /** Lets the client's messages wait, or go on. */
+  hold(isHeld: boolean): void {
+    const isReleased = this.isHeld && !isHeld;
+    this.isHeld = isHeld;
+    if (isReleased) this.onDrain();
   }
 
   /** Closes the connection if the client sends nothing, or reads nothing, for too long. Called every second. */
@@ -292,6 +312,7 @@ export class Client {
   private close(isEnding: boolean): void {
     if (this.stage === "closed") return;
     this.stage = "closed";
+    if (this.user?.isEnded === true && this.session?.client === this) this.session.isWillBarred = true;
     this.authentication?.close();
     if (isEnding) this.channel.end();
     this.gateway.onClosed(this);

@@ -73,8 +73,9 @@ test("a session of QoS 2 that lost its expiry leaves no packet identifier behind
   expect(cluster.kafka.records("messages")).toHaveLength(2);
 });
 
-test("another user with the same client identifier gets nothing that it may not read", () => {
-  const cluster = started(4, { userOf: (name) => user(name!, name === "alice") });
+test("a user who resumes a session gets nothing that it may no longer read", () => {
+  let mayRead = true;
+  const cluster = started(4, { userOf: (name) => user(name!, mayRead) });
   const fields = { clientId: "shared", isClean: false, properties: lasting, password: "" };
   const [alice] = PacketClient.open(cluster, "one", { ...fields, username: "alice" });
   alice.exchange(subscribe(5, 1, { "a/#": 1 }));
@@ -83,10 +84,11 @@ test("another user with the same client identifier gets nothing that it may not 
   send("not acknowledged");
   alice.drop();
   send("missed");
-  const [bob, connack] = PacketClient.open(cluster, "one", { ...fields, username: "bob" });
+  mayRead = false;
+  const [again, connack] = PacketClient.open(cluster, "one", { ...fields, username: "alice" });
   expect(connack).toMatchObject({ code: 0, isSessionPresent: true });
   send("live");
-  expect(payloads(bob.exchange())).toEqual([]);
+  expect(payloads(again.exchange())).toEqual([]);
 });
 
 test("a client that comes back with a smaller receive maximum gets the messages under way a few at a time", () => {

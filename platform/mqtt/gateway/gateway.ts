@@ -1,6 +1,7 @@
 // The gateway's core: all sessions, and what happens to them when clients connect or disconnect, and when time passes. It never waits and does no IO: it
 // reaches Kafka, clients and time through the interfaces in ports.ts.
 
+import type { Access } from "@blumfeld/service";
 import { limits } from "../base/limits.ts";
 import type { Places } from "../base/places.ts";
 import type { ConnectPacket } from "../packets/packet.ts";
@@ -10,15 +11,16 @@ import { neverExpires, Session, type SessionLimits } from "../session/session.ts
 import { storedSession, willBytes } from "../session/session-row.ts";
 import type { TopicRules } from "../topics/topic-rules.ts";
 import { Client } from "./client.ts";
+import { ConnectedRights } from "./connected-rights.ts";
 import { Distributor } from "./distributor.ts";
 import { Ownership } from "./ownership.ts";
 import type { Channel, ClientUser, GatewayPorts } from "./ports.ts";
 import { Progress } from "./progress.ts";
 import { Publishing } from "./publishing.ts";
-import { ReadRights } from "./read-rights.ts";
 import { repeatDeliveries } from "./repeating.ts";
 import { Retained, type RetainedLimits } from "./retained.ts";
 import { Sending } from "./sending.ts";
+import { claimOf } from "./session-claims.ts";
 import { SessionRoom, type StoredSessionLimits } from "./session-room.ts";
 import { SessionTable } from "./session-table.ts";
 import { Shares } from "./shares.ts";
@@ -45,6 +47,12 @@ export type ConnectOutcome =
   | { readonly session: Session; readonly isSessionPresent: boolean }
   | { readonly code: number; readonly message: string };
 
+const sessionAccess = (name: string, { isClean }: ConnectPacket): Access => ({
+  operation: isClean ? "delete" : "alter",
+  type: "mqtt-session",
+  name,
+});
+
 export class Gateway {
   readonly settings: GatewaySettings;
   readonly ports: GatewayPorts;
@@ -65,7 +73,7 @@ export class Gateway {
   readonly ownership: Ownership;
   readonly progress: Progress;
   private readonly wills = new Wills(this);
-  private readonly rights: ReadRights;
+  private readonly rights: ConnectedRights;
   readonly counts = { received: [0, 0, 0], sent: [0, 0, 0], tooLarge: 0, refused: 0 };
   /** Sessions without a connection that have to end at a known later time, or whose will has to be published then. */
   private readonly due = new Set<Session>();
@@ -83,7 +91,7 @@ export class Gateway {
     this.progress = new Progress(this, start);
     this.retained = new Retained(settings.retained, rules);
     this.ownership = new Ownership(this);
-    this.rights = new ReadRights(this);
+    this.rights = new ConnectedRights(this);
     this.table = new SessionTable(this.ownership);
     const { clock, groups, history, ledger, logger, timers } = ports;
     const atTurnEnd = (callback: () => void): void => timers.atTurnEnd(callback);
@@ -132,6 +140,7 @@ export class Gateway {
     const refuse = (code: number, message: string): void => done({ code, message });
     const admit = (user: ClientUser): void => {
       client.user = user;
+      client.clientId = packet.clientId || `auto-${this.ports.random.bytes(12).toString("hex")}`;
       if (will !== null && willBytes(will) > limits.willBytesMax)
         return refuse(reason.quotaExceeded, `the will takes more than ${limits.willBytesMax} bytes as it is stored`);
       const topic = will === null ? null : (this.publishing.placeOf(will.topic)?.topic ?? null);
@@ -140,7 +149,8 @@ export class Gateway {
         if (client.isClosed) return;
         if (allowed === null)
           return refuse(reason.serverUnavailable, "the cluster cannot be asked for permissions now");
-        if (allowed.includes(false)) return refuse(reason.notAuthorized, `${user.name} may not write to ${topic}`);
+        const lacking = will === null ? null : this.publishing.lackingRight(client, will.topic, topic!, allowed[0]!);
+        if (lacking !== null) return refuse(reason.notAuthorized, this.denied(client, lacking));
         this.open(client, packet, done);
       };
       const allowed = user.allows("WRITE", topic === null ? [] : [topic], proceed);
@@ -149,6 +159,7 @@ export class Gateway {
     // The client has already logged in with AUTH packets.
     if (client.user !== null) return admit(client.user);
     this.ports.logIn({ username, password, certificate: client.channel.certificate }, (user, code) => {
+      if (code === reason.badLogin) this.ports.audit.failedLogin(username, client.channel.remoteAddress);
       if (client.isClosed) return;
       if (user === null) refuse(code, "the login was refused");
       else admit(user);
@@ -156,12 +167,17 @@ export class Gateway {
   }
 
   private open(client: Client, packet: ConnectPacket, done: (outcome: ConnectOutcome) => void): void {
-    const clientId = packet.clientId === "" ? `auto-${this.ports.random.bytes(12).toString("hex")}` : packet.clientId;
+    const { clientId } = client;
+    const user = client.user!;
+    // Taking the session from another gateway ends its connection there, so the claim is checked before that too.
+    if (this.claim(client, packet, done) === null) return;
     this.ownership.take(clientId, client, (code) => {
       if (client.isClosed) return;
       if (code !== null) return done({ code, message: "another gateway has the session and does not give it up" });
+      const claim = this.claim(client, packet, done);
+      if (claim === null) return;
       const resumed = packet.isClean ? undefined : this.sessions.get(clientId);
-      if (resumed !== undefined && !this.authorize(client, resumed, { ...packet, clientId }, done)) return;
+      if (resumed !== undefined && !this.authorize(client, resumed, packet, done)) return;
       const expirySeconds = Math.min(Client.expiryOf(packet), this.settings.expirySecondsMax);
       const bytes = packet.will === null ? 0 : willBytes(packet.will);
       const problem = expirySeconds === 0 ? null : this.room.problemWithConnect(clientId, bytes);
@@ -176,7 +192,11 @@ export class Gateway {
       this.due.delete(session);
       session.expirySeconds = expirySeconds;
       this.room.onOpened(session, bytes);
+      const willTopic = packet.will === null ? null : this.publishing.placeOf(packet.will.topic)!.topic;
+      session.user = user.isAnonymous === true ? null : (user.stored?.(willTopic) ?? { name: user.name });
+      if (claim === "changes") this.ports.audit.access(user.name, sessionAccess(clientId, packet), true);
       session.will = packet.will;
+      session.isWillBarred = false;
       session.willAtMs = Number.POSITIVE_INFINITY;
       session.endsAtMs = Number.POSITIVE_INFINITY;
       session.outbox.receiveMaximum = packet.properties.receiveMaximum ?? 65_535;
@@ -190,6 +210,20 @@ export class Gateway {
     });
   }
 
+  /** Returns null if the client was refused, or if the cluster has to be asked first. `open` is then called again. */
+  private claim(client: Client, packet: ConnectPacket, done: (outcome: ConnectOutcome) => void) {
+    const claim = claimOf(this, client, packet.isClean, (isAnswered) => {
+      if (client.isClosed) return;
+      if (isAnswered) this.open(client, packet, done);
+      else done({ code: reason.serverUnavailable, message: "the cluster cannot be asked for permissions now" });
+    });
+    if (claim === "refused") {
+      this.denied(client, sessionAccess(client.clientId, packet));
+      done({ code: reason.notAuthorized, message: `the session ${client.clientId} belongs to another user` });
+    }
+    return claim === "refused" || claim === "ask" ? null : claim;
+  }
+
   /**
    * Hides from the session the topics that its client's user may not read. Returns false if the cluster has to be asked first. The session is then opened when
    * the answer has come.
@@ -200,7 +234,7 @@ export class Gateway {
     packet: ConnectPacket,
     done: (outcome: ConnectOutcome) => void,
   ): boolean {
-    const topics = this.subscribing.topicsOf(session);
+    const topics = this.subscribing.resourcesOf(session);
     const allowed = client.user!.allows("READ", topics, (later) => {
       if (client.isClosed) return;
       if (later === null)
@@ -211,7 +245,7 @@ export class Gateway {
     });
     if (allowed === null) return false;
     const hidden = new Set(topics.filter((_, index) => !allowed[index]));
-    this.subscribing.restrict(session, hidden);
+    this.subscribing.restrict(session, client, hidden);
     this.subscribing.dropDeliveries(session, hidden);
     return true;
   }
@@ -337,6 +371,13 @@ export class Gateway {
   rowOf(session: Session): string {
     const owner = session.nextOwner ?? this.ports.members.self;
     return storedSession(session, { owner, positions: this.distributor.positionsOf(session), places: this.places });
+  }
+
+  /** Writes to the audit log that a client lacks a right, and returns the sentence that says so. */
+  denied({ user }: Client, access: Access): string {
+    this.ports.audit.access(user!.name, access, false);
+    const { name, operation, type } = access;
+    return `${user!.name} may not ${operation === "write" ? "write to" : operation} the ${type} ${name}`;
   }
 
   noteRefusal(client: Client, code: number, message: string): void {

@@ -3,6 +3,9 @@
 import type { ProducerRecord, RecordMetadata } from "@blumfeld/client";
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { RecordCursor, RecordHeader } from "@blumfeld/core/model";
+import type { ServiceContext } from "@blumfeld/service";
+import type { SessionUser } from "../session/session.ts";
+import type { NameRules, Operation } from "../topics/name-rights.ts";
 
 /** Why Kafka did not take a record. */
 export interface WriteFailure {
@@ -89,20 +92,35 @@ export interface Groups {
   forget(group: string): void;
 }
 
-export type Operation = "READ" | "WRITE";
+export type { Operation };
 
 /** The Kafka user of a client. */
 export interface ClientUser {
   readonly name: string;
+  /** Whether the client has not logged in, and acts as the gateway's own user. */
+  readonly isAnonymous?: boolean;
+  /** Whether the user was deleted, or the login is no longer valid. */
+  readonly isEnded?: boolean;
+  /** This and `nameRules` are known once `allows` has answered for a topic. */
+  readonly isAdministrator?: boolean;
+  /** The user's rights by MQTT topic name; a new object after each change. Null: every name is allowed. */
+  readonly nameRules?: NameRules | null;
   /**
-   * Returns whether the cluster allows the operation on each of the topics, in their order. Returns null if the cluster has to be asked first. `done` then gets
+   * Returns whether the cluster allows the operation on each resource, in their order. A resource is a Kafka topic, or the
+   * group `$share/…` of a shared subscription. Returns null if the cluster has to be asked first. `done` then gets
    * the answer, or null if the cluster cannot be asked. `isLoginRefused`: that is because the user's password or token is no longer valid.
    */
   allows(
     operation: Operation,
-    topics: readonly string[],
+    resources: readonly string[],
     done: (allowed: readonly boolean[] | null, isLoginRefused?: boolean) => void,
   ): readonly boolean[] | null;
+  /** Whether the user's ACLs have changed since the cluster last answered for one of these resources. */
+  isInDoubt?(resources: readonly string[]): boolean;
+  /** Called every few seconds for each connected client. Finds out in the background whether the user has ended. */
+  confirm?(): void;
+  /** What a session stores of its user. `willTopic`: the Kafka topic of its will. */
+  stored?(willTopic: string | null): SessionUser;
   /** Counts bytes for the user's quota, and returns how long the client must wait, in ms. */
   use(operation: Operation, clientId: string, bytes: number): number;
 }
@@ -151,6 +169,9 @@ export interface GatewayPorts {
   readonly history: History;
   readonly groups: Groups;
   readonly members: Members;
+  readonly audit: ServiceContext["audit"];
+  /** Whether a session's user may still publish its will, which has this MQTT topic name and goes to this Kafka topic. */
+  maySendWill(user: SessionUser, clientId: string, name: string, topic: string): boolean;
   /** Finds the Kafka user for a client that logs in. `user` is null if the login was refused; `code` then says why. */
   logIn(request: LoginRequest, done: (user: ClientUser | null, code: number) => void): void;
   /** Begins a login with this authentication method of MQTT 5. Null if the gateway does not have the method. */

@@ -5,6 +5,7 @@
 //   QoS 2  PUBREC when they have the record and, in the same transaction, the packet identifier. So a client that sends the message again, to any gateway and
 //          after any crash, gets a PUBREC and no second record. PUBCOMP when the stored identifier is deleted: the client may then use it for another message.
 import type { ProducerRecord, RecordMetadata } from "@blumfeld/client";
+import type { Access } from "@blumfeld/service";
 import { limits } from "../base/limits.ts";
 import type { PublishPacket } from "../packets/packet.ts";
 import { packetType } from "../packets/packet.ts";
@@ -73,10 +74,11 @@ export class Publishing {
     const store = (allowed: readonly boolean[] | null): void => {
       if (allowed === null)
         return client.disconnect(reason.serverBusy, "the cluster cannot be asked for permissions now");
-      if (allowed[0] !== true) {
-        const problem = `${user.name} may not write to the Kafka topic ${place.topic}`;
-        return this.refuse(client, session, packet, reason.notAuthorized, problem);
-      }
+      // The message was not acknowledged, so the client can send it again after a new login.
+      if (user.isEnded === true) return client.disconnect(reason.notAuthorized, "the login is no longer valid");
+      const lacking = this.lackingRight(client, topic, place.topic, allowed[0] === true);
+      if (lacking !== null)
+        return this.refuse(client, session, packet, reason.notAuthorized, this.gateway.denied(client, lacking));
       this.store(client, session, packet, topic, place);
     };
     const bytes = topic.length + packet.payload.length + propertyBytes(packet.properties);
@@ -90,6 +92,12 @@ export class Publishing {
     });
     const unblock = allowed === null ? client.block() : () => {};
     if (allowed !== null) store(allowed);
+  }
+
+  /** The right that a client lacks to publish under a name. `isAllowed`: whether its user may write to the Kafka topic. */
+  lackingRight(client: Client, name: string, topic: string, isAllowed: boolean): Access | null {
+    if (!isAllowed) return { operation: "write", type: "topic", name: topic };
+    return client.names?.writable.has(name) === false ? { operation: "write", type: "mqtt-topic", name } : null;
   }
 
   onRelease(client: Client, session: Session, packetId: number): void {

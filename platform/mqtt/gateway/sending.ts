@@ -96,6 +96,10 @@ export class Sending {
   private send(session: Session, message: Message, choice: Choice, settle: Delivery["settle"]): boolean {
     const client = session.client!;
     const { qos, retain, subscriptionIds } = choice;
+    if (client.names?.readable.has(message.topic) === false) {
+      settle?.(true);
+      return true;
+    }
     if (!client.isReady || (qos > 0 && !session.outbox.hasRoom)) return false;
     const { attributes, payload, topic } = message;
     if (attributes.expiresAtMs !== never && attributes.expiresAtMs <= this.parts.clock.wallMs()) {
@@ -142,8 +146,10 @@ export class Sending {
     if (client === null || message === null) return;
     const properties = this.propertiesOf(message, subscriptionIds);
     const { payload, topic } = message;
-    const isSent = client.sendPublish({ topic, payload, qos, retain, packetId, isDuplicate, properties });
-    // The packet is larger than the client takes. MQTT counts the message as sent and acknowledged.
+    const isSent =
+      (!isDuplicate || client.names?.readable.has(topic) !== false) &&
+      client.sendPublish({ topic, payload, qos, retain, packetId, isDuplicate, properties });
+    // The packet is larger than the client takes, or the client may no longer read it. It counts as sent and acknowledged.
     if (!isSent) {
       session.outbox.remove(delivery);
       session.isChanged = true;

@@ -36,6 +36,13 @@ interface Held {
   isPassed: boolean;
 }
 
+/** Whether a member is connected, and has the rights to be one. */
+const isPresent = ({ isBarred, session }: Subscription): boolean => session.client !== null && isBarred !== true;
+
+/** Rights by name change at once, and `isBarred` follows some seconds later. */
+const mayTake = (member: Subscription, name: string): boolean =>
+  isPresent(member) && member.session.client!.names?.readable.has(name) !== false;
+
 class Group {
   readonly members: Subscription[] = [];
   private readonly text: string;
@@ -69,7 +76,7 @@ class Group {
    * gateway.
    */
   refresh(): void {
-    const isWanted = this.members.some(({ session }) => session.client !== null);
+    const isWanted = this.members.some(isPresent);
     if (isWanted === (this.stopReading !== null)) return;
     if (!isWanted) return this.stop();
     const { clock, groups } = this.parts;
@@ -135,7 +142,7 @@ class Group {
   /** Gives the message to a member of the shared subscription that can take it. Returns false if the message has to wait for one. */
   private dispatch(waiting: Waiting): boolean {
     const readers = this.readersOf(waiting.message);
-    if (readers.length === 0 && this.members.some(({ session }) => session.client !== null)) {
+    if (readers.length === 0 && this.members.some((member) => mayTake(member, waiting.message.topic))) {
       waiting.settle();
       return true;
     }
@@ -144,9 +151,9 @@ class Group {
   }
 
   /** The connected members that may read the message. */
-  private readersOf({ place }: Message): readonly Subscription[] {
+  private readersOf({ place, topic: name }: Message): readonly Subscription[] {
     const { topic } = this.parts.places.all[place]!;
-    return this.members.filter(({ hiddenTopics, session }) => session.client !== null && !hiddenTopics?.has(topic));
+    return this.members.filter((member) => mayTake(member, name) && !member.hiddenTopics?.has(topic));
   }
 
   /** Sends the message to the member with the fewest unacknowledged messages. Returns false if none of the members can take it now. */

@@ -1,5 +1,6 @@
 // Subscriptions: checks the filters, asks which Kafka topics the user may read, and answers when the session's state is stored.
 
+import type { Access } from "@blumfeld/service";
 import { limits } from "../base/limits.ts";
 import { encodeSuback, encodeUnsuback } from "../packets/encode.ts";
 import type { SubscribePacket, UnsubscribePacket } from "../packets/packet.ts";
@@ -31,14 +32,17 @@ export class Subscribing {
 
   onSubscribe(client: Client, session: Session, packet: SubscribePacket): void {
     const planned = packet.filters.map((asked) => this.plan(asked));
-    const topics = [...new Set(planned.flatMap((one) => one.topics))];
+    const groups = planned.flatMap(({ asked, code }) =>
+      code === null && asked.filter.startsWith("$share/") ? asked.filter : [],
+    );
+    const topics = [...new Set([...planned.flatMap((one) => one.topics), ...groups])];
     const subscribe = (allowed: readonly boolean[] | null): void => {
       if (allowed === null)
         return client.disconnect(reason.serverBusy, "the cluster cannot be asked for permissions now");
       const hidden = new Set(topics.filter((_, index) => allowed[index] !== true));
       const id = packet.properties.subscriptionIds?.[0] ?? 0;
       const codes = planned.map((one) => this.subscribe(client, session, one, hidden, id));
-      const shared = [...new Set(packet.filters.map(({ filter }) => filter))]
+      const shared = [...new Set(packet.filters.filter((_, index) => codes[index]! < 0x80).map(({ filter }) => filter))]
         .map((filter) => session.subscriptions.get(filter))
         .filter((one) => one?.share != null);
       const answer = (): void => this.answer(client, session, encodeSuback(client.version, packet.packetId, codes));
@@ -70,11 +74,14 @@ export class Subscribing {
     this.answer(client, session, encodeUnsuback(client.version, packetId, codes));
   }
 
-  /** The Kafka topics from which the session can get messages. */
-  topicsOf({ outbox, subscriptions }: Session): readonly string[] {
+  /** The Kafka topics from which the session can get messages, and the groups of its shared subscriptions. */
+  resourcesOf({ outbox, subscriptions }: Session): readonly string[] {
     const { places, rules } = this.gateway;
     const topics = new Set<string>();
-    for (const { filter } of subscriptions.values()) for (const topic of rules.topicsFor(filter)) topics.add(topic);
+    for (const { filter, share, text } of subscriptions.values()) {
+      for (const topic of rules.topicsFor(filter)) topics.add(topic);
+      if (share !== null) topics.add(text);
+    }
     for (const { place, retainedTopic } of outbox.all()) {
       const topic = retainedTopic === null ? places.all[place]?.topic : rules.placeOf(retainedTopic)?.topic;
       if (topic !== undefined) topics.add(topic);
@@ -84,14 +91,22 @@ export class Subscribing {
 
   /**
    * Hides Kafka topics from a client that may not read them: its session gets no messages from the topics in `hidden`. Called when the client connects again,
-   * perhaps as another user, and from time to time while it is connected, because its permissions may change.
+   * and from time to time while it is connected, because its permissions may change.
    */
-  restrict(session: Session, hidden: ReadonlySet<string>): void {
+  restrict(session: Session, client: Client, hidden: ReadonlySet<string>): void {
     const { rules } = this.gateway;
     for (const subscription of session.subscriptions.values()) {
-      const topics = rules.topicsFor(subscription.filter).filter((topic) => hidden.has(topic));
+      const all = rules.topicsFor(subscription.filter);
+      if (subscription.share !== null) {
+        const lacking = this.lackingRight(client, subscription, all, hidden);
+        if (lacking !== null && subscription.isBarred !== true) this.gateway.denied(client, lacking);
+        subscription.isBarred = lacking !== null;
+      }
+      const topics = all.filter((topic) => hidden.has(topic));
       const known = subscription.hiddenTopics;
       if (topics.length === (known?.size ?? 0) && topics.every((topic) => known!.has(topic))) continue;
+      for (const name of topics)
+        if (known?.has(name) !== true) this.gateway.denied(client, { operation: "read", type: "topic", name });
       subscription.hiddenTopics = topics.length === 0 ? null : new Set(topics);
       session.isChanged = true;
     }
@@ -148,17 +163,14 @@ export class Subscribing {
       return code;
     }
     const hiddenTopics = topics.filter((topic) => hidden.has(topic));
-    if (hiddenTopics.length === topics.length) {
-      this.gateway.noteRefusal(
-        client,
-        reason.notAuthorized,
-        `${client.user!.name} may not read the Kafka topic ${topics[0]}`,
-      );
+    const { filter: text, qos, retainHandling } = asked;
+    const { filter, share } = parseFilter(text)!;
+    const lacking = this.lackingRight(client, { filter, share, text }, topics, hidden);
+    if (lacking !== null) {
+      this.gateway.noteRefusal(client, reason.notAuthorized, this.gateway.denied(client, lacking));
       return reason.notAuthorized;
     }
-    const { filter: text, qos, retainHandling } = asked;
     const earlier = session.subscriptions.get(text);
-    const { filter, share } = parseFilter(text)!;
     const problem = earlier === undefined ? this.limitProblem(session, text, share !== null) : null;
     if (problem !== null) {
       this.gateway.noteRefusal(client, reason.quotaExceeded, problem);
@@ -185,6 +197,23 @@ export class Subscribing {
     const isRetainedWanted = retainHandling === 0 || (retainHandling === 1 && earlier === undefined);
     if (isRetainedWanted && share === null) this.sendRetained(subscription);
     return qos;
+  }
+
+  /**
+   * The right that a client lacks for a subscription. An ordinary one needs only some of its names, and gets no others. A
+   * member of a shared one takes messages from the other members, so it needs all names, and the group as in Kafka.
+   */
+  private lackingRight(
+    client: Client,
+    { filter, share, text }: Pick<Subscription, "filter" | "share" | "text">,
+    topics: readonly string[],
+    hidden: ReadonlySet<string>,
+  ): Access | null {
+    if (topics.length > 0 && topics.every((topic) => hidden.has(topic)))
+      return { operation: "read", type: "topic", name: topics[0]! };
+    if (client.names?.readable.hasOf(filter, share === null ? "some" : "all") === false)
+      return { operation: "read", type: "mqtt-topic", name: filter };
+    return share !== null && hidden.has(text) ? { operation: "read", type: "group", name: text } : null;
   }
 
   /** Returns null if the session may have one more subscription with this filter, and otherwise the reason. */

@@ -29,6 +29,11 @@ export class Wills {
     const { payload, properties, topic } = will;
     const place = publishing.placeOf(topic);
     if (place === null) return;
+    const { user } = session;
+    if (user !== null && (session.isWillBarred || !ports.maySendWill(user, clientId, topic, place.topic))) {
+      ports.audit.access(user.name, { operation: "write", type: "mqtt-topic", name: topic }, false);
+      return ports.logger.warn({ clientId, user: user.name }, "a will is dropped, because its user may not publish it");
+    }
     const isRetained = will.retain && (payload.length === 0 || retained.hasRoom(topic, payload, properties));
     if (will.retain && !isRetained)
       ports.logger.warn({ clientId }, "a will is not retained, because there are too many retained messages");

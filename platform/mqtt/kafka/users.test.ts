@@ -48,7 +48,7 @@ test.each([
   const clock = new VirtualClock();
   let loginCount = 0;
   const users = new Users({
-    admin: {} as Admin,
+    admin: { describeAcls: async () => [], describeUsers: async () => [] } as unknown as Admin,
     clock,
     timers: clock.timersOf({ isAlive: true }),
     logger: silentLogger,
@@ -65,4 +65,57 @@ test.each([
   );
   const answer = await new Promise((done) => user.allows("READ", ["a"], (...all) => done(all)));
   expect(answer).toEqual([null, isRefused]);
+});
+
+test("among 10,000 users, a deleted one and a withdrawn right count within 30 s, and the others are not asked for", async () => {
+  const clock = new VirtualClock();
+  const names = Array.from({ length: 10_000 }, (_, at) => `device-${at}`);
+  const allow = { resourceType: "topic", resourceName: "a", patternType: "literal", host: "*", permission: "allow" };
+  let acls = [{ ...allow, principal: "User:*", operation: "all" }];
+  let listed = names.map((name) => ({ name }));
+  const asked: string[] = [];
+  const adminOf = (name: string) => ({
+    describeCluster: async () => ({ authorizedOperations: 0 }),
+    async describeTopics() {
+      asked.push(name);
+      return [{ name: "a", error: null, authorizedOperations: acls[1]?.principal === `User:${name}` ? 0 : -1 }];
+    },
+  });
+  const users = new Users({
+    admin: { describeAcls: async () => acls, describeUsers: async () => listed } as unknown as Admin,
+    clock,
+    timers: clock.timersOf({ isAlive: true }),
+    logger: silentLogger,
+    method: "BEARER",
+    ownName: "gateway",
+    logIn({ authorization }) {
+      const name = authorization!.slice("Bearer ".length);
+      return { name, isScramUser: true, admin: async () => adminOf(name) } as unknown as User;
+    },
+    logInByExchange: () => expect.unreachable(),
+  });
+  const logIn = (name: string) =>
+    new Promise<ClientUser>((done) =>
+      users.logIn({ username: null, password: Buffer.from(name), certificate: null }, (found) => done(found!)),
+    );
+  const all = await Promise.all(names.map(logIn));
+  const refused = new Set<string>();
+  /** What the gateway does for each connected client every five seconds. */
+  const round = async () => {
+    clock.run(5_000);
+    for (const user of all) {
+      user.confirm!();
+      if (user.allows("READ", ["a"], () => {})?.[0] === false) refused.add(user.name);
+    }
+    await new Promise((resolve) => setImmediate(resolve));
+  };
+  await round();
+  const owners = all.slice(0, 3).map((user) => user.stored!("a"));
+  asked.length = 0;
+  listed = listed.slice(1);
+  acls = [...acls, { ...allow, principal: "User:device-1", operation: "all", permission: "deny" }];
+  for (let count = 0; count < 5; count++) await round();
+  expect([...refused].sort()).toEqual(["device-0", "device-1"]);
+  expect(new Set(asked)).toEqual(new Set(["device-1"]));
+  expect(owners.map((owner) => users.maySendWill(owner, "c", "will", "a"))).toEqual([false, false, true]);
 });

@@ -1,12 +1,15 @@
-// The Kafka users of MQTT clients. The cluster checks their logins, says what they may read and write, and sets their quotas. Answers about permissions are
-// remembered for a short time, and clients with the same user share them.
-import { type Admin, KafkaError } from "@blumfeld/client";
+// The Kafka users of MQTT clients. The cluster checks their logins, says what they may read and write, and sets their quotas.
+import type { Admin } from "@blumfeld/client";
 import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
 import { QuotasImage, quotaEntityKey } from "@blumfeld/core/controller";
 import { RateQuotas } from "@blumfeld/core/security";
-import { HttpError, type ScramMechanism, type LoginExchange as ServiceExchange, type User } from "@blumfeld/service";
+import type { ScramMechanism, LoginExchange as ServiceExchange, User } from "@blumfeld/service";
 import type { ClientUser, LoginExchange, LoginRequest, LoginStep, Operation } from "../gateway/ports.ts";
 import { reason } from "../packets/reason-codes.ts";
+import type { SessionUser } from "../session/session.ts";
+import { NameRights } from "../topics/name-rights.ts";
+import { ClusterAccess } from "./cluster-access.ts";
+import { isRefusedLogin, KafkaUser, type Login, type UserParts } from "./kafka-user.ts";
 
 export interface UsersOptions {
   readonly admin: Admin;
@@ -26,99 +29,18 @@ export interface UsersOptions {
 
 const scramMethods: ReadonlySet<string> = new Set(["SCRAM-SHA-256", "SCRAM-SHA-512"] satisfies ScramMechanism[]);
 
-/** A changed permission takes effect after this time at the latest. */
-const permissionMsMax = 30_000;
-/** Permissions that are older than this are asked for again while the old answer still counts, so that no client waits. */
-const permissionMsFresh = 20_000;
-const usersRememberedMax = 10_000;
 const quotasReadMs = 30_000;
 /** Kafka's defaults: quota.window.num and quota.window.size.seconds. */
 const quotaWindow = { sampleCount: 11, sampleMs: 1_000 };
-/** The bit that each operation has in the authorized operations that a broker reports. */
-const operationBits: Readonly<Record<Operation, number>> = { READ: 1 << 3, WRITE: 1 << 4 };
+/** A user is forgotten when none of its clients has been connected for this long. */
+const unusedMsMax = 60_000;
+/** With more users than this, the gateway asks again only for the permissions of those whose ACLs have changed. */
+const crowdCount = 500;
+/** How many users' requests are under way at once. Each may need a login, and those of new clients must find room. */
+const requestCountMax = 32;
 
-const isRefusedLogin = (error: unknown): boolean =>
-  (error instanceof HttpError && error.status === 401) ||
-  (error instanceof KafkaError && error.code === "SASL_AUTHENTICATION_FAILED");
-
-interface Permission {
-  readonly operations: number;
-  readonly askedMs: number;
-}
-
-class KafkaUser implements ClientUser {
-  readonly name: string;
-  private readonly users: Users;
-  /**
-   * Returns an admin client that acts as this Kafka user. It uses the login with which an MQTT client of this user has connected last, and repeats that login
-   * if it was a while ago.
-   */
-  adminOf: () => Promise<Admin>;
-  private readonly permissions = new Map<string, Permission>();
-  /** Requests that are under way, by their topics. While the cluster does not answer, further messages wait for the same request. */
-  private readonly asking = new Map<string, Promise<void>>();
-
-  constructor(name: string, users: Users, adminOf: () => Promise<Admin>) {
-    this.name = name;
-    this.users = users;
-    this.adminOf = adminOf;
-  }
-
-  allows(
-    operation: Operation,
-    topics: readonly string[],
-    done: (allowed: readonly boolean[] | null, isLoginRefused?: boolean) => void,
-  ): readonly boolean[] | null {
-    const nowMs = this.users.nowMs();
-    const ageMs = (topic: string): number => nowMs - (this.permissions.get(topic)?.askedMs ?? Number.NEGATIVE_INFINITY);
-    const isAllowed = (topic: string): boolean =>
-      ((this.permissions.get(topic)?.operations ?? 0) & operationBits[operation]) !== 0;
-    const old = topics.filter((topic) => ageMs(topic) > permissionMsFresh);
-    if (old.length === 0) return topics.map(isAllowed);
-    const asked = this.ask(old);
-    if (!topics.some((topic) => ageMs(topic) > permissionMsMax)) {
-      asked.catch(() => {
-        // If the broker cannot be asked for the user's permissions now, the last known ones count for a few more seconds. After that the client waits for a new
-        // answer, and an error is reported.
-      });
-      return topics.map(isAllowed);
-    }
-    asked.then(
-      () => done(topics.map(isAllowed)),
-      (error: unknown) => {
-        this.users.noteFailure(error);
-        done(null, isRefusedLogin(error));
-      },
-    );
-    return null;
-  }
-
-  use(operation: Operation, clientId: string, bytes: number): number {
-    return this.users.use(operation, this.name, clientId, bytes);
-  }
-
-  private ask(topics: readonly string[]): Promise<void> {
-    const key = topics.join(" ");
-    let asked = this.asking.get(key);
-    if (asked === undefined) {
-      asked = this.describe(topics).finally(() => this.asking.delete(key));
-      this.asking.set(key, asked);
-    }
-    return asked;
-  }
-
-  private async describe(topics: readonly string[]): Promise<void> {
-    const admin = await this.adminOf();
-    const askedMs = this.users.nowMs();
-    for (const { authorizedOperations, error, name } of await admin.describeTopics(topics)) {
-      if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
-      // A cluster that does not report permissions has no access control, so everything is allowed.
-      this.permissions.set(name, { operations: error === null ? (authorizedOperations ?? -1) : 0, askedMs });
-    }
-  }
-}
-
-export class Users {
+export class Users implements UserParts {
+  readonly access: ClusterAccess;
   private readonly options: UsersOptions;
   private readonly self: KafkaUser;
   private readonly known = new Map<string, KafkaUser>();
@@ -126,20 +48,54 @@ export class Users {
     READ: new RateQuotas("consumer_byte_rate", quotaWindow),
     WRITE: new RateQuotas("producer_byte_rate", quotaWindow),
   };
+  private readonly waiting: (() => void)[] = [];
+  private requestCount = 0;
   private timer: TimerHandle | null = null;
   private isQuotaFailureLogged = false;
   private isClosed = false;
 
   constructor(options: UsersOptions) {
     this.options = options;
-    this.self = new KafkaUser(options.ownName, this, () => Promise.resolve(options.admin));
+    this.access = new ClusterAccess(options);
+    const login: Login = async () => ({ admin: async () => options.admin });
+    this.self = new KafkaUser({ name: options.ownName, isAnonymous: true }, login, this);
+  }
+
+  get isCrowded(): boolean {
+    return this.known.size > crowdCount;
+  }
+
+  get isBusy(): boolean {
+    return this.requestCount >= requestCountMax;
+  }
+
+  async inTurn(request: () => Promise<void>): Promise<void> {
+    if (this.isBusy) await new Promise<void>((resolve) => this.waiting.push(resolve));
+    else this.requestCount++;
+    try {
+      await request();
+    } finally {
+      const next = this.waiting.shift();
+      if (next === undefined) this.requestCount--;
+      else next();
+    }
+  }
+
+  /** Goes by the ACLs and the list of users alone, because the gateway may have no login of this user. */
+  maySendWill(user: SessionUser, clientId: string, name: string, topic: string): boolean {
+    const { access } = this;
+    if (!Number.isFinite(access.readMs)) return true;
+    if (user.isListed === true && access.hasUser(user.name) === false) return false;
+    if (user.isWillGranted === true && !access.grants(user.name, "topic", topic, "write")) return false;
+    const rules = user.isAdministrator === true ? null : access.rulesFor(user.name);
+    return rules === null || new NameRights(rules, user.name, clientId).writable.has(name);
   }
 
   nowMs(): number {
     return this.options.clock.monotonicMs();
   }
 
-  /** Reads the cluster's quotas, now and from time to time. */
+  /** Reads the cluster's quotas, now and from time to time. Forgets unused users on that occasion. */
   async followQuotas(): Promise<void> {
     try {
       const image = new QuotasImage();
@@ -157,6 +113,7 @@ export class Users {
         this.options.logger.warn({ err: error }, "the cluster's quotas cannot be read, so those known until now hold");
       this.isQuotaFailureLogged = true;
     }
+    for (const [key, { usedMs }] of this.known) if (this.nowMs() - usedMs > unusedMsMax) this.known.delete(key);
     if (!this.isClosed) this.timer = this.options.timers.after(quotasReadMs, () => void this.followQuotas());
   }
 
@@ -185,7 +142,7 @@ export class Users {
         const answer = async (): Promise<LoginStep> => {
           exchange ??= this.options.logInByExchange(method as ScramMechanism);
           const { bytes, user } = await exchange.next(data);
-          return { data: bytes, user: user === null ? null : this.userOf(user().name!, async () => user().admin()) };
+          return { data: bytes, user: user === null ? null : await this.userOf(user(), async () => user()) };
         };
         answer().then(done, (error: unknown) => done({ code: this.codeOf(error) }));
       },
@@ -207,24 +164,23 @@ export class Users {
   close(): void {
     this.isClosed = true;
     this.timer?.cancel();
+    this.access.close();
   }
 
   private async find(authorization: string | undefined, certificate: Uint8Array | null): Promise<KafkaUser> {
     const credentials = { authorization, certificate };
     const found = await this.options.logIn(credentials);
     if (found.name === null) return this.self;
-    return this.userOf(found.name, async () => (await this.options.logIn(credentials)).admin());
+    return this.userOf(found, async () => this.options.logIn(credentials));
   }
 
-  private userOf(name: string, adminOf: () => Promise<Admin>): KafkaUser {
-    const known = this.known.get(name);
-    if (known !== undefined) {
-      known.adminOf = adminOf;
-      return known;
-    }
-    const user = new KafkaUser(name, this, adminOf);
-    if (this.known.size >= usersRememberedMax) this.known.delete(this.known.keys().next().value!);
-    this.known.set(name, user);
+  private async userOf({ isScramUser = false, name }: User, login: Login): Promise<KafkaUser> {
+    await this.access.refresh();
+    const key = `${isScramUser} ${name}`;
+    const known = this.known.get(key);
+    const user = known?.isEnded === false ? known : new KafkaUser({ name: name!, isScramUser }, login, this);
+    user.onLogin(login);
+    this.known.set(key, user);
     return user;
   }
 

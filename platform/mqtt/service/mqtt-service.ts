@@ -67,6 +67,8 @@ async function start(context: Context): Promise<StartedService> {
     closers.push(() => groups.closeAll());
     const users = usersFrom(context, admin);
     closers.push(() => users.close());
+    // Stored wills may be due as soon as the sessions are read.
+    if (settings.get("authentication.method") !== "NONE") await users.access.refresh();
     let sessions: TopicTable | null = null;
     const readToEnd = (): Promise<void> => sessions!.readToEnd();
     const groupId = settings.get("blumfeld.group.id") ?? "";
@@ -91,6 +93,7 @@ async function start(context: Context): Promise<StartedService> {
         groups,
         members,
         logIn: (request, done) => users.logIn(request, done),
+        maySendWill: (...will) => users.maySendWill(...will),
         beginLogin: (method) => users.beginLogin(method),
       },
       { rules, places, start: positions },

@@ -4,11 +4,12 @@ import { limits } from "../base/limits.ts";
 import { isBehind, type Places, type StoredPositions } from "../base/places.ts";
 import type { Will } from "../packets/packet.ts";
 import type { Delivery } from "./outbox.ts";
-import { Session, type SessionLimits, type Subscription } from "./session.ts";
+import { Session, type SessionLimits, type SessionUser, type Subscription } from "./session.ts";
 
 export interface StoredSession {
   /** The id of the gateway that has the session. A gateway gets a new id at each start. */
   readonly owner: string;
+  readonly user?: SessionUser | undefined;
   readonly isConnected: boolean;
   readonly expirySeconds: number;
   readonly willAtMs: number | null;
@@ -64,11 +65,12 @@ export function storedSession(
   const { owner, places, positions } = parts;
   const stored: StoredSession = {
     owner,
+    user: session.user ?? undefined,
     isConnected: client !== null,
     expirySeconds,
     willAtMs: finite(willAtMs),
     endsAtMs: finite(endsAtMs),
-    will: will === null ? null : storedWill(will),
+    will: will === null || (session.isWillBarred && client === null) ? null : storedWill(will),
     subscriptions: isPersistent ? storedSubscriptions(session, positions, places) : [],
     positions: isPersistent ? places.stored(positions) : {},
     isLive: session.isLive,
@@ -150,6 +152,7 @@ export function restoreSession(
 } {
   const { places, receipts } = parts;
   const session = new Session(clientId, parts.limits);
+  session.user = stored.user ?? null;
   session.expirySeconds = stored.expirySeconds;
   session.will = stored.will === null ? null : willOf(stored.will);
   session.willAtMs = stored.willAtMs ?? Number.POSITIVE_INFINITY;

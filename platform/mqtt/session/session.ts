@@ -17,6 +17,8 @@ export interface Subscription extends SubscribeOptions {
   readonly id: number;
   /** Kafka topics that the user may not read. Null if there are none. */
   hiddenTopics: ReadonlySet<string> | null;
+  /** Only for a shared subscription: whether its user lacks a right to be a member now. */
+  isBarred?: boolean;
   /** Positions below which messages are older than the subscription. Null: all messages that the session still has to read are newer. */
   start: Float64Array | null;
 }
@@ -25,6 +27,16 @@ export interface Subscription extends SubscribeOptions {
 export interface Waiting {
   readonly message: Message;
   readonly subscriptions: readonly Subscription[];
+}
+
+/** The user whose session it is. The other fields are for a will: they say what allowed it when the client connected. */
+export interface SessionUser {
+  readonly name: string;
+  /** Whether the cluster's list of SCRAM users had the user. */
+  readonly isListed?: boolean;
+  readonly isAdministrator?: boolean;
+  /** Whether an ACL allowed the user to write to the will's Kafka topic. Super users need none. */
+  readonly isWillGranted?: boolean;
 }
 
 export interface SessionLimits {
@@ -39,6 +51,8 @@ export class Session {
   readonly clientId: string;
   /** How long the session outlives its connection. 0: the session ends with the connection. */
   expirySeconds = 0;
+  /** Null if the client has not logged in, or if the session was stored by a release that did not note users. */
+  user: SessionUser | null = null;
   client: Client | null = null;
   readonly subscriptions = new Map<string, Subscription>();
   /** How many bytes the subscriptions' filters take when the session is stored in Kafka. */
@@ -46,6 +60,8 @@ export class Session {
   readonly inbox = new Inbox();
   readonly outbox: Outbox;
   will: Will | null = null;
+  /** Whether the last check of the connected client has found that it may not publish its will. */
+  isWillBarred = false;
   /** `willAtMs`: when the will is published. `endsAtMs`: when the session ends. Both are in ms since 1970, and infinite while the client is connected. */
   willAtMs = Number.POSITIVE_INFINITY;
   endsAtMs = Number.POSITIVE_INFINITY;

@@ -3,7 +3,7 @@ import { seededRandom } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { Places } from "../../../platform/mqtt/base/places.ts";
 import { Gateway } from "../../../platform/mqtt/gateway/gateway.ts";
-import type { ClientUser, Groups } from "../../../platform/mqtt/gateway/ports.ts";
+import type { ClientUser, GatewayPorts, Groups } from "../../../platform/mqtt/gateway/ports.ts";
 import type { StoredSessionLimits } from "../../../platform/mqtt/gateway/session-room.ts";
 import { TopicRules } from "../../../platform/mqtt/topics/topic-rules.ts";
 import { SimulatedKafka } from "./simulated-kafka.ts";
@@ -16,6 +16,7 @@ const noGroups: Groups = { prepare: (_group, _topics, done) => done(true), read:
 
 interface SimulatedPorts {
   readonly groups?: Groups;
+  readonly maySendWill?: GatewayPorts["maySendWill"];
   readonly storedSessions?: StoredSessionLimits;
   /** Returns the Kafka user for the user name with which a client logs in. */
   readonly userOf?: (name: string | null) => ClientUser;
@@ -24,6 +25,7 @@ interface SimulatedPorts {
 export class SimulatedCluster {
   readonly clock = new VirtualClock();
   readonly random;
+  readonly audited: Parameters<GatewayPorts["audit"]["access"]>[] = [];
   readonly kafka: SimulatedKafka;
   readonly running = new Map<string, { readonly run: string; readonly gateway: Gateway; readonly process: Process }>();
   /** How long it takes to fence a gateway that is gone, and to read what it has written. */
@@ -78,6 +80,8 @@ export class SimulatedCluster {
         logIn: ({ username }, done) =>
           void this.clock.at(1, process, () => done(this.ports.userOf?.(username) ?? anybody, 0)),
         beginLogin: () => null,
+        audit: { access: (...entry) => void this.audited.push(entry), failedLogin() {} },
+        maySendWill: this.ports.maySendWill ?? (() => true),
       },
       { rules, places, start },
     );
