@@ -108,7 +108,7 @@ export class Message {
     const { keyLength } = this;
     return keyLength < 0
       ? null
-      : this.#origin.buffer.toString("utf8", this.#keyPosition, this.#keyPosition + keyLength);
+      : this.#origin.buffer.toString(undefined, this.#keyPosition, this.#keyPosition + keyLength);
   }
 
   /** The value as text; faster than `value` followed by `toString`. */
@@ -116,7 +116,7 @@ export class Message {
     const { valueLength } = this;
     return valueLength < 0
       ? null
-      : this.#origin.buffer.toString("utf8", this.#valuePosition, this.#valuePosition + valueLength);
+      : this.#origin.buffer.toString(undefined, this.#valuePosition, this.#valuePosition + valueLength);
   }
 
   /** The headers in their order; a name may occur more than once. Values are views, not copies. Decoded again at each use. */

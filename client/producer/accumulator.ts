@@ -3,7 +3,7 @@
 // If the records of a `send` call cannot be put into a batch yet, the call waits. Calls that need a topic's metadata wait in a queue of that topic. Calls that
 // need buffer space wait in one queue for all topics. While a record of a topic waits, later records of that topic wait behind it. So a later record never
 // overtakes an earlier one of its partition.
-import { batchHeaderBytes, RecordBatchBuilder, recordBytesMax } from "@blumfeld/core/model";
+import { batchHeaderBytes, RecordBatchBuilder, recordBytesMax, recordInputBytes } from "@blumfeld/core/model";
 import { packingError } from "../base/compression.ts";
 import { produceChannel } from "../base/diagnostics.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
@@ -318,7 +318,10 @@ export class Accumulator {
       call.failRecord(index, malformed(topic.name, !isBytes(key) ? "key" : !isBytes(value) ? "value" : "headers"));
       return 1;
     }
-    const bytes = recordBytesMax(key, value, headers);
+    // Measuring a string reads all of it, so it is done only once.
+    const keyBytes = recordInputBytes(key);
+    const valueBytes = recordInputBytes(value);
+    const bytes = recordBytesMax(key, value, headers, keyBytes, valueBytes);
     if (bytes > this.#options.requestBytesMax || bytes > this.#options.bufferBytes) {
       call.failRecord(index, tooLarge(record.topic, bytes, this.#options));
       return 1;
@@ -355,7 +358,7 @@ export class Accumulator {
       }
       batch = this.#openBatch(queue, reserve);
     }
-    batch.append(timestamp, key, value, headers, call, index);
+    batch.append(timestamp, key, keyBytes, value, valueBytes, headers, call, index);
     const delta = batch.recordCount;
     this.#accountFor(batch);
     if (isSticky) topic.sticky.added(bytes, isFull);

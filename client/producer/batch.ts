@@ -91,12 +91,14 @@ export class ProducerBatch {
   append(
     timestamp: number,
     key: RecordBytes,
+    keyBytes: number,
     value: RecordBytes,
+    valueBytes: number,
     headers: readonly RecordHeaderInput[],
     call: SendCall,
     index: number,
   ): void {
-    this.#builder!.append(timestamp, key, value, headers);
+    this.#builder!.append(timestamp, key, value, headers, keyBytes, valueBytes);
     this.place(call, this.recordCount++, index, 1, timestamp);
   }
 

@@ -106,8 +106,10 @@ export function recordBytesMax(
   key: RecordBytes,
   value: RecordBytes,
   headers: readonly RecordHeaderInput[] = noHeaders,
+  keyLength = recordInputBytes(key),
+  valueLength = recordInputBytes(value),
 ): number {
-  let bytes = recordOverheadBytesMax + Math.max(recordInputBytes(key), 0) + Math.max(recordInputBytes(value), 0);
+  let bytes = recordOverheadBytesMax + Math.max(keyLength, 0) + Math.max(valueLength, 0);
   for (let index = 0; index < headers.length; index++) bytes += headerBytes(headers[index]!);
   return bytes;
 }
@@ -151,14 +153,16 @@ export class RecordBatchBuilder {
     return batchHeaderBytes + Math.ceil((this.at - batchHeaderBytes) * ratio);
   }
 
-  /** Adds a record at the next offset; returns its offset delta. */
+  /** Adds a record at the next offset; returns its offset delta. The lengths are those of `recordInputBytes`. */
   append(
     timestampMs: number,
     key: RecordBytes,
     value: RecordBytes,
     headers: readonly RecordHeaderInput[] = noHeaders,
+    keyLength?: number,
+    valueLength?: number,
   ): number {
-    return this.appendAt(this.offsetDeltaNext, timestampMs, key, value, headers);
+    return this.appendAt(this.offsetDeltaNext, timestampMs, key, value, headers, keyLength, valueLength);
   }
 
   /** Adds a record at `offsetDelta` after the base offset. Deltas must increase and may have gaps, as in batches that the log cleaner writes. */
@@ -168,13 +172,13 @@ export class RecordBatchBuilder {
     key: RecordBytes,
     value: RecordBytes,
     headers: readonly RecordHeaderInput[] = noHeaders,
+    keyLength = recordInputBytes(key),
+    valueLength = recordInputBytes(value),
   ): number {
     assert(offsetDelta >= this.offsetDeltaNext, "records must be appended in the order of their offsets");
     if (this.count === 0) this.baseTimestamp = this.deleteHorizonMs ?? timestampMs;
     const timestampDelta = timestampMs - this.baseTimestamp;
     assert(Number.isSafeInteger(timestampDelta), "a timestamp is not a safe integer");
-    const keyLength = recordInputBytes(key);
-    const valueLength = recordInputBytes(value);
     let bodyBytes =
       1 +
       varlongBytes(timestampDelta) +
