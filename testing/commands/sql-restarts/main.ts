@@ -1,6 +1,10 @@
 // Runs the golden cases of SQL and random queries with a restart between any two records, with the state on disk, and
 // with the default settings. The exit code is 0 only if the final results are always those of the undisturbed run.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { seededRandom } from "@blumfeld/core/base";
+import { BlockCache, openDiskStore, type StateStore } from "@blumfeld/state";
 import { disturbedDifferences } from "../../../platform/sql/plan/testing/disturbed.ts";
 import type { GoldenCase } from "../../../platform/sql/plan/testing/golden-case.ts";
 import { inputOf } from "../../../platform/sql/plan/testing/run-case.ts";
@@ -40,7 +44,19 @@ const dependsOnTiming = ({ config, id }: GoldenCase): boolean =>
 let [runs, wrong] = [0, 0];
 const cases = [...golden, ...random].filter((each) => !dependsOnTiming(each));
 for (const each of cases) {
-  const { differences, runCount } = disturbedDifferences(each, inputFile);
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-restarts-"));
+  const opened: StateStore[] = [];
+  const { differences, runCount } = disturbedDifferences(each, inputFile, () => {
+    const directory = mkdtempSync(join(folder, "job-"));
+    // With a small memtable, the state is in the store's sorted files as well as in its log.
+    const options = { cache: new BlockCache(256 * 1024), memtableBytes: 64 * 1024, isOnlyCopy: true };
+    return () => {
+      opened.push(openDiskStore(directory, options));
+      return opened.at(-1)!;
+    };
+  });
+  for (const store of opened.reverse()) await store.close();
+  rmSync(folder, { recursive: true });
   runs += runCount;
   wrong += differences.length;
   for (const difference of differences) process.stdout.write(`${difference}\n`);

@@ -4,6 +4,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { GoldenCase, InputItem } from "./golden-case.ts";
 import { type Answer, runCase } from "./run-case.ts";
 
+type NewStore = NonNullable<GoldenCase["checkpoints"]>["newStore"];
+
 /** Settings that decide only how many changes lead to the result. */
 const tuning = /^table\.(exec\.mini-batch|optimizer\.(agg-phase|multi-join|distinct-agg))/;
 
@@ -13,7 +15,7 @@ const withDefaults = (each: GoldenCase): GoldenCase => ({
 });
 
 /** The case in each of these ways, by name. */
-export function disturbedCases(each: GoldenCase): readonly (readonly [way: string, GoldenCase])[] {
+export function disturbedCases(each: GoldenCase, newStore?: NewStore): readonly (readonly [way: string, GoldenCase])[] {
   // A job in batch mode has no checkpoints, and so no state on disk either.
   if (each.mode === "batch") return [];
   const plain = withDefaults(each);
@@ -21,7 +23,7 @@ export function disturbedCases(each: GoldenCase): readonly (readonly [way: strin
   return [
     ["with restarts", { ...each, checkpoints: { restarts: true, isOnDisk: false } }],
     ["on disk", { ...each, checkpoints: { restarts: false, isOnDisk: true } }],
-    ["on disk with restarts", { ...each, checkpoints: { restarts: true, isOnDisk: true } }],
+    ["on disk with restarts", { ...each, checkpoints: { restarts: true, isOnDisk: true, newStore } }],
     ...(isTuned ? [["with default settings", plain] as const] : []),
   ];
 }
@@ -31,12 +33,16 @@ export const finalResults = ({ error, results }: Answer): unknown =>
   error?.stage ?? results.map(({ sinks = {}, table }) => table ?? Object.values(sinks).map((sink) => sink.table));
 
 /** Returns how many disturbed runs a case has, and a line for each whose final results differ from the undisturbed ones. */
-export function disturbedDifferences(each: GoldenCase, file: (name: string) => readonly InputItem[]) {
+export function disturbedDifferences(
+  each: GoldenCase,
+  file: (name: string) => readonly InputItem[],
+  newStore?: NewStore,
+) {
   const undisturbed = runCase(each, file);
   const wanted = finalResults(undisturbed);
   // Mini-batches delay the watermarks that a query waits for, so other rows are late without them.
   const delaysWatermarks = undisturbed.results.some(({ plan }) => plan?.includes("RowTime"));
-  const cases = disturbedCases(each).filter(([way]) => !delaysWatermarks || way !== "with default settings");
+  const cases = disturbedCases(each, newStore).filter(([way]) => !delaysWatermarks || way !== "with default settings");
   const differences = cases.flatMap(([way, disturbed]) => {
     const got = finalResults(runCase(disturbed, file));
     if (isDeepStrictEqual(got, wanted)) return [];

@@ -1,4 +1,5 @@
 // The test cases in `tables.jsonl`, `nexmark.jsonl` and `steps.jsonl`, with the answers that were recorded from Flink.
+import type { StateStore } from "@blumfeld/state";
 import type { PlainJson } from "../../values/plain-json.ts";
 
 /**
@@ -47,9 +48,14 @@ export interface GoldenCase extends GoldenAnswer {
   readonly restoreAt?: number;
   /**
    * A checkpoint is taken before each input item. `restarts`: a new job continues from it. `isOnDisk`: all records that
-   * can leave the memory then do so.
+   * can leave the memory then do so. `newStore`: makes an empty store in files, and returns a function that opens it. At
+   * each restart it is opened again without having been closed, as after a kill. Default: a store in memory.
    */
-  readonly checkpoints?: { readonly restarts: boolean; readonly isOnDisk: boolean };
+  readonly checkpoints?: {
+    readonly restarts: boolean;
+    readonly isOnDisk: boolean;
+    readonly newStore?: (() => () => StateStore) | undefined;
+  };
   /** What is wrong in Flink's answer. Missing: the answer is right. */
   readonly fault?: string;
   readonly varies?: true;

@@ -197,7 +197,8 @@ function runPlan(
   { checkpoints, restoreAt }: Pick<GoldenCase, "checkpoints" | "restoreAt">,
 ): void {
   session.contents.clear();
-  const store = new MemoryStore();
+  const openStore = checkpoints?.newStore?.();
+  let store = openStore?.() ?? new MemoryStore();
   const marks = new Map<string, SplitMark>();
   const idleTables = new Set<string>();
   const begin = () => {
@@ -212,6 +213,8 @@ function runPlan(
   for (const [index, [table, item]] of input.entries()) {
     if (index === restoreAt || checkpoints !== undefined) running.job.snapshot(store);
     if (index === restoreAt || checkpoints?.restarts) {
+      store.commit();
+      store = openStore?.() ?? store;
       running = begin();
       running.job.restore(store);
       if (checkpoints !== undefined) {
