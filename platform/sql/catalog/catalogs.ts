@@ -37,6 +37,13 @@ export interface NamedObjects<T> extends Iterable<[string, T]> {
 /** Returns the databases that are stored in a folder. */
 export type OpenFolder = (folder: string, catalog: string) => NamedObjects<Database>;
 
+/** Decides from which files a session may load functions. A place is a file and its export: './functions.mjs#discount'. */
+export interface ModuleRights {
+  allows(place: string): boolean;
+  /** Is called before each use of a function. Throws if it is not allowed. */
+  require(place: string): void;
+}
+
 export interface Database {
   readonly options: Map<string, string>;
   readonly tables: NamedObjects<CatalogTable | CatalogView>;
@@ -95,6 +102,8 @@ export class Catalogs implements TableLookup {
     /** What is known of each topic. For each statement, `tables` gets the form of its table that the statement needs. */
     found: new Map<string, TablesOfTopic>(),
   };
+  /** Null: all files. */
+  modules: ModuleRights | null = null;
   currentCatalog = defaultCatalogName;
   currentDatabase = defaultDatabaseName;
 

@@ -17,7 +17,7 @@ import { columnsOfObjects } from "./columns-of-objects.ts";
 import type { RowsFormat, TopicFormat } from "./topic-tables.ts";
 
 /** The address of the registry if the user has named none: that of `blum start --with registry`. */
-const urlDefault = "http://127.0.0.1:8081";
+export const defaultRegistryUrl = "http://127.0.0.1:8081";
 /** The length of what stands before a payload: a zero byte, and the schema's id. */
 const prefixBytes = 5;
 
@@ -43,8 +43,8 @@ export class RegisteredSchemas {
 
   constructor(connection: RegistryConnection | null) {
     this.#isNamed = connection !== null;
-    this.#url = String(connection?.url ?? urlDefault);
-    this.#client = new RegistryClient(connection ?? { url: urlDefault, retryCount: 0 });
+    this.#url = String(connection?.url ?? defaultRegistryUrl);
+    this.#client = new RegistryClient(connection ?? { url: defaultRegistryUrl, retryCount: 0 });
     this.#headerIds = new HeaderIds(this.#client);
   }
 

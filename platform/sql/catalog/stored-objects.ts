@@ -15,20 +15,33 @@ export interface ObjectFormat<T> {
   read(name: string, text: string): T;
 }
 
+/**
+ * A folder whose objects all users of a gateway find besides their own. Only administrators change these, and see those
+ * that have a password.
+ */
+export interface SharedFolder {
+  readonly folder: string;
+  isAdministrator(): boolean;
+  /** Is called before an object of either folder is changed. Throws if that is not allowed. */
+  beforeChange(kind: string, name: string, isShared: boolean): void;
+}
+
 /** Capital letters are escaped too, because some file systems take `Orders` and `orders` for one name. */
-const escaped = (name: string): string =>
+export const escaped = (name: string): string =>
   name.replace(/[^a-z0-9_-]/gu, (letter) => Buffer.from(letter).toString("hex").replace(/../g, "%$&"));
 
 export class StoredObjects<T> implements NamedObjects<T> {
   readonly #disk: Disk;
   readonly #folder: string;
   readonly #format: ObjectFormat<T>;
+  readonly #shared: SharedFolder | undefined;
   readonly #prefix: string;
   readonly #suffix: string;
   /** An unchanged file gives the same object again, because the planner compares tables by identity. */
   readonly #known = new Map<string, { readonly text: string; readonly object: T }>();
 
-  constructor(disk: Disk, folder: string, format: ObjectFormat<T>) {
+  constructor(disk: Disk, folder: string, format: ObjectFormat<T>, shared?: SharedFolder) {
+    this.#shared = shared;
     this.#disk = disk;
     this.#folder = folder;
     this.#format = format;
@@ -41,15 +54,19 @@ export class StoredObjects<T> implements NamedObjects<T> {
   }
 
   keys(): string[] {
-    return this.#attempt(this.#folder, () => this.#disk.listDirectory(this.#folder))
+    const shared = this.#shared === undefined ? [] : this.#keysIn(this.#shared.folder).filter((name) => this.has(name));
+    return [...new Set([...this.#keysIn(this.#folder), ...shared])].sort();
+  }
+
+  #keysIn(folder: string): string[] {
+    return this.#attempt(folder, () => this.#disk.listDirectory(folder))
       .filter(({ name }) => name.startsWith(this.#prefix) && name.endsWith(this.#suffix))
       .map(({ name }) => name.slice(this.#prefix.length, -this.#suffix.length))
       .map((name) => {
         const bytes = name.replace(/%(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
         return [name, Buffer.from(bytes, "latin1").toString()] as const;
       })
-      .flatMap(([inFile, name]) => (escaped(name) === inFile ? [name] : []))
-      .sort();
+      .flatMap(([inFile, name]) => (escaped(name) === inFile ? [name] : []));
   }
 
   has(name: string): boolean {
@@ -68,7 +85,7 @@ export class StoredObjects<T> implements NamedObjects<T> {
   }
 
   set(name: string, object: T): void {
-    const path = this.#pathOf(name);
+    const path = this.#pathToChange(name);
     const text = this.#format.write(name, object);
     this.#attempt(path, () => {
       this.#disk.writeFileAtomic(path, Buffer.from(text));
@@ -78,7 +95,7 @@ export class StoredObjects<T> implements NamedObjects<T> {
 
   delete(name: string): boolean {
     if (!this.has(name)) return false;
-    const path = this.#pathOf(name);
+    const path = this.#pathToChange(name);
     this.#attempt(path, () => this.#disk.removeFile(path));
     this.#known.delete(name);
     return true;
@@ -91,8 +108,27 @@ export class StoredObjects<T> implements NamedObjects<T> {
     }
   }
 
+  #pathToChange(name: string): string {
+    const path = this.#pathOf(name);
+    const { kind, within } = this.#format;
+    this.#shared?.beforeChange(kind, [...within, name].join("."), path !== this.#pathIn(this.#folder, name));
+    return path;
+  }
+
+  /** The user's own file, unless there is none and the user may see a shared one. */
   #pathOf(name: string): string {
-    return join(this.#folder, `${this.#prefix}${escaped(name)}${this.#suffix}`);
+    const own = this.#pathIn(this.#folder, name);
+    const shared = this.#shared;
+    if (shared === undefined) return own;
+    const path = this.#pathIn(shared.folder, name);
+    return this.#attempt(path, () => {
+      if (this.#disk.status(own) !== null || this.#disk.status(path) === null) return own;
+      return shared.isAdministrator() || !hasSecretOption(textOf(this.#disk.readFile(path))) ? path : own;
+    });
+  }
+
+  #pathIn(folder: string, name: string): string {
+    return join(folder, `${this.#prefix}${escaped(name)}${this.#suffix}`);
   }
 
   #attempt<Result>(path: string, work: () => Result): Result {

@@ -45,7 +45,9 @@ export class TopicSample {
     this.#ranges = ranges;
   }
 
-  static async open(consumer: Consumer, topic: string): Promise<TopicSample> {
+  /** A topic that the user may only write has an empty sample. */
+  static async open(consumer: Consumer, topic: string, isReadable = true): Promise<TopicSample> {
+    if (!isReadable) return new TopicSample(consumer, topic, []);
     const partitions = (await consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition }));
     const [firsts, ends] = await Promise.all([consumer.beginningOffsets(partitions), consumer.endOffsets(partitions)]);
     const first = new Map(firsts.map(({ offset, partition }) => [partition, offset]));

@@ -11,6 +11,7 @@ import {
 } from "@blumfeld/client";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { ConnectorHost } from "../connectors/connector.ts";
+import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import { ClusterWatch } from "../connectors/kafka/cluster-watch.ts";
 import {
   bigintType,
@@ -58,10 +59,20 @@ export interface TablesOfTopic {
   readonly latenessMs: number;
 }
 
+/** The user of a gateway, as whom topics are listed and sampled. */
+export interface TopicUser {
+  readonly login: ClusterLogin;
+  /** Those of the topics that the user may read or write, each with whether the user may read it. */
+  usable(topics: readonly string[]): Promise<ReadonlyMap<string, boolean>>;
+  /** Rejects if the user has no right on a topic of this name. */
+  require(topic: string, operation: "read" | "write"): Promise<void>;
+}
+
 export class TopicTables {
   readonly #properties: Readonly<Record<string, string>>;
   readonly #schemas: RegisteredSchemas;
   readonly #watch: ClusterWatch;
+  readonly #user: TopicUser | undefined;
 
   /**
    * `properties`: the settings of Kafka's clients, such as `bootstrap.servers`. `registry`: the Schema Registry with the schemas of the records; null if the
@@ -71,28 +82,43 @@ export class TopicTables {
     properties: Readonly<Record<string, string>>,
     registry: RegistryConnection | null,
     host: Pick<ConnectorHost, "timers" | "warn">,
+    user?: TopicUser,
   ) {
+    this.#user = user;
     this.#properties = properties;
     this.#schemas = new RegisteredSchemas(registry);
-    this.#watch = new ClusterWatch(new Map(Object.entries(properties)), host);
+    this.#watch = new ClusterWatch(new Map(Object.entries(properties)), { ...host, login: user?.login });
   }
 
   /** The names of all topics but Kafka's internal ones, which begin with `__`. */
   async names(): Promise<readonly string[]> {
-    await using admin = new Admin(adminOptionsFromProperties(this.#properties).options);
+    const names = await this.#listed();
+    return this.#user === undefined ? names : [...(await this.#user.usable(names)).keys()];
+  }
+
+  async #listed(): Promise<readonly string[]> {
+    const { options } = adminOptionsFromProperties(this.#properties);
+    await using admin = new Admin({ ...options, ...this.#user?.login.client });
     return (await this.#watch.during(admin.listTopics()))
       .map(({ name }) => name)
       .filter((name) => !name.startsWith("__"));
   }
 
-  /** Makes the tables for a topic. Null if there is no such topic. */
-  async tables(topic: string, size: SampleSize = "full"): Promise<TablesOfTopic | null> {
-    if (!(await this.names()).includes(topic)) return null;
+  /** Makes the tables for a topic. Null if there is no such topic. `operation`: what the statement does with it. */
+  async tables(
+    topic: string,
+    size: SampleSize = "full",
+    operation: "read" | "write" = "read",
+  ): Promise<TablesOfTopic | null> {
+    const isListed = (await this.#listed()).includes(topic);
+    const isReadable = isListed && (this.#user === undefined || (await this.#user.usable([topic])).get(topic) === true);
+    if (!isReadable) await this.#user?.require(topic, operation);
+    if (!isListed) return null;
     const { options } = consumerOptionsFromProperties(this.#properties);
     // A quick sample needs little of each place, so a large fetch would be wasted.
     const fetches = size === "quick" ? { partitionBytesMax: 64 * 1024 } : {};
-    await using consumer = new Consumer({ ...options, ...fetches, autoCommit: false });
-    const sample = await TopicSample.open(consumer, topic);
+    await using consumer = new Consumer({ ...options, ...this.#user?.login.client, ...fetches, autoCommit: false });
+    const sample = await TopicSample.open(consumer, topic, isReadable);
     const records = (await sample.newest()).filter(({ value }) => value !== null);
     const [keys, values]: [Buffer[], Buffer[]] = [[], []];
     const lateness = new Lateness();

@@ -1,10 +1,12 @@
 // What a connector is: the code that reads and writes the tables whose option `connector` names it, such as `kafka` or `filesystem`. The planner asks a
 // connector what it can do with a table. A job opens the table with it, to read or write rows.
+import type { Config, SinkConnector, SourceConnector } from "@blumfeld/connect";
 import type { Logger, Timers } from "@blumfeld/core/base";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "@blumfeld/flow/rows";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Value } from "../values/value.ts";
+import type { ClusterLogin } from "./kafka/cluster-login.ts";
 import type { ScanFilter } from "./scan-filter.ts";
 import type { Alignment } from "./watermark-options.ts";
 
@@ -83,6 +85,13 @@ export interface Connector {
    * `columns`. Both are indexes of `table.columns`.
    */
   lookUp?(table: ConnectedTable, key: readonly number[], columns: readonly number[], host: ConnectorHost): LookUp;
+  /** If a connector of Kafka Connect stands behind the table: its declared settings, which say where they lead, and their values. */
+  plugin?(table: ConnectedTable): TablePlugin | Promise<TablePlugin>;
+}
+
+export interface TablePlugin {
+  readonly connector: SourceConnector | SinkConnector;
+  readonly config: Config;
 }
 
 /** What a job provides to the connectors of its tables. */
@@ -103,6 +112,10 @@ export interface ConnectorHost {
   changed(reason: string, sample: string): void;
   /** Tells the user why nothing happens at the moment, for example that a server does not answer. */
   warn?(message: string): void;
+  /** The login of the job's user, for tables that name the gateway's cluster and have none of their own. */
+  readonly login?: ClusterLogin | undefined;
+  /** Rejects if the job's user may not use this file. Missing: the job may use all files. */
+  readonly checkFile?: ((path: string, operation: "read" | "write") => Promise<void>) | undefined;
 }
 
 export interface SinkHost extends ConnectorHost {

@@ -1,6 +1,7 @@
 // The error responses of the SQL gateway. They have the same two forms as those of Flink's gateway. Flink's clients show the last line that begins with "Caused
 // by".
 import { SqlError, type Stage } from "../errors.ts";
+import { isRefusal } from "../jobs/job-guard.ts";
 
 export class GatewayError extends Error {
   readonly status: number;
@@ -34,11 +35,11 @@ function causeOf(cause: unknown): string {
 const stackFrame = "\tat blumfeld.SqlGateway";
 
 /** The answer if the work for a request has failed, for example because its statement is wrong. `what` names the work, `cause` the reason. */
-export const failed = (what: string, cause: unknown): GatewayError =>
-  new GatewayError(500, [
-    "Internal server error.",
-    `<Exception on server side:\n${gatewayException}: ${what}\nCaused by: ${causeOf(cause)}\n${stackFrame}\n\nEnd of exception on server side>`,
-  ]);
+export function failed(what: string, cause: unknown): GatewayError {
+  const trace = `<Exception on server side:\n${gatewayException}: ${what}\nCaused by: ${causeOf(cause)}\n${stackFrame}\n\nEnd of exception on server side>`;
+  if (isRefusal(cause)) return new GatewayError(403, [(cause as Error).message, trace]);
+  return new GatewayError(500, ["Internal server error.", trace]);
+}
 
 const handlerException = "org.apache.flink.runtime.rest.handler.RestHandlerException";
 

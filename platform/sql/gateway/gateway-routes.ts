@@ -49,10 +49,10 @@ function propertiesOf(value: unknown): ReadonlyMap<string, string> {
 }
 
 const sessionOf = (request: Request, sessions: GatewaySessions, what: string): GatewaySession =>
-  sessions.get(handleIn(request, "session"), what);
+  sessions.get(handleIn(request, "session"), request.user, what);
 
 function operationOf(request: Request, sessions: GatewaySessions, what: string): Operation {
-  const session = sessions.find(handleIn(request, "session"));
+  const session = sessions.find(handleIn(request, "session"), request.user);
   const handle = handleIn(request, "operation");
   const operation = session?.operations.get(handle);
   if (operation === undefined)
@@ -145,7 +145,7 @@ async function cancelOperation(request: Request, sessions: GatewaySessions): Pro
 
 async function closeOperation(request: Request, sessions: GatewaySessions): Promise<unknown> {
   const operation = operationOf(request, sessions, "Failed to closeOperation.");
-  sessions.find(handleIn(request, "session"))!.operations.delete(handleIn(request, "operation"));
+  sessions.find(handleIn(request, "session"), request.user)!.operations.delete(handleIn(request, "operation"));
   await operation.started.then(
     (execution) => execution.close(),
     () => {},
@@ -163,11 +163,9 @@ export const gatewayRoutes: readonly GatewayRoute[] = [
     method: "POST",
     path: "/sessions",
     since: 1,
-    handle: async (request, sessions) => {
-      const hasPassword = request.user.name !== null && /^basic /i.test(request.headers.authorization ?? "");
-      const client = hasPassword ? await request.user.clientOptions() : undefined;
-      return { sessionHandle: sessions.open(propertiesOf(bodyOf(request).properties), client) };
-    },
+    handle: (request, sessions) => ({
+      sessionHandle: sessions.open(propertiesOf(bodyOf(request).properties), request.user),
+    }),
   },
   {
     method: "GET",
@@ -182,6 +180,7 @@ export const gatewayRoutes: readonly GatewayRoute[] = [
     path: sessionPath,
     since: 1,
     handle: async (request, sessions) => {
+      sessions.find(handleIn(request, "session"), request.user);
       await sessions.close(handleIn(request, "session"));
       return { status: "CLOSED" };
     },
@@ -221,7 +220,8 @@ export const gatewayRoutes: readonly GatewayRoute[] = [
     method: "POST",
     path: `${sessionPath}/scripts`,
     since: 4,
-    handle: () => {
+    handle: (request, sessions) => {
+      sessions.find((request.params as { readonly session: string }).session, request.user);
       throw failed(
         "Failed to deploy script to cluster.",
         new SqlError("run", "Scripts are run by `blum sql --file`, or by a Flink cluster in application mode."),

@@ -2,53 +2,28 @@
 import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
 import type { DiskLock } from "@blumfeld/core/base";
-import { atLeast, bool, long, low, medium, string } from "@blumfeld/core/model/settings";
 import { FileDisk } from "@blumfeld/host/disk";
 import { registryConnectionFrom } from "@blumfeld/registry/client/from-settings";
 import {
   answer,
   defineService,
-  defineServiceSettings,
   type HttpMethod,
   type HttpRequest,
   holdLock,
   type Service,
   type ServiceContext,
   type StartedService,
-  setting,
 } from "@blumfeld/service";
 import type { JobHome } from "../jobs/job-home.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { GatewayError } from "./gateway-error.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
 import { GatewaySessions } from "./gateway-sessions.ts";
+import { type GatewaySettings, gatewaySettings } from "./gateway-settings.ts";
 import { jobRoutes } from "./job-routes.ts";
+import { GatewayRights } from "./rights/gateway-rights.ts";
 import { savepointRoutes } from "./savepoint-routes.ts";
-import { topicAccessOf } from "./topic-access.ts";
 import { withoutModules } from "./without-modules.ts";
-
-const settings = defineServiceSettings({
-  "sql-gateway.session.idle-timeout.ms": setting(
-    long(600_000, low, atLeast(1_000)),
-    "How long a session may be unused until it is closed.",
-  ),
-  "sql-gateway.functions.enable": setting(
-    bool(false, medium),
-    "Whether clients may create functions from modules on this machine, which run with the rights of the gateway, and catalogs from its folders.",
-  ),
-  "sql-gateway.catalog.dir": setting(
-    string("", medium),
-    "The folder where tables and views are stored. All sessions share them, and can use the logins in their options. Empty: they end with their session.",
-  ),
-  "schema.registry.url": setting(
-    string("", medium),
-    "The Schema Registry of topics and of tables that name none; several addresses of one registry are separated by commas. Its login is in `schema.registry.basic.auth.…`, its certificates in `schema.registry.ssl.…`. Empty: none.",
-  ),
-  "state.dir": setting(
-    string("", medium),
-    "The folder with the state of the jobs, which continue after a restart. Empty: it is only in memory, and they end with the service. `blum start` sets a folder beside the broker's data.",
-  ),
-});
 
 const jsonType = "application/json; charset=UTF-8";
 const idleCheckMs = 10_000;
@@ -59,13 +34,13 @@ const answered = (status: number, errors: readonly string[]) =>
   answer({ status, headers: { "content-type": jsonType }, body: Buffer.from(JSON.stringify({ errors })) });
 
 /** `ofConnect`: the connectors of Kafka Connect that tables can use. They are an argument, since a program may have its own. */
-export function sqlServiceOf(ofConnect: readonly (SourceConnector | SinkConnector)[]): Service<typeof settings> {
+export function sqlServiceOf(ofConnect: readonly (SourceConnector | SinkConnector)[]): Service<GatewaySettings> {
   return defineService({
     name: "sql",
     title: "SQL gateway",
     // Flink's gateway listens on port 8083. Kafka Connect does so too, so this service has another port.
     port: 8084,
-    settings,
+    settings: gatewaySettings,
     clusterPrefix: "client.",
     partPrefixes: ["schema.registry."],
     environmentPrefix: "SQL_GATEWAY_",
@@ -76,7 +51,7 @@ export function sqlServiceOf(ofConnect: readonly (SourceConnector | SinkConnecto
 }
 
 async function start(
-  context: ServiceContext<typeof settings>,
+  context: ServiceContext<GatewaySettings>,
   ofConnect: readonly (SourceConnector | SinkConnector)[],
 ): Promise<StartedService> {
   const { clock, logger, random, timers } = context;
@@ -110,27 +85,41 @@ async function start(
     ...registry,
     ...home,
   });
-  await engine.continueJobs();
+  const rights = new GatewayRights(context, engine.jobs, registry.registry);
+  await engine.continueJobs((ownership, needs) => rights.jobGuard(ownership, needs));
+  // A session without a login never gets the gateway's, which may have more permissions than its user.
+  const cluster = rights.isClusterOpen
+    ? { "bootstrap.servers": [context.cluster.bootstrapServers].flat().join(",") }
+    : undefined;
   const sessions = new GatewaySessions({
-    openRunner: (properties, client) => {
-      const runner = engine.openRunner(properties, topicAccessOf(context.cluster, context.settings.unknown, client));
+    openRunner: (properties, user) => {
+      const runner = engine.openSession(properties, { guard: rights.sessionGuard(user) }, cluster);
       return context.settings.get("sql-gateway.functions.enable") ? runner : withoutModules(runner);
     },
+    rights: context.rights,
+    logger,
     now: () => clock.wallMs(),
     idleMsMax: context.settings.get("sql-gateway.session.idle-timeout.ms"),
   });
+  const withUser = (request: HttpRequest): HttpRequest => {
+    const user = rights.userOf(request.user);
+    return user === request.user ? request : (Object.create(request, { user: { value: user } }) as HttpRequest);
+  };
   declareRoutes(context, [
     ...gatewayRoutes.map(({ handle, method, path, since }) => ({
       method,
       path,
       since,
-      handle: (request: HttpRequest, version: number) => handle(request, sessions, version),
+      // The audit log gets what the statements change, but not each request of a session.
+      isChange: false,
+      handle: (request: HttpRequest, version: number) => handle(withUser(request), sessions, version),
     })),
     ...[...jobRoutes(() => clock.wallMs()), ...savepointRoutes()].map(({ handle, method, path }) => ({
       method,
       path,
       since: 1,
-      handle: (request: HttpRequest) => handle(request, engine.jobs),
+      isChange: method !== "GET",
+      handle: (request: HttpRequest) => handle(withUser(request), engine.jobs, rights.jobs),
     })),
   ]);
   let timer = timers.after(idleCheckMs, checkIdle);
@@ -159,7 +148,7 @@ async function lockJobs(disk: FileDisk, directory: string): Promise<DiskLock> {
   return holdLock(`${directory}/.lock`, "stop the gateway that uses this folder, or choose another one in state.dir");
 }
 
-async function homeOf(context: ServiceContext<typeof settings>): Promise<JobHome> {
+async function homeOf(context: ServiceContext<GatewaySettings>): Promise<JobHome> {
   const { clusterId } = await context.admin.describeCluster({ timeoutMs: clusterMsMax });
   const bootstrap = [context.cluster.bootstrapServers].flat().join(",");
   return { clusterId: clusterId ?? "", bootstrap, registry: context.settings.get("schema.registry.url") ?? "" };
@@ -172,11 +161,12 @@ interface DeclaredRoute {
   readonly path: string;
   /** The first version of the API that has this route. */
   readonly since: number;
+  readonly isChange: boolean;
   readonly handle: (request: HttpRequest, version: number) => unknown;
 }
 
 /** As in Flink, a request for a known path with the wrong method is answered with 404, not 405. */
-function declareRoutes({ http }: ServiceContext<typeof settings>, routes: readonly DeclaredRoute[]): void {
+function declareRoutes({ http }: ServiceContext<GatewaySettings>, routes: readonly DeclaredRoute[]): void {
   const missing = ({ path }: HttpRequest) => answered(404, [`Not found: ${path}`]);
   const declared = new Map<string, Set<HttpMethod>>([["/*", new Set()]]);
   for (const route of routes) {
@@ -184,7 +174,7 @@ function declareRoutes({ http }: ServiceContext<typeof settings>, routes: readon
       const path = `${version === null ? "" : `/v${version}`}${route.path}`;
       declared.set(path, (declared.get(path) ?? new Set()).add(route.method));
       // GET complete-statement has a body, so bodies are read with every method.
-      http.route(route.method, path, { body: "json" }, (request) =>
+      http.route(route.method, path, { body: "json", isChange: route.isChange }, (request) =>
         handled(() => route.handle(request, version ?? apiVersions.length)),
       );
     }

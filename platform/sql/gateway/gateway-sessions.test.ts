@@ -5,6 +5,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { SqlEngine } from "../session/engine.ts";
 import { GatewaySessions, submit } from "./gateway-sessions.ts";
 
+const unused = (): never => expect.unreachable();
+const user = { name: null, admin: unused, clientOptions: unused, authorization: unused };
 let engine: SqlEngine;
 let sessions: GatewaySessions;
 
@@ -21,6 +23,8 @@ beforeEach(() => {
   });
   sessions = new GatewaySessions({
     openRunner: (settings) => engine.openRunner(settings),
+    rights: { refusal: unused, watch: unused },
+    logger: silentLogger,
     now: () => 0,
     idleMsMax: 1_000,
   });
@@ -29,8 +33,8 @@ beforeEach(() => {
 afterEach(() => engine.close());
 
 test("Statements that wait while their session is closed do not start", async () => {
-  const handle = sessions.open(new Map());
-  const session = sessions.get(handle, "");
+  const handle = sessions.open(new Map(), user);
+  const session = sessions.get(handle, user, "");
   submit(session, "CREATE TABLE endless (n INT) WITH ('connector' = 'datagen')");
   submit(session, "SELECT * FROM endless");
   await sessions.close(handle);
@@ -39,7 +43,7 @@ test("Statements that wait while their session is closed do not start", async ()
 });
 
 test("An operation that was canceled before its start stays canceled, and starts no job", async () => {
-  const session = sessions.get(sessions.open(new Map()), "");
+  const session = sessions.get(sessions.open(new Map(), user), user, "");
   for (const text of ["SELECT nothing", "CREATE TABLE t (n INT) WITH ('connector' = 'blackhole')"]) {
     const operation = session.operations.get(submit(session, text))!;
     operation.status = "CANCELED";

@@ -1,7 +1,8 @@
 // The sessions of the SQL gateway with their operations. An operation is a statement that a client has submitted: it may still run, have failed, or have rows
 // to fetch.
 import { randomUUID } from "node:crypto";
-import type { ClientOptions } from "@blumfeld/client";
+import type { Logger } from "@blumfeld/core/base";
+import type { ServiceContext, User } from "@blumfeld/service";
 import { SqlError } from "../errors.ts";
 import type { Execution, StatementRunner } from "../session/execution.ts";
 import { failed, refused } from "./gateway-error.ts";
@@ -20,6 +21,9 @@ export interface Operation {
 
 export interface GatewaySession {
   readonly runner: StatementRunner;
+  /** The user of the latest request. All requests have users of one name. */
+  user: User;
+  readonly endWatch: () => void;
   readonly operations: Map<string, Operation>;
   lastUsedMs: number;
   /** Resolves when the statement submitted last has started or was refused. The next one waits for this. */
@@ -27,11 +31,10 @@ export interface GatewaySession {
 }
 
 export interface GatewaySessionsOptions {
-  /**
-   * Creates the runner for the statements of a new session. It gets the session's settings, and the options of its
-   * user's Kafka clients.
-   */
-  readonly openRunner: (settings: ReadonlyMap<string, string>, client?: ClientOptions) => StatementRunner;
+  /** Creates the runner for the statements of a new session. `user` returns the user of its latest request. */
+  readonly openRunner: (settings: ReadonlyMap<string, string>, user: () => User) => StatementRunner;
+  readonly rights: Pick<ServiceContext["rights"], "refusal" | "watch">;
+  readonly logger: Logger;
   readonly now: () => number;
   /** After how many ms without a request a session is closed. */
   readonly idleMsMax: number;
@@ -45,7 +48,7 @@ export class GatewaySessions {
     this.#options = options;
   }
 
-  open(properties: ReadonlyMap<string, string>, client?: ClientOptions): string {
+  open(properties: ReadonlyMap<string, string>, user: User): string {
     if (this.#sessions.size === sessionCountMax) {
       throw failed(
         "Failed to openSession.",
@@ -53,9 +56,17 @@ export class GatewaySessions {
       );
     }
     const handle = randomUUID();
-    const runner = this.#options.openRunner(properties, client);
+    const { logger, openRunner, rights } = this.#options;
+    const runner = openRunner(properties, () => this.#sessions.get(handle)?.user ?? user);
+    const ended = ({ message }: Error): void => {
+      logger.warn({ user: user.name, error: message }, "a SQL session ends, because its user cannot log in any more");
+      this.close(handle).catch((err: unknown) => logger.warn({ err }, "a SQL session could not be closed"));
+    };
     this.#sessions.set(handle, {
       runner,
+      user,
+      // Only SCRAM users can be deleted. A bearer token that expires must not end the session: its client gets a new one.
+      endWatch: user.isScramUser === true ? rights.watch(user, ended) : () => {},
       operations: new Map(),
       lastUsedMs: this.#options.now(),
       previous: Promise.resolve(),
@@ -63,16 +74,22 @@ export class GatewaySessions {
     return handle;
   }
 
-  find(handle: string): GatewaySession | null {
+  /** @throws HttpError 403 if the session is another user's. It acts as that user, so this holds for administrators too. */
+  find(handle: string, user: User): GatewaySession | null {
     const session = this.#sessions.get(handle);
     if (session === undefined) return null;
+    if (session.user.name !== user.name) {
+      const access = { operation: "read", type: "session", name: handle };
+      throw this.#options.rights.refusal(user, access, "it belongs to another user, so open one of your own");
+    }
+    session.user = user;
     session.lastUsedMs = this.#options.now();
     return session;
   }
 
   /** Finds the session with this handle. @throws GatewayError if there is none. `what` says in the error which task has failed. */
-  get(handle: string, what: string): GatewaySession {
-    const session = this.find(handle);
+  get(handle: string, user: User, what: string): GatewaySession {
+    const session = this.find(handle, user);
     if (session === null) throw failed(what, new SqlError("run", `Session '${handle}' does not exist.`));
     return session;
   }
@@ -81,6 +98,7 @@ export class GatewaySessions {
     const session = this.#sessions.get(handle);
     if (session === undefined) throw refused("Failed to closeSession.", `Session '${handle}' does not exist.`);
     this.#sessions.delete(handle);
+    session.endWatch();
     await session.runner.close();
   }
 

@@ -4,11 +4,12 @@ import type { JobState, JobStatus, Jobs } from "../jobs/jobs.ts";
 import type { PlanStep } from "../jobs/runnable-plan.ts";
 import type { JobFigures } from "./gateway-client.ts";
 import { GatewayError } from "./gateway-error.ts";
+import type { JobAccess } from "./rights/job-access.ts";
 
 export interface JobRoute {
   readonly method: "GET" | "PATCH" | "POST";
   readonly path: string;
-  readonly handle: (request: HttpRequest, jobs: Jobs) => unknown;
+  readonly handle: (request: HttpRequest, jobs: Jobs, access: JobAccess) => unknown;
 }
 
 const taskStates = [
@@ -189,37 +190,48 @@ export function jobIn({ params }: HttpRequest, jobs: Jobs) {
   throw new GatewayError(404, [`org.apache.flink.runtime.rest.NotFoundException: Job ${id} not found`]);
 }
 
+const describing =
+  (answerOf: (status: JobStatus) => unknown): JobRoute["handle"] =>
+  async (request, jobs, access) =>
+    answerOf(await access.describe(request.user, jobIn(request, jobs)));
+
 /** The routes for jobs. `nowMs` returns the time of the wall clock, in milliseconds since 1970. */
 export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
   {
     method: "GET",
     path: "/jobs",
-    handle: (_, jobs) => ({ jobs: jobs.all().map(({ status: { id, state } }) => ({ id, status: state })) }),
+    handle: async ({ user }, jobs, access) => ({
+      jobs: (await access.list(user, jobs.all())).map(({ id, state }) => ({ id, status: state })),
+    }),
   },
   {
     method: "GET",
     path: "/jobs/overview",
-    handle: (_, jobs) => ({ jobs: jobs.all().map(({ status }) => overviewOf(status, nowMs())) }),
+    handle: async ({ user }, jobs, access) => ({
+      jobs: (await access.list(user, jobs.all())).map((status) => overviewOf(status, nowMs())),
+    }),
   },
-  { method: "GET", path: "/jobs/:job", handle: (request, jobs) => detailsOf(jobIn(request, jobs).status, nowMs()) },
+  { method: "GET", path: "/jobs/:job", handle: describing((status) => detailsOf(status, nowMs())) },
   {
     method: "GET",
     path: "/jobs/:job/exceptions",
-    handle: (request, jobs) => exceptionsOf(jobIn(request, jobs).status),
+    handle: describing(exceptionsOf),
   },
   {
     method: "GET",
     path: "/jobs/:job/checkpoints",
-    handle: (request, jobs) => checkpointsOf(jobIn(request, jobs).status),
+    handle: describing(checkpointsOf),
   },
   {
     method: "PATCH",
     path: "/jobs/:job",
-    async handle(request, jobs) {
+    async handle(request, jobs, access) {
       const mode = request.query.get("mode") ?? "cancel";
       if (mode !== "cancel")
         throw new GatewayError(400, [`The mode ${mode} is unknown: a job can be ended with mode=cancel.`]);
-      await jobIn(request, jobs).cancel();
+      const job = jobIn(request, jobs);
+      await access.alter(request.user, job, null);
+      await job.cancel();
       return answer({ status: 202, headers: { "content-type": "application/json; charset=UTF-8" }, body: "{}" });
     },
   },

@@ -36,8 +36,9 @@ function targetOf({ body }: HttpRequest, name: string): string {
 
 export function savepointRoutes(): readonly JobRoute[] {
   const outcomes = new Map<string, Outcome>();
-  const begin = (savepoint: Promise<string>) => {
-    const id = randomUUID().replaceAll("-", "");
+  const begin = (job: RunningJob, savepoint: Promise<string>) => {
+    const request = randomUUID().replaceAll("-", "");
+    const id = `${job.id} ${request}`;
     outcomes.set(id, { status: "IN_PROGRESS" });
     savepoint.then(
       (location) => outcomes.set(id, { status: "COMPLETED", location }),
@@ -45,32 +46,37 @@ export function savepointRoutes(): readonly JobRoute[] {
         outcomes.set(id, { status: "COMPLETED", error: error instanceof Error ? error.message : String(error) }),
     );
     for (const oldest of outcomes.keys()) if (outcomes.size > remembered) outcomes.delete(oldest);
-    return jsonAnswer(202, { "request-id": id });
+    return jsonAnswer(202, { "request-id": request });
   };
   const wantsCancel = ({ body }: HttpRequest): boolean =>
     (body as Readonly<Record<string, unknown>>)["cancel-job"] === true;
-  const take = (job: RunningJob, folder: string, isLast: boolean): Promise<string> =>
-    isLast ? job.stop(folder) : job.savepoint(folder);
+  const taking =
+    (field: string, isLast: (request: HttpRequest) => boolean): JobRoute["handle"] =>
+    async (request, jobs, access) => {
+      const job = jobIn(request, jobs);
+      await access.require(request.user, "alter", job);
+      const folder = targetOf(request, field);
+      await access.alter(request.user, job, [field, folder]);
+      return begin(job, isLast(request) ? job.stop(folder) : job.savepoint(folder));
+    };
   return [
     {
       method: "POST",
       path: "/jobs/:job/savepoints",
-      handle: (request, jobs) => {
-        const job = jobIn(request, jobs);
-        return begin(take(job, targetOf(request, "target-directory"), wantsCancel(request)));
-      },
+      handle: taking("target-directory", wantsCancel),
     },
     {
       method: "POST",
       path: "/jobs/:job/stop",
-      handle: (request, jobs) => begin(take(jobIn(request, jobs), targetOf(request, "targetDirectory"), true)),
+      handle: taking("targetDirectory", () => true),
     },
     {
       method: "GET",
       path: "/jobs/:job/savepoints/:request",
-      handle(request, jobs) {
-        jobIn(request, jobs);
-        const outcome = outcomes.get((request.params as { readonly request: string }).request);
+      async handle(request, jobs, access) {
+        const job = jobIn(request, jobs);
+        await access.require(request.user, "describe", job);
+        const outcome = outcomes.get(`${job.id} ${(request.params as { readonly request: string }).request}`);
         if (outcome === undefined) throw new GatewayError(404, ["There is no savepoint with this request-id."]);
         const { status } = outcome;
         if (status === "IN_PROGRESS") return { status: { id: status } };

@@ -9,6 +9,7 @@
 // number while the checkpoint is held. After a failure, the number in the other system decides whether it counts.
 import { joinedChanges } from "@blumfeld/flow/rows";
 import { ChangeList, type StateChange, type StateReader, type StateStore } from "@blumfeld/state";
+import type { StoredOwnership } from "./job-guard.ts";
 import type { StoredParts } from "./state-parts.ts";
 
 /** The first two bytes of all keys that this file uses in the store. Keys of an operator's state begin with the operator's number, which is always lower. */
@@ -23,6 +24,7 @@ const kinds = {
   parts: 6,
   counts: 7,
   timeZone: 8,
+  ownership: 9,
 } as const;
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
@@ -119,6 +121,16 @@ export class Checkpoints {
   /** The time zone that the job runs with. A state without one was stored when the default was UTC. */
   get timeZone(): string {
     return this.#store.get(keyOf(kinds.timeZone))?.toString() ?? "UTC";
+  }
+
+  /** Who has started the job. Null if it was started without a login. */
+  get ownership(): StoredOwnership | null {
+    const text = this.#store.get(keyOf(kinds.ownership));
+    return text === null ? null : (JSON.parse(text.toString()) as StoredOwnership);
+  }
+
+  set ownership(ownership: StoredOwnership | null) {
+    this.#store.write([ownershipChange(ownership)]);
   }
 
   /** Stores what the next process needs to plan the job again. */
@@ -304,6 +316,11 @@ export function readParts(state: Pick<StateReader, "get">): StoredParts | null {
 export const scriptChange = (text: string | null): StateChange => ({
   key: keyOf(kinds.script),
   value: text === null ? null : Buffer.from(text),
+});
+
+export const ownershipChange = (ownership: StoredOwnership | null): StateChange => ({
+  key: keyOf(kinds.ownership),
+  value: ownership === null ? null : Buffer.from(JSON.stringify(ownership)),
 });
 
 export const timeZoneChange = (name: string): StateChange => ({ key: keyOf(kinds.timeZone), value: Buffer.from(name) });

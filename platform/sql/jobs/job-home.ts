@@ -1,6 +1,7 @@
 // Lets stored jobs follow their gateway's cluster and registry to new addresses. A job's script notes where these were
 // when it was stored. If the same cluster is elsewhere after a restart, the tables that had the old addresses get the
 // new ones.
+import { isAmong } from "../connectors/addresses.ts";
 import { quotedText } from "../syntax/text.ts";
 
 export interface JobHome {
@@ -40,17 +41,4 @@ export function movedHome(script: string, now: JobHome): string {
     return hasMoved ? start + quotedText(now[part]) : option;
   };
   return JSON.stringify({ ...stored, statements: statements.map((text) => text.replaceAll(addressOption, move)) });
-}
-
-/** Whether any address of one list is in the other. */
-function isAmong(list: string, other: string): boolean {
-  const addressesOf = (text: string): string[] =>
-    text.split(",").map((one) =>
-      one
-        .trim()
-        .replace(/\/$/, "")
-        .replace(/(?<start>^|\/\/)(localhost|\[::1\]):/, "$<start>127.0.0.1:"),
-    );
-  const known = addressesOf(other);
-  return addressesOf(list).some((address) => address !== "" && known.includes(address));
 }

@@ -4,6 +4,8 @@ import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { Subtask } from "@blumfeld/flow/rows";
 import type { ConnectorHost, LookUp, SinkHost } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
+import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
+import { JobSecrets } from "./job-secrets.ts";
 import { type ReasonCount, ReasonCounts } from "./reason-counts.ts";
 import type { PlanHost, PlannedSubtask } from "./runnable-plan.ts";
 import { steadyClock } from "./steady-clock.ts";
@@ -12,7 +14,11 @@ import type { SubtaskSettings } from "./subtask-run.ts";
 export interface JobHostOptions {
   readonly id: string;
   readonly name: string;
+  /** The name from which the job's transactional ids are made. Default: `name`. */
+  readonly writerName?: string | undefined;
   readonly timeZone: string;
+  readonly login?: () => ClusterLogin | undefined;
+  readonly checkFile?: ConnectorHost["checkFile"];
   readonly connectors: Connectors;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -46,12 +52,18 @@ export class JobHost {
   readonly #options: JobHostOptions;
   readonly #dropped = new ReasonCounts();
   readonly #changed = new ReasonCounts();
+  readonly secrets = new JobSecrets();
   readonly connector: ConnectorHost;
 
   constructor(options: JobHostOptions) {
     this.#options = options;
-    const { clock, logger, print, random, timers, timeZone } = options;
+    const { checkFile, clock, print, random, timers, timeZone } = options;
+    const logger = this.secrets.before(options.logger);
     this.connector = {
+      get login() {
+        return options.login?.();
+      },
+      checkFile,
       logger,
       timers,
       now: () => clock.wallMs(),
@@ -88,11 +100,11 @@ export class JobHost {
 
   /** What one run of the job provides to its sinks. `number` is the place of the sink among the sinks of the job. */
   ofSinks(): (number: number) => SinkHost {
-    const { id, name } = this.#options;
+    const { id, name, writerName = name } = this.#options;
     const shared = new Map<string, unknown>();
     return (number) => ({
       ...this.connector,
-      jobName: shortName(name),
+      jobName: shortName(writerName),
       jobId: id,
       number,
       shared<Shared>(key: string, create: () => Shared): Shared {
@@ -117,7 +129,7 @@ export class JobHost {
       onChanged: this.connector.changed,
       onDropped: (operator, reason) => this.#dropped.add(`${reason} in ${operator}`, ""),
       openLookUp: (table, key, columns) => {
-        const lookUp = this.#options.connectors.of(table).lookUp!(table, key, columns, connector);
+        const lookUp = this.#options.connectors.of(table).lookUp!(this.secrets.note(table), key, columns, connector);
         lookUps.push(lookUp);
         return (wanted, answer, fail) => {
           const cached = lookUp.findAtOnce?.(wanted);

@@ -1,5 +1,6 @@
 // One run of a job: writes the results and takes checkpoints, while its subtasks read the sources and compute. After a failure, the next run continues from the
 // last checkpoint, and the results are the same as without the failure.
+
 import type { Logger, TimerHandle } from "@blumfeld/core/base";
 import {
   divideState,
@@ -10,6 +11,7 @@ import {
 } from "@blumfeld/flow/rows";
 import type { StateStore } from "@blumfeld/state";
 import type { Sink, SinkHost } from "../connectors/connector.ts";
+import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import { Checkpoints } from "./checkpoints.ts";
@@ -152,6 +154,11 @@ export class JobRun {
     const taken = this.#checkpointing.then(checkpoint);
     this.#checkpointing = taken.catch(() => {});
     return taken;
+  }
+
+  /** Gives the other subtasks the present login of the job's user. */
+  renewLogin(login: LoginData): void {
+    this.#others?.renewLogin(login);
   }
 
   /** Ends the run with this error, unless it is ending already. */

@@ -3,11 +3,12 @@ import { BlockCache, MemtableRoom, openDiskStore } from "@blumfeld/state";
 import { SqlError } from "../errors.ts";
 import { beginState } from "./beginning.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import type { StoredOwnership } from "./job-guard.ts";
 import { movedHome, withHome } from "./job-home.ts";
 import type { JobSettings } from "./job-settings.ts";
 import { JobStore } from "./job-store.ts";
 import { type JobBeginning, type JobsOptions, type NewJob, RunningJob } from "./running-job.ts";
-import { bulkMemtableBytes } from "./savepoint.ts";
+import { bulkMemtableBytes, openSavepoint } from "./savepoint.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
 
 export type { DroppedRows, JobState, JobStatus } from "./job-status.ts";
@@ -17,6 +18,7 @@ export type { JobsOptions, NewJob, RunningJob } from "./running-job.ts";
 export interface StoredJob {
   readonly id: string;
   readonly script: string;
+  readonly ownership: StoredOwnership | null;
 }
 
 /** All jobs of the process share this memory for their states on disk: `cacheBytes` for what was read, and `changesBytes` for their newest changes. */
@@ -86,6 +88,8 @@ export class Jobs {
           "run",
           `The job ${job.name} cannot go on, because its steps with state have changed. Give it a new name to begin anew, or delete ${directory}/${id}.`,
         );
+      // This comes before the script, because a stored job without an owner runs without limits.
+      if (job.guard !== undefined && !isStored) checkpoints.ownership = { ...job.guard.ownership, id, name: job.name };
       copy = beginState(job, store.state, disk);
     } catch (error) {
       store
@@ -116,10 +120,10 @@ export class Jobs {
       if (!isDirectory || !/^[0-9a-f]{32}$/.test(id) || this.#jobs.has(id)) continue;
       try {
         const store = openDiskStore(`${directory}/${id}`, { disk, ...this.#memory, isOnlyCopy: true });
-        const { script } = new Checkpoints(store);
+        const { ownership, script } = new Checkpoints(store);
         await store.close();
         if (script === null) await disk.removeLater(`${directory}/${id}`);
-        else found.push({ id, script: home === undefined ? script : movedHome(script, home) });
+        else found.push({ id, ownership, script: home === undefined ? script : movedHome(script, home) });
       } catch (error) {
         logger.error({ id, err: error }, "the state of a stored job cannot be read: it stays where it is");
       }
@@ -148,6 +152,16 @@ export class Jobs {
       }
     }
     return null;
+  }
+
+  /** Who has started the job of the savepoint or checkpoint in this folder. @throws SqlError if there is none. */
+  async ownershipIn(folder: string): Promise<StoredOwnership | null> {
+    const savepoint = openSavepoint(folder, this.#options.disk);
+    try {
+      return new Checkpoints(savepoint).ownership;
+    } finally {
+      await savepoint.close();
+    }
   }
 
   all(): readonly RunningJob[] {

@@ -1,6 +1,7 @@
 // The first subtask's view of the other subtasks of a run: starts their threads, takes their part of each checkpoint, and collects their figures.
 import type { Logger, Timers } from "@blumfeld/core/base";
 import type { ExchangeMessage, StateShare } from "@blumfeld/flow/rows";
+import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { atMost, unlessAborted } from "../connectors/waiting.ts";
 import type { JobCounts } from "./job-host.ts";
 import type { SubtaskFigures } from "./subtask-figures.ts";
@@ -83,6 +84,10 @@ export class OtherSubtasks {
   /** Resolves when the subtasks have read their sources to the end. Rejects when the run ends before that. */
   untilAllIsRead(): Promise<void> {
     return unlessAborted(this.#allIsRead, this.#first.signal);
+  }
+
+  renewLogin(login: LoginData): void {
+    if (!this.#first.signal.aborted) for (const index of this.#indexes) this.send(index, { kind: "login", login });
   }
 
   /** Ends the subtasks' sources, as if their tables had no more rows. */

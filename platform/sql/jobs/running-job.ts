@@ -2,10 +2,14 @@
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { ObjectForms } from "@blumfeld/flow/rows";
 import { Restarter } from "@blumfeld/host/process";
+import type { RegistryConnection } from "@blumfeld/registry/client";
 import { StateWriteError } from "@blumfeld/state";
 import type { LookUp, Sink } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
+import { ClusterLogin, type LoginData } from "../connectors/kafka/cluster-login.ts";
+import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
+import { isRefusal, type JobGuard } from "./job-guard.ts";
 import type { JobHome } from "./job-home.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";
 import { JobRun } from "./job-run.ts";
@@ -19,6 +23,8 @@ import type { SubtaskThreads } from "./subtask-messages.ts";
 
 export interface JobsOptions {
   readonly connectors: Connectors;
+  /** Makes the connectors of a job that asks the registry as its user. Only jobs with a guard need it. */
+  readonly connectorsWith?: (registry: RegistryConnection | undefined) => Connectors;
   /** How values that JavaScript has as objects, such as a MAP, are stored in the state. */
   readonly forms: ObjectForms;
   /** The folder in which the jobs' state is stored. Null: the state is only in memory, so a job begins anew after the end of the process. */
@@ -42,6 +48,10 @@ export interface JobsOptions {
 
 export interface NewJob {
   readonly name: string;
+  /** The name from which the job's transactional ids are made, if `name` hides a secret of it. */
+  readonly writerName?: string;
+  /** Missing: the job has no owner, and may use everything that the process may. */
+  readonly guard?: JobGuard | undefined;
   /** The text of the SQL statement, which the job's status shows. */
   readonly statement: string;
   readonly plan: StatementPlan;
@@ -81,6 +91,8 @@ export class RunningJob {
   readonly #restarter: Restarter;
   /** Aborts when the job is cancelled or suspended. */
   readonly #ending = new AbortController();
+  readonly #endWatch: (() => void) | undefined;
+  #login: ClusterLogin | undefined;
   #results: Sink | null;
   #run: JobRun | null = null;
   /** Settles when the latest run of the job has ended, and everything that this run had opened is closed. */
@@ -102,14 +114,17 @@ export class RunningJob {
   #settle!: { resolve(): void; reject(error: unknown): void };
 
   constructor(id: string, { results, ...job }: NewJob, beginning: JobBeginning, options: JobsOptions) {
-    const { clock, logger, timers } = options;
+    const { clock, timers } = options;
     const { restartDelayMs, restartDelayMsMax, restartsMax } = job.settings;
     this.id = id;
     this.#options = options;
     this.#job = job;
     this.#results = results;
     this.#beginning = beginning;
-    this.#host = new JobHost({ ...options, id, name: job.name, timeZone: job.timeZone });
+    const { guard, name, timeZone, writerName } = job;
+    const checkFile = guard?.checkFile.bind(guard);
+    this.#host = new JobHost({ ...options, id, name, writerName, timeZone, checkFile, login: () => this.#login });
+    const { logger } = this.#host.connector;
     this.#startedMs = clock.wallMs();
     this.done = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
@@ -134,7 +149,25 @@ export class RunningJob {
       },
       onGivenUp: () => void this.#end("FAILED"),
     });
+    this.#endWatch = guard?.watch(
+      (login) => this.#renewLogin(login),
+      (error) => void this.#refuse(error),
+    );
     void this.#restarter.start();
+  }
+
+  get name(): string {
+    return this.#job.name;
+  }
+
+  /** The name of the user who owns the job; null if nobody does. */
+  get owner(): string | null {
+    return this.#job.guard?.ownership.owner?.name ?? null;
+  }
+
+  /** Hides the passwords of the job's tables in a text. */
+  withoutSecrets(text: string): string {
+    return this.#host.secrets.hide(text);
   }
 
   get status(): JobStatus {
@@ -200,16 +233,36 @@ export class RunningJob {
     if (!this.#job.script) return this.cancel();
     if (this.#job.settings.isBatch !== true)
       await this.#run?.stop().catch((error: unknown) => {
-        const { logger } = this.#options;
+        const { logger } = this.#host.connector;
         logger.warn({ job: this.#job.name, id: this.id, err: error }, "a job will go on at an earlier checkpoint");
       });
     await this.#endRun();
     await this.#end("SUSPENDED");
   }
 
+  #renewLogin(login: LoginData): void {
+    if (this.#login === undefined) this.#login = new ClusterLogin(login);
+    else this.#login.data = login;
+    this.#run?.renewLogin(login);
+  }
+
+  /** Ends the job because its owner was deleted, or has lost a right. */
+  async #refuse(error: Error): Promise<void> {
+    if (this.#ending.signal.aborted) return;
+    this.#error = error;
+    await this.#endRun();
+    await this.#end("FAILED");
+  }
+
+  get #isRefused(): boolean {
+    return this.#job.guard !== undefined && isRefusal(this.#error);
+  }
+
   #running(): JobRun {
-    const { error, state } = this.status;
+    const { state } = this.status;
     if (this.#run !== null && state === "RUNNING") return this.#run;
+    // Others than its owner may ask for a job's savepoint, and they must not see its error.
+    const error = this.owner === null ? this.status.error : null;
     throw new SqlError(
       "run",
       `The job ${this.id} is ${state}${error === null ? "" : ` (${error})`}: it has no savepoint.`,
@@ -233,6 +286,8 @@ export class RunningJob {
     const lookUps: LookUp[] = [];
     try {
       await this.#prepareState();
+      const login = this.#job.guard && (await unlessAborted(this.#job.guard.admit(), this.#ending.signal));
+      if (login) this.#renewLogin(login);
       // If the job was ended meanwhile, nothing would end this run.
       this.#ending.signal.throwIfAborted();
       const run = this.#startRun(lookUps);
@@ -264,6 +319,8 @@ export class RunningJob {
   #isFinal(error: unknown): boolean {
     // The savepoint could not be read, so there is no state to begin with.
     if (!this.#hasBegun) return true;
+    // After a restart, a pattern would leave out in silence the topics that the user no longer sees.
+    if (this.#isRefused) return true;
     // The error does not come from the rows but from the statement. After a restart, the statement would fail at once again.
     if (error instanceof SqlError && error.stage !== "run") return true;
     // A schema keeps its rules, so it would be refused again.
@@ -280,7 +337,13 @@ export class RunningJob {
 
   async #end(phase: JobState): Promise<void> {
     if (this.#last !== null) return;
-    const { logger } = this.#options;
+    const { logger } = this.#host.connector;
+    this.#endWatch?.();
+    if (phase === "FAILED" && this.#isRefused)
+      logger.warn(
+        { job: this.name, id: this.id, error: messageOf(this.#error) },
+        "a job ends for lack of a permission",
+      );
     this.#hasProgressed ||= (this.#run?.progress.checkpoint ?? 0) > 0;
     const isForClient = this.#results !== null;
     this.#phase = phase;
@@ -319,18 +382,31 @@ export class RunningJob {
       return null;
     }
     const { checkpointDirectory = null, retention = "afterFailure" } = this.#job.settings;
+    // The missing right may be the one for `checkpointDirectory`, so such a job's checkpoint stays with the gateway.
+    const isRefused = phase === "FAILED" && this.#isRefused;
     const isRetained =
-      (phase === "FAILED" && retention !== "never") || (phase === "CANCELED" && retention === "always");
-    const kept = isRetained && !isForClient ? await store.keep(checkpointDirectory) : null;
+      isRefused || (phase === "FAILED" && retention !== "never") || (phase === "CANCELED" && retention === "always");
+    const kept =
+      isRetained && !isForClient
+        ? await store.keep(isRefused && !store.isTemporary ? null : await this.#allowed(checkpointDirectory))
+        : null;
     await store.close();
     await store.remove();
     return kept;
   }
 
+  /** Returns the folder, or rejects if the job's owner may not write there. */
+  async #allowed(folder: string | null): Promise<string | null> {
+    if (folder !== null) await this.#job.guard?.checkFile(`${folder}/${this.id}`, "write");
+    return folder;
+  }
+
   #startRun(lookUps: LookUp[]): JobRun {
-    const { clock, connectors, forms, logger, timers } = this.#options;
+    const { clock, connectorsWith, forms, timers } = this.#options;
+    const connectors = this.#login === undefined ? this.#options.connectors : connectorsWith!(this.#login.registry);
     const { name, plan, settings, subtasks } = this.#job;
-    const { connector: host } = this.#host;
+    const { connector: host, secrets } = this.#host;
+    const { logger } = host;
     const ofSink = this.#host.ofSinks();
     const ofPlan =
       subtasks === undefined
@@ -344,11 +420,13 @@ export class RunningJob {
       isStoreTemporary: this.#beginning.store.isTemporary,
       forms,
       openSource: (source) =>
-        source.open?.(host) ?? connectors.of(source.table).source!(source.table, source.columns, host),
+        source.open?.(host) ?? connectors.of(source.table).source!(secrets.note(source.table), source.columns, host),
       openSink: (sink, number, ofRun) => {
         const sinkHost = { ...ofSink(number), ...ofRun };
         if (sink.open !== undefined) return sink.open(sinkHost);
-        return sink.table === null ? this.#results! : connectors.of(sink.table).sink!(sink.table, sinkHost);
+        return sink.table === null
+          ? this.#results!
+          : connectors.of(sink.table).sink!(secrets.note(sink.table), sinkHost);
       },
       host,
       clock,
@@ -367,10 +445,11 @@ export class RunningJob {
   }
 
   #otherSubtasks(): OtherSubtasksOptions | undefined {
-    const { logger, threads, timers } = this.#options;
+    const { threads, timers } = this.#options;
+    const { logger } = this.#host.connector;
     const { name, settings, subtasks, timeZone } = this.#job;
     if (subtasks === undefined) return undefined;
-    const job = { ...settings, id: this.id, name, timeZone, program: subtasks.program };
+    const job = { ...settings, id: this.id, name, timeZone, program: subtasks.program, login: this.#login?.data };
     const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);
     return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts };
   }

@@ -7,6 +7,7 @@ import {
   Checkpoints,
   isHeldBlock,
   operatorKeys,
+  ownershipChange,
   ownPrefix,
   partsChange,
   readParts,
@@ -107,8 +108,13 @@ export async function readSavepoint(
   // An earlier process may have ended in the middle of this copy. What it has copied is deleted.
   state.deleteRange(operatorKeys);
   const leavesOut = new Set(claimed?.unclaimed.operators.map(({ number }) => number));
-  const { script, timeZone } = new Checkpoints(state);
-  const last = [partsChange(claimed?.parts ?? null), scriptChange(script), timeZoneChange(timeZone)];
+  const { ownership, script, timeZone } = new Checkpoints(state);
+  const last = [
+    partsChange(claimed?.parts ?? null),
+    scriptChange(script),
+    timeZoneChange(timeZone),
+    ownershipChange(ownership),
+  ];
   await copyState(savepoint, state, turn, { leavesOut, last });
   await state.flush();
 }

@@ -1,6 +1,8 @@
 // What the subtasks of a job tell each other, and the port through which they do it. Messages are copied between threads, so they have only plain data.
 import { type ExchangeMessage, RowError, type StateShare, type Subtask } from "@blumfeld/flow/rows";
+import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { type Place, SqlError, type Stage } from "../errors.ts";
+import { isRefusal } from "./job-guard.ts";
 import type { JobCounts } from "./job-host.ts";
 import type { SubtaskFigures } from "./subtask-figures.ts";
 import type { Drained, SubtaskSettings } from "./subtask-run.ts";
@@ -26,6 +28,8 @@ export interface SubtaskJob extends SubtaskSettings {
   readonly timeZone: string;
   /** The data from which a thread plans the job's statement again. */
   readonly program: unknown;
+  /** The login of the job's user when the run begins. The message `login` renews it. */
+  readonly login?: LoginData | undefined;
 }
 
 /** Where a run begins. Sources and operators are identified by their places in the plan. */
@@ -74,6 +78,7 @@ export type SubtaskMessage =
   | { readonly kind: "resume" | "endSources" }
   | { readonly kind: "answer"; readonly id: number; readonly answer: SubtaskAnswers[keyof SubtaskAnswers] }
   | ({ readonly kind: "report"; readonly figures: SubtaskFigures } & JobCounts)
+  | { readonly kind: "login"; readonly login: LoginData }
   | { readonly kind: "allIsRead" }
   | { readonly kind: "warning"; readonly text: string; readonly cause: SentError | null }
   | { readonly kind: "failure"; readonly error: SentError };
@@ -83,17 +88,27 @@ export interface SentError {
   readonly name: string;
   readonly message: string;
   readonly stack: string | undefined;
+  /** What a broker or the registry has answered. */
+  readonly answer?: { readonly code: unknown; readonly status: unknown };
   readonly sql: { readonly stage: Stage; readonly at: Place | null } | null;
 }
 
 export function sentError(thrown: unknown): SentError {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   const { message, name, stack } = error;
-  return { name, message, stack, sql: error instanceof SqlError ? { stage: error.stage, at: error.at } : null };
+  const { code, status } = error as { code?: unknown; status?: unknown };
+  const answer = isRefusal(error) ? { answer: { code, status } } : {};
+  return {
+    name,
+    message,
+    stack,
+    ...answer,
+    sql: error instanceof SqlError ? { stage: error.stage, at: error.at } : null,
+  };
 }
 
-export function receivedError({ message, name, sql, stack }: SentError): Error {
+export function receivedError({ answer, message, name, sql, stack }: SentError): Error {
   const ofRow = name === "RowError" ? new RowError(message) : null;
   const error = sql === null ? (ofRow ?? new Error(message)) : new SqlError(sql.stage, message, sql.at);
-  return Object.assign(error, { name, stack });
+  return Object.assign(error, { name, stack }, answer);
 }

@@ -3,6 +3,7 @@
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
 import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "@blumfeld/flow/rows";
 import type { Connectors } from "../connectors/index.ts";
+import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import { JobHost } from "./job-host.ts";
 import { repeat } from "./repeat.ts";
 import { dividedOperators, type RunnablePlan, type StatementPlan } from "./runnable-plan.ts";
@@ -20,7 +21,10 @@ import { SubtaskRun } from "./subtask-run.ts";
 export interface SubtaskThreadOptions {
   readonly link: SubtaskLink;
   /** Plans the job's statement again. Returns the plan, and the connectors that read in parallel. */
-  readonly open: (program: unknown) => { readonly plan: StatementPlan; readonly connectors: Connectors };
+  readonly open: (
+    program: unknown,
+    login?: ClusterLogin,
+  ) => { readonly plan: StatementPlan; readonly connectors: Connectors };
   readonly forms: ObjectForms;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -58,6 +62,7 @@ class ThreadSubtask {
   readonly #abort = new AbortController();
   readonly #positions: Map<string, number>;
   readonly #host: JobHost;
+  readonly #login: ClusterLogin | undefined;
   readonly #plan: RunnablePlan;
   readonly #divided: DividedOperators;
   readonly #run: SubtaskRun;
@@ -68,11 +73,21 @@ class ThreadSubtask {
 
   constructor({ clock, forms, link, open, random, timers }: SubtaskThreadOptions, begin: BeginMessage) {
     const { job, operatorNumbers, positions, saved, sourceNumbers, subtask } = begin;
-    const { connectors, plan: planned } = open(job.program);
+    this.#login = job.login && new ClusterLogin(job.login);
+    const { connectors, plan: planned } = open(job.program, this.#login);
     this.#link = link;
     this.#begun = { operatorNumbers, positions };
     this.#positions = new Map(positions);
-    this.#host = new JobHost({ ...job, connectors, clock, timers, random, logger: loggerOf(link), print() {} });
+    this.#host = new JobHost({
+      ...job,
+      login: () => this.#login,
+      connectors,
+      clock,
+      timers,
+      random,
+      logger: loggerOf(link),
+      print() {},
+    });
     const plan = planned.createJob(this.#host.ofSubtask(subtask, job, []));
     this.#plan = plan;
     this.#divided = dividedOperators(plan, forms);
@@ -119,6 +134,9 @@ class ThreadSubtask {
       case "resume":
         this.#resume?.();
         this.#resume = null;
+        return;
+      case "login":
+        this.#login!.data = message.login;
         return;
       case "endSources":
         return this.#run.endSources();

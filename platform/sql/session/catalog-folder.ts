@@ -11,7 +11,7 @@ import {
 } from "../catalog/catalogs.ts";
 import { plainColumns } from "../catalog/check-table.ts";
 import { optionsText, showCreateModel, showCreateTable, showCreateView } from "../catalog/show-create.ts";
-import { StoredObjects } from "../catalog/stored-objects.ts";
+import { type SharedFolder, StoredObjects } from "../catalog/stored-objects.ts";
 import type { CatalogTable, CatalogView, Column, ObjectPath } from "../catalog/table.ts";
 import { parseScript } from "../syntax/index.ts";
 import type { Statement, StatementOf } from "../syntax/statements.ts";
@@ -32,6 +32,7 @@ export function openCatalogFolder(
   given: string,
   catalog: string,
   reader: CatalogReader,
+  shared?: SharedFolder,
 ): NamedObjects<Database> {
   const folder = resolve(given);
   try {
@@ -49,28 +50,38 @@ export function openCatalogFolder(
     write: (path: ObjectPath, object: T) => string,
     read: (text: string) => T,
   ): NamedObjects<T> =>
-    new StoredObjects<T>(disk, folder, {
-      within: [database],
-      kind,
-      write: (name, object) => write([catalog, database, name], object),
-      read: (_, text) => read(text),
-    });
-  return new StoredObjects<Database>(disk, folder, {
-    within: [],
-    kind: "database",
-    write: (name, { options }) => `CREATE DATABASE ${pathText([catalog, name])}\n${optionsText(options)}`,
-    read: (name, text) => ({
-      options: new Map(only(text, "createDatabase").options),
-      tables: objects(
-        name,
-        "table",
-        (path, table) => writeTable(path, table, reader),
-        (file) => readTable(file, reader),
-      ),
-      functions: objects(name, "function", writeFunction, readFunction),
-      models: objects(name, "model", showCreateModel, readModel),
-    }),
-  });
+    new StoredObjects<T>(
+      disk,
+      folder,
+      {
+        within: [database],
+        kind,
+        write: (name, object) => write([catalog, database, name], object),
+        read: (_, text) => read(text),
+      },
+      shared,
+    );
+  return new StoredObjects<Database>(
+    disk,
+    folder,
+    {
+      within: [],
+      kind: "database",
+      write: (name, { options }) => `CREATE DATABASE ${pathText([catalog, name])}\n${optionsText(options)}`,
+      read: (name, text) => ({
+        options: new Map(only(text, "createDatabase").options),
+        tables: objects(
+          name,
+          "table",
+          (path, table) => writeTable(path, table, reader),
+          (file) => readTable(file, reader),
+        ),
+        functions: objects(name, "function", writeFunction, readFunction),
+        models: objects(name, "model", showCreateModel, readModel),
+      }),
+    },
+    shared,
+  );
 }
 
 function only<Kind extends Statement["kind"]>(text: string, ...kinds: readonly Kind[]): StatementOf<Kind> {

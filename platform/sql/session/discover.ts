@@ -9,25 +9,34 @@ import type { SampleSize } from "../catalog/topic-sample.ts";
 import type { TablesOfTopic, TopicTables } from "../catalog/topic-tables.ts";
 import { isAggregate } from "../expressions/index.ts";
 import { nodesOf } from "../syntax/nodes.ts";
-import type { Statement } from "../syntax/statements.ts";
+import type { InsertNode, Statement } from "../syntax/statements.ts";
 import type { PlacedCall, QueryNode, SelectNode } from "../syntax/tree.ts";
 import type { Session } from "./session.ts";
 
 /** After a topic's name, this asks for a row for each record, even if the records are changes of a table. */
 const recordsSuffix = "$records";
 
-export async function discoverTopics(topics: TopicTables, statement: Statement, session: Session): Promise<void> {
+/** `open` is called only if the statement needs the cluster. */
+export async function discoverTopics(
+  open: () => Promise<TopicTables>,
+  statement: Statement,
+  session: Session,
+): Promise<void> {
   const { catalogs } = session.state;
   if (statement.kind === "show" && statement.objects === "tables" && statement.from === null) {
-    catalogs.topics.names = await topics.names();
+    catalogs.topics.names = await (await open()).names();
     return;
   }
   const sizes: readonly SampleSize[] = showsRowsAtOnce(statement, session) ? ["quick", "full"] : ["full"];
+  const targets = new Set(nodesOf<InsertNode>(statement, "insert").map(({ target }) => target.path.at(-1)));
+  let topics: TopicTables | undefined;
   for (const size of sizes) {
     for (const name of tableNames(statement, session)) {
       if (catalogs.find([name]) !== null && !catalogs.topics.tables.has(name)) continue;
       const wantsRecords = name.endsWith(recordsSuffix);
-      const found = await topics.tables(wantsRecords ? name.slice(0, -recordsSuffix.length) : name, size);
+      const topic = wantsRecords ? name.slice(0, -recordsSuffix.length) : name;
+      topics ??= await open();
+      const found = await topics.tables(topic, size, targets.has(name) ? "write" : "read");
       if (found !== null) catalogs.topics.found.set(name, wantsRecords ? { ...found, rows: null } : found);
     }
     if (catalogs.topics.found.size === 0 || chooseTables(statement, session)) return;

@@ -6,10 +6,11 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { TopicTables } from "../catalog/topic-tables.ts";
-import type { Connector } from "../connectors/connector.ts";
+import type { ConnectedTable, Connector } from "../connectors/connector.ts";
 import { builtInConnectors, Connectors } from "../connectors/index.ts";
 import { formatFinder } from "../formats/index.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
+import type { JobGuard, JobNeeds, StoredOwnership } from "../jobs/job-guard.ts";
 import type { JobHome } from "../jobs/job-home.ts";
 import { Jobs } from "../jobs/jobs.ts";
 import type { SubtaskThreads } from "../jobs/subtask-messages.ts";
@@ -23,6 +24,7 @@ import { isOfProgram } from "./job-script.ts";
 import { LocalRunner, type LocalRunnerOptions, type SessionJobs } from "./local-runner.ts";
 import { plannerFor } from "./planner.ts";
 import type { Session } from "./session.ts";
+import type { SessionGuard } from "./session-guard.ts";
 import { workerThreads } from "./subtask-threads.ts";
 
 /** The options of an SqlEngine. All of them may be left out. */
@@ -80,11 +82,10 @@ export class SqlEngine {
   /** `connectors`: further connectors besides the built-in ones, such as the connector for tables that stand for data streams. */
   constructor(options: SqlEngineOptions = {}, connectors: readonly Connector[] = []) {
     this.#options = { ...standardOptions(), ...options };
-    this.#connectors = new Connectors([
-      ...builtInConnectors(formatFinder(options.registry), this.#options.ofConnect),
-      ...connectors,
-    ]);
-    this.jobs = new Jobs({ ...this.#options, connectors: this.#connectors, forms: valueForms });
+    const connectorsWith = (registry: RegistryConnection | undefined): Connectors =>
+      new Connectors([...builtInConnectors(formatFinder(registry), this.#options.ofConnect), ...connectors]);
+    this.#connectors = connectorsWith(options.registry);
+    this.jobs = new Jobs({ ...this.#options, connectors: this.#connectors, connectorsWith, forms: valueForms });
   }
 
   /**
@@ -95,13 +96,18 @@ export class SqlEngine {
     return this.openSession(settings, {}, cluster);
   }
 
-  /** Resumes the jobs that were writing into tables when the last process with the same `directory` ended. */
-  async continueJobs(): Promise<void> {
+  /** Resumes the jobs that were writing into tables when the last process with the same `directory` ended. `guardOf` limits what each of them may use. */
+  async continueJobs(
+    guardOf?: (ownership: StoredOwnership | null, needs: JobNeeds) => JobGuard | undefined,
+  ): Promise<void> {
     const { logger } = this.#options;
     for (const stored of await this.jobs.stored()) {
       if (isOfProgram(stored.script)) continue;
       try {
-        this.openSession(undefined, { catalogDirectory: undefined }).continue(stored);
+        this.openSession(undefined, { catalogDirectory: undefined }).continue(
+          stored,
+          guardOf && ((needs) => guardOf(stored.ownership, needs)),
+        );
         logger.info({ id: stored.id }, "a job goes on");
       } catch (error) {
         logger.error({ id: stored.id, err: error }, "a stored job cannot go on: its state stays where it is");
@@ -112,25 +118,40 @@ export class SqlEngine {
   /** Like `openRunner`, but for the Table API and data streams, whose queries are not written as text. `more` changes how the session starts its jobs. */
   openSession(
     settings: ReadonlyMap<string, string> = new Map(),
-    more: SessionJobs & Pick<LocalRunnerOptions, "catalogDirectory"> = {},
+    more: SessionJobs & Pick<LocalRunnerOptions, "catalogDirectory" | "guard"> = {},
     cluster = this.#options.cluster,
   ): LocalRunner {
     const { clock, random } = this.#options;
-    const planner = plannerFor(this.#connectors, {
-      now: () => clock.wallMs(),
-      random: () => random.uint32() / 2 ** 32,
-    });
+    const guard: SessionGuard | undefined = more.guard;
+    const connectors = this.#connectors;
+    const of = (table: ConnectedTable): Connector => {
+      guard?.checkOptions(table);
+      return connectors.of(table);
+    };
+    const planner = plannerFor(
+      { of },
+      {
+        now: () => clock.wallMs(),
+        random: () => random.uint32() / 2 ** 32,
+      },
+    );
     const { logger, onWarning, registry, timers } = this.#options;
     const warn = (message: string): void => {
       logger.warn({}, message);
       onWarning?.(message);
     };
     const topics = cluster === undefined ? null : new TopicTables(cluster, registry ?? null, { timers, warn });
+    const findUser = guard?.topicUser ?? null;
+    const open = async (): Promise<TopicTables> => {
+      if (findUser === null) return topics!;
+      const user = await findUser();
+      const { data, registry: asUser = null } = user.login;
+      return new TopicTables({ "bootstrap.servers": data.bootstrapServers }, asUser, { timers, warn }, user);
+    };
     const discover =
-      topics === null
+      topics === null && findUser === null
         ? {}
-        : { discover: (statement: Statement, session: Session) => discoverTopics(topics, statement, session) };
-    const connectors = this.#connectors;
+        : { discover: (statement: Statement, session: Session) => discoverTopics(open, statement, session) };
     return new LocalRunner({ ...this.#options, jobs: this.jobs, connectors, planner, settings, ...discover, ...more });
   }
 

@@ -14,7 +14,10 @@ export function createFunction(catalogs: Catalogs, statement: StatementOf<"creat
     );
   const made: CatalogFunction = {
     className,
-    language: language === "JAVASCRIPT" ? loadedLanguage(className) : (languageOf(className) ?? language ?? "JAVA"),
+    language:
+      language === "JAVASCRIPT"
+        ? loadedLanguage(catalogs, className)
+        : (languageOf(catalogs, className) ?? language ?? "JAVA"),
     resources: resources.map(({ uri }) => uri),
   };
   const { functions, key } = placeOf(catalogs, statement, isTemporary, isSystem);
@@ -32,7 +35,8 @@ export function alterFunction(catalogs: Catalogs, statement: StatementOf<"alterF
   if (isTemporary) throw runError("A temporary function cannot be altered. Drop it, and create it again.");
   const { functions, key } = placeOf(catalogs, statement, false, false);
   const known = functions.get(key);
-  if (known !== undefined) functions.set(key, { ...known, className, language: languageOf(className) ?? "JAVA" });
+  if (known !== undefined)
+    functions.set(key, { ...known, className, language: languageOf(catalogs, className) ?? "JAVA" });
   else if (!ifExists) throw runError(`There is no function ${pathText(catalogs.complete(name))}.`);
   return done;
 }
@@ -51,11 +55,11 @@ export function dropFunction(catalogs: Catalogs, statement: StatementOf<"drop">)
  * Returns the language of a function; null for a Java class. If the function is in a file, loads it at once, so that CREATE FUNCTION reports a mistake in the
  * file.
  */
-const languageOf = (className: string): "TYPESCRIPT" | null =>
-  isModulePlace(className) ? loadedLanguage(className) : null;
+const languageOf = (catalogs: Catalogs, className: string): "TYPESCRIPT" | null =>
+  isModulePlace(className) ? loadedLanguage(catalogs, className) : null;
 
-function loadedLanguage(place: string): "TYPESCRIPT" {
-  loadFunction(place);
+function loadedLanguage({ modules }: Catalogs, place: string): "TYPESCRIPT" {
+  loadFunction(place, modules);
   return "TYPESCRIPT";
 }
 

@@ -61,7 +61,7 @@ export function writeJobScript(
   const functions: string[] = [];
   // The script does not contain functions that a program has registered in its own code. The process that runs the script must register them again.
   const addFunction = (kind: string, name: string, { className, language, made }: CatalogFunction): void => {
-    if (language === "TYPESCRIPT" && made === undefined)
+    if (language === "TYPESCRIPT" && made === undefined && catalogs.modules?.allows(className) !== false)
       functions.push(`CREATE ${kind} IF NOT EXISTS ${name} AS ${quotedText(className)}`);
   };
   for (const [catalog, { databases }] of catalogs.catalogs)

@@ -3,9 +3,11 @@
 import { createHash } from "node:crypto";
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
+import { withoutStatementSecrets } from "../catalog/secret-options.ts";
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
+import { type JobGuard, type JobNeeds, tablesOf } from "../jobs/job-guard.ts";
 import { type JobSettings, readJobSettings } from "../jobs/job-settings.ts";
 import type { Jobs, NewJob, RunningJob, StoredJob } from "../jobs/jobs.ts";
 import { inspectingHost, type StatementPlan } from "../jobs/runnable-plan.ts";
@@ -19,9 +21,10 @@ import type { Row } from "../values/value.ts";
 import type { Execution, StatementRunner } from "./execution.ts";
 import { doneExecution, fixedExecution, jobExecution, queryExecution } from "./executions.ts";
 import { programScript, readJobScript, writeJobScript } from "./job-script.ts";
-import type { SessionPlan } from "./result.ts";
+import { jobColumns, type SessionPlan } from "./result.ts";
 import { ResultSink } from "./result-sink.ts";
 import { Session, type SessionPlanner } from "./session.ts";
+import type { GuardedJob, SessionGuard } from "./session-guard.ts";
 import { subtaskProgramOf } from "./subtask-program.ts";
 import { functionsOf } from "./user-functions.ts";
 
@@ -57,6 +60,8 @@ export interface LocalRunnerOptions extends SessionJobs {
   readonly logger: Logger;
   /** Is called before each statement, to tell the session which tables exist without CREATE TABLE. */
   readonly discover?: (statement: Statement, session: Session) => Promise<void>;
+  /** Limits the session to the rights of its user. Its statements must then be run by `execute`. */
+  readonly guard?: SessionGuard | undefined;
 }
 
 interface JobStart {
@@ -68,33 +73,58 @@ interface JobStart {
   readonly id?: string | null;
 }
 
-interface StartedJob {
-  readonly job: RunningJob;
-  /** What the user should know about the job, as sentences. */
-  readonly warnings: readonly string[];
+/** A job that is planned, and has not started yet. */
+interface PlannedJob<Started> {
+  describe(): GuardedJob;
+  start(guard?: JobGuard): Started;
 }
+
+const writes = (statement: Statement): boolean =>
+  ["insert", "statementSet", "endStatementSet"].includes(statement.kind) ||
+  (statement.kind === "createTable" && statement.query !== null);
+
+const jobRow = ({ status }: RunningJob): Row => [
+  status.id,
+  status.name,
+  status.state,
+  new Date(status.startedMs).toISOString(),
+];
 
 export class LocalRunner implements StatementRunner {
   readonly #options: LocalRunnerOptions;
   readonly session: Session;
   /** The queries that still run. */
   readonly #open = new Set<Execution>();
+  /** The places of the functions that the statement planned last calls. */
+  readonly #modules = new Set<string>();
+  /** Settles when the statements so far have started. Nothing may change between a guard's check and its statement. */
+  #turn: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   constructor(options: LocalRunnerOptions) {
     this.#options = options;
+    const { guard } = options;
     const jobs = () =>
       options.jobs
         .all()
-        .map(({ status }): Row => [status.id, status.name, status.state, new Date(status.startedMs).toISOString()]);
+        .filter((job) => guard?.sees(job) ?? true)
+        .map(jobRow);
     this.session = new Session({
       planner: options.planner,
       functions: { function: (call, isBuiltIn) => functionsOf(this.session.state.catalogs).scalar(call, isBuiltIn) },
       jobs,
       disk: options.disk,
-      catalogDirectory: options.catalogDirectory,
+      catalogDirectory: guard?.catalog?.folder ?? options.catalogDirectory,
+      shared: guard?.catalog?.shared,
       ...(options.settings && { settings: options.settings }),
     });
+    this.session.state.catalogs.modules = {
+      allows: (place) => guard?.modules.allows(place) ?? true,
+      require: (place) => {
+        guard?.modules.require(place);
+        this.#modules.add(place);
+      },
+    };
     for (const [name, made] of Object.entries(options.functions ?? {}))
       this.session.state.catalogs.registerFunction(name, made);
   }
@@ -108,8 +138,10 @@ export class LocalRunner implements StatementRunner {
     if (statement === undefined) throw new SqlError("parse", "There is no statement.");
     if (second !== undefined) throw new SqlError("validate", "One statement at a time, please.", second.at);
     if (statement.kind === "stopJob") return this.#stop(statement);
-    await this.discover(statement);
-    const execution = this.run(statement);
+    if (statement.kind === "describeJob") return this.#describe(statement.job);
+    const { guard } = this.#options;
+    if (guard === undefined) await this.discover(statement);
+    const execution = guard === undefined ? this.run(statement) : await this.#runInTurn(statement, guard);
     // With `table.dml-sync`, an INSERT counts as done only when its job has ended, so that the next statement of a script sees the written rows.
     if (!execution.isQuery && this.settings.get("table.dml-sync")?.toLowerCase() === "true")
       await this.#options.jobs.find(execution.jobId ?? "")?.done;
@@ -123,13 +155,59 @@ export class LocalRunner implements StatementRunner {
 
   /** Runs a statement whose tables are all known. */
   run(statement: Statement): Execution {
+    const planned = this.#planInZone(statement);
+    return "start" in planned ? planned.start() : planned;
+  }
+
+  #runInTurn(statement: Statement, guard: SessionGuard): Promise<Execution> {
+    const started = this.#turn.then(() => this.#runGuarded(statement, guard));
+    this.#turn = started.catch(() => {});
+    return started;
+  }
+
+  async #runGuarded(statement: Statement, guard: SessionGuard): Promise<Execution> {
+    const { state } = this.session;
+    const startsJob = statement.kind === "query" || writes(statement);
+    await guard.begin(statement, state, startsJob ? readJobSettings(this.settings).savepoint : null);
+    await this.discover(statement);
+    const undo = statement.kind === "createTable" && startsJob ? this.#undoOf(statement) : null;
+    const planned = this.#planInZone(statement);
+    if (!("start" in planned)) return planned;
+    try {
+      return await guard.admit(planned.describe(), (jobGuard) => {
+        this.#refuseIfClosed();
+        return planned.start(jobGuard);
+      });
+    } catch (error) {
+      undo?.();
+      throw error;
+    }
+  }
+
+  /** Returns the function that takes back the table of a CREATE TABLE … AS whose job is refused. */
+  #undoOf({ isTemporary, name }: Statement & { readonly kind: "createTable" }): () => void {
+    const { catalogs } = this.session.state;
+    const path = catalogs.complete(name);
+    const old = catalogs.find(path);
+    return () => {
+      catalogs.dropTable(path, "table", isTemporary, true);
+      if (old?.isTemporary === isTemporary && catalogs.find(path)?.isTemporary !== isTemporary)
+        catalogs.createTable(path, old.table, isTemporary, true);
+    };
+  }
+
+  #refuseIfClosed(): void {
+    if (this.#isClosed) throw new SqlError("run", "The session was closed before the statement started.");
+  }
+
+  #planInZone(statement: Statement): Execution | PlannedJob<Execution> {
     const zone = this.#storedZone(statement);
-    if (zone === null) return this.#run(statement);
+    if (zone === null) return this.#plan(statement);
     const { settings } = this.session.state;
     const before = settings.get(timeZoneSetting);
     settings.set(timeZoneSetting, zone);
     try {
-      return this.#run(statement);
+      return this.#plan(statement);
     } finally {
       if (before === undefined) settings.delete(timeZoneSetting);
       else settings.set(timeZoneSetting, before);
@@ -138,21 +216,21 @@ export class LocalRunner implements StatementRunner {
 
   /** The time zone of the job that a statement continues. Null: it continues none, or the session has chosen a zone. */
   #storedZone(statement: Statement): string | null {
-    const { kind } = statement;
-    const writes =
-      ["insert", "statementSet", "endStatementSet"].includes(kind) ||
-      (kind === "createTable" && statement.query !== null);
-    if (!writes || chosenZoneName(this.settings) !== null) return null;
+    if (!writes(statement) || chosenZoneName(this.settings) !== null) return null;
     const { jobs, resumesByName } = this.#options;
-    return jobs.storedZone(readJobSettings(this.settings), resumesByName ? idOfName(this.#nameOf(statement)) : null);
+    return jobs.storedZone(
+      readJobSettings(this.settings),
+      resumesByName ? idOfName(this.#nameOf(statement.text)) : null,
+    );
   }
 
-  #nameOf({ text }: Statement): string {
+  #nameOf(text: string): string {
     return this.settings.get("pipeline.name") ?? text.replace(/\s+/g, " ").slice(0, 60);
   }
 
-  #run(statement: Statement): Execution {
-    if (this.#isClosed) throw new SqlError("run", "The session was closed before the statement started.");
+  #plan(statement: Statement): Execution | PlannedJob<Execution> {
+    this.#refuseIfClosed();
+    this.#modules.clear();
     const set = statement.kind === "endStatementSet" ? this.session.state.statementSet : null;
     const result = this.session.execute(statement);
     const script = (): string => writeJobScript(statement, set, this.session.state);
@@ -161,18 +239,19 @@ export class LocalRunner implements StatementRunner {
         return fixedExecution(result.columns, result.rows);
       case "query": {
         const sink = new ResultSink();
-        const { job, warnings } = this.#start(statement, result.plan, { results: sink, script });
         const wait = (ms: number) => new Promise<void>((resolve) => void this.#options.timers.after(ms, resolve));
-        const execution = queryExecution({ ...result.plan, warnings }, job, sink, wait);
-        this.#open.add(execution);
-        const forget = () => void this.#open.delete(execution);
-        job.done.then(forget, forget);
-        return execution;
+        return this.#planJob(statement, result.plan, { results: sink, script }, (job, warnings) => {
+          const execution = queryExecution({ ...result.plan, warnings }, job, sink, wait);
+          this.#open.add(execution);
+          const forget = () => void this.#open.delete(execution);
+          job.done.then(forget, forget);
+          return execution;
+        });
       }
-      case "inserts": {
-        const { job, warnings } = this.#start(statement, result.plan, { script });
-        return jobExecution(job, { ...result.plan, warnings });
-      }
+      case "inserts":
+        return this.#planJob(statement, result.plan, { script }, (job, warnings) =>
+          jobExecution(job, { ...result.plan, warnings }),
+        );
       default:
         return doneExecution();
     }
@@ -191,31 +270,61 @@ export class LocalRunner implements StatementRunner {
   }
 
   /** Resumes a job that an earlier process has stored. The session must be new, since the job's script creates its tables again. */
-  continue({ id, script }: StoredJob): void {
+  continue({ id, script }: StoredJob, guardOf?: (needs: JobNeeds) => JobGuard | undefined): void {
     const { settings, statements } = readJobScript(script);
     // An old script may have no time zone, which then was UTC, and settings that were ignored then and are refused now.
     for (const [name, value] of Object.entries({ [timeZoneSetting]: "UTC", ...settings }))
       if (!isFixedSetting(name)) this.session.state.settings.set(name, value);
     for (const text of statements) {
       const [statement] = parseScript(text);
+      this.#modules.clear();
       const result = this.session.execute(statement!);
-      if (result.kind === "inserts") this.#start(statement!, result.plan, { script: () => script, id });
+      if (result.kind !== "inserts") continue;
+      const planned = this.#planJob(statement!, result.plan, { script: () => script, id }, () => {});
+      planned.start(guardOf?.(planned.describe().needs));
     }
   }
 
-  #start(statement: Statement, plan: SessionPlan, { id = null, results = null, script }: JobStart): StartedJob {
+  /** `onStarted` gets the job, and what the user should know about it, as sentences. */
+  #planJob<Started>(
+    { text }: Statement,
+    plan: SessionPlan,
+    { id = null, results = null, script }: JobStart,
+    onStarted: (job: RunningJob, warnings: readonly string[]) => Started,
+  ): PlannedJob<Started> {
     const settings = this.#jobSettings(plan, results !== null);
-    const name = this.#nameOf(statement);
+    const [name, writerName] = [this.#nameOf(withoutStatementSecrets(text)), this.#nameOf(text)];
     const timeZone = sessionZoneName(this.settings);
-    const { around = (same) => same, jobs, resumesByName = false } = this.#options;
+    const { around = (same) => same, connectors, jobs, resumesByName = false } = this.#options;
     const { subtasks, warning } = this.#subtasksOf(plan, settings, script);
     if (warning !== undefined) this.#options.logger.warn({ job: name }, warning);
     const warnings = [...(plan.warnings ?? []), ...(warning === undefined ? [] : [warning])];
-    const job: NewJob = { name, statement: statement.text, plan: around(plan), settings, timeZone, results, subtasks };
+    const job: NewJob = {
+      name,
+      writerName,
+      statement: text,
+      plan: around(plan),
+      settings,
+      timeZone,
+      results,
+      subtasks,
+    };
     // A query ends with its session, so it stores no script.
-    if (results !== null) return { job: jobs.start(job), warnings };
-    if (!resumesByName) return { job: jobs.start({ ...job, script: script() }, id), warnings };
-    return { job: jobs.startAgain({ ...job, script: programScript(job.plan) }, idOfName(name)), warnings };
+    const isQuery = results !== null;
+    const stored = isQuery ? null : resumesByName ? programScript(job.plan) : script();
+    const folders: [string, string][] = [];
+    if (this.settings.has("io.tmp.dirs")) folders.push(["io.tmp.dirs", settings.temporaryDirectory!]);
+    if (!isQuery && typeof settings.checkpointDirectory === "string")
+      folders.push(["execution.checkpointing.dir", settings.checkpointDirectory]);
+    const modules = [...this.#modules];
+    return {
+      describe: () => ({ name, isQuery, needs: { tables: tablesOf(plan, connectors), folders, modules } }),
+      start(guard) {
+        const whole = { ...job, guard, script: stored };
+        const isNamed = resumesByName && !isQuery;
+        return onStarted(isNamed ? jobs.startAgain(whole, idOfName(writerName)) : jobs.start(whole, id), warnings);
+      },
+    };
   }
 
   /**
@@ -262,17 +371,32 @@ export class LocalRunner implements StatementRunner {
     };
   }
 
-  async #stop({ job: id, withSavepoint }: Statement & { readonly kind: "stopJob" }): Promise<Execution> {
+  #jobWith(id: string): RunningJob {
     const job = this.#options.jobs.find(id);
     if (job === null) throw new SqlError("run", `There is no job ${id}. SHOW JOBS lists them.`);
+    return job;
+  }
+
+  async #describe(id: string): Promise<Execution> {
+    const job = this.#jobWith(id);
+    await this.#options.guard?.describe(job);
+    return fixedExecution(jobColumns, [jobRow(job)]);
+  }
+
+  async #stop({ job: id, withSavepoint }: Statement & { readonly kind: "stopJob" }): Promise<Execution> {
+    const job = this.#jobWith(id);
+    const { guard } = this.#options;
     if (!withSavepoint) {
+      await guard?.alter(job, null);
       await job.cancel();
       return doneExecution();
     }
     const folder = this.settings.get("execution.checkpointing.savepoint-dir");
     if (folder === undefined)
       throw new SqlError("run", "Set execution.checkpointing.savepoint-dir to the folder for the savepoint first.");
-    const savepoint = await job.stop(folderOf("execution.checkpointing.savepoint-dir", folder));
+    const path = folderOf("execution.checkpointing.savepoint-dir", folder);
+    await guard?.alter(job, ["execution.checkpointing.savepoint-dir", path]);
+    const savepoint = await job.stop(path);
     return fixedExecution(
       [{ name: "savepoint path", type: { kind: "VARCHAR", length: 2_147_483_647, nullable: true } }],
       [[savepoint]],

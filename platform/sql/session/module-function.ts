@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { createRequire } from "node:module";
 import { dirname, resolve } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
+import type { ModuleRights } from "../catalog/catalogs.ts";
 import { SqlError } from "../errors.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
 
@@ -20,10 +21,11 @@ export const isModulePlace = (place: string): boolean => /[#/\\]|\.[cm]?[jt]s$/.
  * Loads the function at a place such as './functions.mjs#discount'. A relative path starts from the process's working directory. A file is loaded only once.
  * Throws an SqlError if there is no such function.
  */
-export function loadFunction(place: string): AnyUserFunction {
+export function loadFunction(place: string, rights: ModuleRights | null = null): AnyUserFunction {
   const [file, name, ...more] = place.split("#");
   if (file === "" || name === undefined || name === "" || more.length > 0)
     throw new SqlError("run", `'${place}' names no function. ${form}`);
+  rights?.require(place);
   const path = resolve(file!);
   const require = createRequire(path);
   try {

@@ -35,6 +35,9 @@ export const done: StatementResult = { kind: "done" };
 
 const texts = (...names: string[]): ResultColumn[] => names.map((name) => ({ name, type: stringType }));
 
+/** The columns of SHOW JOBS and DESCRIBE JOB. */
+export const jobColumns = texts("job id", "job name", "status", "start time");
+
 export const textRows = (names: readonly string[], rows: readonly Row[]): StatementResult => ({
   kind: "rows",
   columns: texts(...names),

@@ -1,10 +1,11 @@
 // Runs the statements of one user. Those about catalogs and settings take effect at once. Queries and INSERT are only planned, and whoever holds the session
 // runs the plan.
 import type { Disk } from "@blumfeld/core/base";
-import { Catalogs, pathText, runError } from "../catalog/catalogs.ts";
+import { Catalogs, defaultCatalogName, pathText, runError } from "../catalog/catalogs.ts";
 import { type Functions, invalid, plainColumns } from "../catalog/check-table.ts";
 import { createTable } from "../catalog/create-table.ts";
 import { withFullNames } from "../catalog/full-names.ts";
+import type { SharedFolder } from "../catalog/stored-objects.ts";
 import type { CatalogTable, CatalogView, Column } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
 import { parseQuery } from "../syntax/index.ts";
@@ -43,6 +44,8 @@ export interface SessionOptions {
   readonly disk?: Disk | undefined;
   /** The folder of the default catalog. Default: the catalog is in memory. */
   readonly catalogDirectory?: string | undefined;
+  /** The objects that the default catalog has besides those in `catalogDirectory`. */
+  readonly shared?: SharedFolder | undefined;
 }
 
 export class Session {
@@ -51,7 +54,8 @@ export class Session {
   readonly #functions: Functions;
   readonly #standardSettings: ReadonlyMap<string, string>;
 
-  constructor({ catalogDirectory, disk, functions, jobs = () => [], planner, settings = new Map() }: SessionOptions) {
+  constructor(options: SessionOptions) {
+    const { catalogDirectory, disk, functions, jobs = () => [], planner, settings = new Map(), shared } = options;
     this.#planner = planner;
     this.#functions = functions;
     this.#standardSettings = settings;
@@ -61,7 +65,15 @@ export class Session {
     };
     this.state = {
       catalogs: new Catalogs(
-        disk && ((folder, name) => openCatalogFolder(disk, folder, name, reader)),
+        disk &&
+          ((folder, name) =>
+            openCatalogFolder(
+              disk,
+              folder,
+              name,
+              reader,
+              name === defaultCatalogName && folder === catalogDirectory ? shared : undefined,
+            )),
         catalogDirectory,
       ),
       settings: new Map(settings),

@@ -17,7 +17,7 @@ import { withNullable } from "../types/make.ts";
 import { quotedName, typeText } from "../types/text.ts";
 import type { Row } from "../values/value.ts";
 import { matcherOf } from "./like.ts";
-import { describedColumns, nameList, type StatementResult, textRows } from "./result.ts";
+import { describedColumns, jobColumns, nameList, type StatementResult, textRows } from "./result.ts";
 import type { SessionState } from "./state.ts";
 
 type Found = NonNullable<ReturnType<Catalogs["find"]>>;
@@ -79,7 +79,7 @@ export function show(state: SessionState, { from, like, objects }: StatementOf<"
     case "jars":
       return textRows(["jars"], []);
     case "jobs":
-      return textRows(["job id", "job name", "status", "start time"], state.jobs());
+      return { kind: "rows", columns: jobColumns, rows: state.jobs() };
   }
 }
 

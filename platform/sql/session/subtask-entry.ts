@@ -12,9 +12,9 @@ const constants = { now: () => systemClock.wallMs(), random: () => systemRandom.
 
 serveSubtask({
   link: joinThreadGroup<SubtaskMessage>(),
-  open(sent) {
+  open(sent, login) {
     const program = sent as SubtaskProgram;
-    const findFormat = formatFinder(program.registry);
+    const findFormat = formatFinder(login === undefined ? program.registry : login.registry);
     const connectors = new Connectors([kafkaConnector(findFormat, false), kafkaConnector(findFormat, true)]);
     return { plan: planOfProgram(program, constants), connectors };
   },

@@ -26,7 +26,7 @@ export function functionsOf(catalogs: Catalogs): UserFunctions {
     const known = isBuiltIn ? catalogs.systemFunctions.get(path.join(".").toLowerCase()) : catalogs.functionOf(call);
     if (known === undefined || known === null) return null;
     if (known.made !== undefined) return known.made;
-    if (known.language === "TYPESCRIPT") return loadFunction(known.className);
+    if (known.language === "TYPESCRIPT") return loadFunction(known.className, catalogs.modules);
     throw new SqlError(
       "plan",
       `${path.join(".")} is the class ${known.className}, which runs on a Flink cluster only. Here functions are in TypeScript: CREATE FUNCTION … AS './functions.mjs#name'.`,

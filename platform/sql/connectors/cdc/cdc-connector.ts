@@ -44,6 +44,7 @@ export function cdcConnector(name: CdcName): Connector {
         metadata,
       };
     },
+    plugin: async (table) => ({ connector: await load(name, []), config: cdcTable(name, table).config }),
     source(table, columns, host) {
       const options = cdcTable(name, table);
       const rows = new ChangeRows(table, columns, options, host);

@@ -34,6 +34,7 @@ export function connectConnector(connectors: readonly AnyConnector[]): Connector
       const hasKey = table.primaryKey.length > 0;
       return sinkOnly(hasKey ? [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete] : [rowKinds.insert]);
     },
+    plugin: (table) => ({ connector: find(table), config: configOf(table) }),
     source(table, columns, host) {
       const read = recordReader(table, columns);
       return new ConnectSource(

@@ -10,6 +10,7 @@ import { TableOptions } from "../table-options.ts";
 import { idMaker, indexMaker } from "./document-names.ts";
 
 const name = "elasticsearch-7";
+const connector = unversionedSearchSink as unknown as SinkConnector;
 /** The most rows in a request if the table sets no limit. */
 const batchRowsMax = 10_000;
 
@@ -90,6 +91,7 @@ export const elasticsearch: Connector = {
     const changes = table.primaryKey.length > 0 ? [rowKinds.updateAfter, rowKinds.delete] : [];
     return sinkOnly([rowKinds.insert, ...changes]);
   },
+  plugin: (table) => ({ connector, config: searchTable(table).config }),
   sink(table, host) {
     const { batchRows, batchWaitMs, config, delimiter, format, index } = searchTable(table);
     const writer = jsonFormat.writer!({ ...format, timeZone: host.timeZone });
@@ -99,7 +101,6 @@ export const elasticsearch: Connector = {
       const value = json && new UnparsedJson(json, json.length);
       return { topic: indexOf(row), key: idOf?.(row) ?? null, keySchema: null, value, valueSchema: null };
     };
-    const connector = unversionedSearchSink as unknown as SinkConnector;
     const topic = table.path[2];
     return new ConnectSink(table, { connector, config, topic, batchRows, batchWaitMs, retriesMax: 3, contentOf }, host);
   },

@@ -105,6 +105,7 @@ function sinkOf(table: ConnectedTable, files: FileTable, format: Format, host: S
   });
   const fixed = table.overwrites;
   const layout = {
+    checkFile: host.checkFile,
     columns: [...files.places.keys()].filter((column) => files.places[column]! >= 0),
     partitionOf: (row: Row) => partitions.map(({ column, textOf }) => textOf(row[column]!)),
     overwrites: fixed && {

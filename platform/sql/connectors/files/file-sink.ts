@@ -9,7 +9,7 @@ import { endOfInput, type RowKind } from "@blumfeld/flow/rows";
 import { syncDirectoryLater } from "@blumfeld/host/disk";
 import { SqlError } from "../../errors.ts";
 import type { Row } from "../../values/value.ts";
-import type { Sink } from "../connector.ts";
+import type { Sink, SinkHost } from "../connector.ts";
 import { filesOf } from "./file-source.ts";
 import type { FileTable } from "./file-table.ts";
 
@@ -35,6 +35,7 @@ export interface FileWriting<Each extends FileRecord = Uint8Array> {
   readonly header?: Each | undefined;
   /** The end of each file's name, such as `.gz`. */
   readonly extension?: string;
+  readonly checkFile?: SinkHost["checkFile"];
   /** The table's columns that are written into the files. The partition columns are not: their values are in the names of the folders. */
   readonly columns: readonly number[];
   /** Returns a row's values in the partition columns as texts, from which the name of its folder is made. */
@@ -134,7 +135,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     this.#replaced = state?.replaced?.slice() ?? null;
     await this.commit();
     for (const { bytes, file, folder, sinceMs } of state?.growing ?? []) {
-      const handle = await open(join(path, file), "r+");
+      const handle = await open(await this.#checked(join(path, file)), "r+");
       await handle.truncate(bytes);
       // A file of lines cannot grow if the table now has a format with an encoder.
       if (this.#writing.encoderFor !== undefined) {
@@ -224,12 +225,12 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     for (const file of this.#complete.splice(0)) await this.#show(file);
     await this.#syncFolders();
     for (const file of this.#replaced?.splice(0) ?? []) {
-      await rm(join(path, file), { force: true });
+      await rm(await this.#checked(join(path, file)), { force: true });
       this.#changedFolders.add(dirname(join(path, file)));
     }
     for (const marker of this.#markers.splice(0)) {
       await this.#makeFolder(dirname(join(path, marker)));
-      await writeFile(join(path, marker), "");
+      await writeFile(await this.#checked(join(path, marker)), "");
       this.#changedFolders.add(dirname(join(path, marker)));
     }
     await this.#syncFolders();
@@ -324,7 +325,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     const pieces = await file.encode(records, isLast);
     if (file.handle === null) {
       await this.#makeFolder(dirname(file.path));
-      file.handle = await open(file.path, "w");
+      file.handle = await open(await this.#checked(file.path), "w");
       this.#changedFolders.add(dirname(file.path));
     }
     const size = sizeOf(pieces);
@@ -338,13 +339,19 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   /** Gives a complete file its visible name. After a failure, the file may have it already. */
   async #show(path: string): Promise<void> {
     const shown = join(dirname(path), basename(path).slice(1));
-    await rename(path, shown).catch((error: NodeJS.ErrnoException) => {
+    await rename(await this.#checked(path), shown).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;
     });
     this.#changedFolders.add(dirname(path));
   }
 
+  async #checked(path: string): Promise<string> {
+    await this.#writing.checkFile?.(path, "write");
+    return path;
+  }
+
   async #makeFolder(path: string): Promise<void> {
+    await this.#checked(path);
     const first = await mkdir(path, { recursive: true }).catch((error: NodeJS.ErrnoException) => {
       throw error.code === "EEXIST"
         ? new SqlError("run", `${path} is a file: the 'path' of a table that is written must be a folder`)

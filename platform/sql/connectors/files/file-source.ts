@@ -55,6 +55,7 @@ export class FileSource implements Source {
     const { path } = this.#table;
     const split = relative(path, file) || basename(file);
     const { constantsOf, read, toRow } = this.#reading;
+    await this.#host.checkFile?.(file, "read");
     const start = output.open(split) ?? 0;
     const constants = await constantsOf(file, partitionTexts(split, this.#table.nullPartition));
     signal.throwIfAborted();

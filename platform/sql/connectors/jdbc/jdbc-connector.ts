@@ -23,6 +23,7 @@ export const jdbc: Connector = {
       metadata: new Map(),
     };
   },
+  plugin: (table) => ({ connector: jdbcSink as unknown as SinkConnector, config: jdbcTable(table).connection }),
   source: (table, columns, host) => jdbcSource(table, columns, jdbcTable(table), host),
   lookUp: (table, key, columns, host) => new JdbcLookUp(table, key, columns, jdbcTable(table), host),
   sink(table, host) {

@@ -1,6 +1,7 @@
 // Tells the user why a Kafka cluster keeps a statement waiting. The clients retry for a minute or more in silence.
-import { Admin, adminOptionsFromProperties, settingsFor } from "@blumfeld/client";
+import { Admin } from "@blumfeld/client";
 import type { ConnectorHost } from "../connector.ts";
+import { adminOptionsOf } from "./cluster-login.ts";
 
 /** How long work may take before the cluster is probed, and how long the probe waits for an answer. */
 const patienceMs = 2_000;
@@ -8,11 +9,11 @@ const probeMs = 2_000;
 
 export class ClusterWatch {
   readonly #properties: ReadonlyMap<string, string>;
-  readonly #host: Pick<ConnectorHost, "timers" | "warn">;
+  readonly #host: Pick<ConnectorHost, "login" | "timers" | "warn">;
   /** Whether work is being watched. Work that overlaps with it gets no warning of its own. */
   #isWatching = false;
 
-  constructor(properties: ReadonlyMap<string, string>, host: Pick<ConnectorHost, "timers" | "warn">) {
+  constructor(properties: ReadonlyMap<string, string>, host: Pick<ConnectorHost, "login" | "timers" | "warn">) {
     this.#properties = properties;
     this.#host = host;
   }
@@ -39,9 +40,7 @@ export class ClusterWatch {
   async #problem(topics: readonly string[], signal: AbortSignal): Promise<string | null> {
     const address = this.#properties.get("bootstrap.servers");
     try {
-      await using admin = new Admin(
-        adminOptionsFromProperties(settingsFor("admin", this.#properties).settings).options,
-      );
+      await using admin = new Admin(adminOptionsOf(this.#properties, this.#host.login));
       const known = new Set((await admin.listTopics({ timeoutMs: probeMs, signal })).map(({ name }) => name));
       const missing = topics.filter((topic) => !known.has(topic));
       if (missing.length === 0) return null;

@@ -2,13 +2,10 @@
 import {
   Admin,
   type Assignment,
-  adminOptionsFromProperties,
   type CommittedOffset,
   Consumer,
   type ConsumerOptions,
-  consumerOptionsFromProperties,
   type MessageBatch,
-  settingsFor,
   type TopicPartitionInput,
 } from "@blumfeld/client";
 import type { TimerHandle } from "@blumfeld/core/base";
@@ -16,6 +13,7 @@ import { SqlError } from "../../errors.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
 import { atMost, unlessAborted } from "../waiting.ts";
 import type { Alignment } from "../watermark-options.ts";
+import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import type { BatchReader } from "./record-reader.ts";
@@ -181,11 +179,11 @@ export class KafkaSource implements Source {
   }
 
   #newAdmin(): Admin {
-    return new Admin(adminOptionsFromProperties(settingsFor("admin", this.#options.properties).settings).options);
+    return new Admin(adminOptionsOf(this.#options.properties, this.#host.login));
   }
 
   #consumerOptions(): ConsumerOptions {
-    const { options } = consumerOptionsFromProperties(settingsFor("consumer", this.#options.properties).settings);
+    const options = consumerOptionsOf(this.#options.properties, this.#host.login);
     // The search for new partitions sees only what the consumer's metadata has.
     const metadataAgeMsMax = Math.min(options.metadataAgeMsMax ?? 300_000, this.#options.discoveryMs || 300_000);
     return { ...options, metadataAgeMsMax, autoCommit: false };

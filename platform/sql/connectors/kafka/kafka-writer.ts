@@ -1,16 +1,9 @@
 // Sends the records of a job's tables to one Kafka cluster. Without transactions, a record may be written again after a failure. With transactions, the records
 // of all tables become visible together at each checkpoint. The same transaction also stores the checkpoint's number. Besides records, a Kafka transaction can
 // only contain committed offsets, so the number is stored as the committed offset of a consumer group that exists only for this.
-import {
-  Admin,
-  adminOptionsFromProperties,
-  Producer,
-  type ProducerRecord,
-  producerOptionsFromProperties,
-  settingsFor,
-  type Transaction,
-} from "@blumfeld/client";
+import { Admin, Producer, type ProducerRecord, type Transaction } from "@blumfeld/client";
 import type { ConnectorHost, SinkTransaction } from "../connector.ts";
+import { adminOptionsOf, producerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import type { Delivery } from "./kafka-options.ts";
 
@@ -21,7 +14,7 @@ export interface KafkaWriterOptions {
   readonly transactionalId: string | null;
   /** The checkpoint's number is stored as the committed offset of a consumer group, for partition 0 of this topic. */
   readonly topic: string;
-  readonly host: Pick<ConnectorHost, "timers" | "warn">;
+  readonly host: Pick<ConnectorHost, "login" | "timers" | "warn">;
 }
 
 /** Roughly how many bytes of memory a record takes, besides its key and value. */
@@ -54,7 +47,7 @@ export class KafkaWriter implements SinkTransaction {
   constructor(options: KafkaWriterOptions) {
     this.#options = options;
     this.#watch = new ClusterWatch(options.properties, options.host);
-    const { options: client } = producerOptionsFromProperties(settingsFor("producer", options.properties).settings);
+    const client = producerOptionsOf(options.properties, options.host.login);
     const acks = options.delivery === "none" ? 0 : client.acks;
     this.#producer = new Producer(
       options.transactionalId === null
@@ -73,11 +66,11 @@ export class KafkaWriter implements SinkTransaction {
   }
 
   async open(): Promise<number | null> {
-    const { properties, topic, transactionalId } = this.#options;
+    const { host, properties, topic, transactionalId } = this.#options;
     await this.#watch.during(this.#producer.initTransactions());
     // A checkpoint's number can only be stored for a topic that exists. The first record would create the topic, but a checkpoint may come before it.
     await this.#producer.partitionsFor(topic);
-    await using admin = new Admin(adminOptionsFromProperties(settingsFor("admin", properties).settings).options);
+    await using admin = new Admin(adminOptionsOf(properties, host.login));
     const [found] = await admin.listGroupOffsets(transactionalId!, [{ topic, partition: 0 }]);
     if (found === undefined) return null;
     if (found.error !== null) throw found.error;

@@ -1,6 +1,7 @@
 // The options of the formats whose schemas are in a Schema Registry, such as `avro-confluent`.
 import type { SerdeContext } from "@blumfeld/client";
 import { type RegistryConnection, registryFromProperties } from "@blumfeld/registry/client";
+import { isAmong } from "../../connectors/addresses.ts";
 import { FormatOptions } from "../base/options.ts";
 import type { FormatTable } from "../format.ts";
 
@@ -61,7 +62,7 @@ function connectionOf(
   session: SessionRegistry,
 ): RegistryConnection {
   const own = registryFromProperties(Object.fromEntries(properties));
-  const isOfSession = session !== null && (url === null || url === String(session.url));
+  const isOfSession = session !== null && (url === null || isAmong(url, String(session.url)));
   return isOfSession ? { ...session, ...own, url: session.url } : { ...own, url: url! };
 }
 

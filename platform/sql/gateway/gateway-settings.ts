@@ -1,0 +1,44 @@
+// The SQL gateway's own settings.
+import { atLeast, bool, list, long, low, medium, string } from "@blumfeld/core/model/settings";
+import { defineServiceSettings, setting } from "@blumfeld/service";
+
+export const gatewaySettings = defineServiceSettings({
+  "sql-gateway.session.idle-timeout.ms": setting(
+    long(600_000, low, atLeast(1_000)),
+    "How long a session may be unused until it is closed.",
+  ),
+  "sql-gateway.functions.enable": setting(
+    bool(false, medium),
+    "Whether clients may create functions from modules on this machine, which run with the rights of the gateway, and catalogs from its folders.",
+  ),
+  "sql-gateway.catalog.dir": setting(
+    string("", medium),
+    "The folder where tables and views are stored. Without logins, all sessions share them. With logins, each user has a folder of their own in it. Empty: they end with their session.",
+  ),
+  "sql-gateway.folders": setting(
+    list([], medium),
+    "The only folders that tables, catalogs and savepoints may use. Every user may use them. Empty: administrators may use all, and other users those for which they have a right.",
+  ),
+  "sql-gateway.hosts": setting(
+    list([], medium),
+    "The only hosts that tables may reach besides the gateway's cluster and registry: names, `*.example.com`, addresses and ranges such as `10.0.0.0/8`. Empty: as for `sql-gateway.folders`.",
+  ),
+  "sql-gateway.placeholders": setting(
+    list([], low),
+    "The only values of config providers that tables may use: `env:NAME`, `file:PATH:KEY` or `directory:PATH:FILE`, each with `*` at its end for a prefix. Empty: as for `sql-gateway.folders`.",
+  ),
+  "sql-gateway.functions.modules": setting(
+    list([], low),
+    "The only files from which functions may be loaded: absolute paths, each with `*` at its end for a prefix. Empty: as for `sql-gateway.folders`.",
+  ),
+  "schema.registry.url": setting(
+    string("", medium),
+    "The Schema Registry of topics and of tables that name none; several addresses of one registry are separated by commas. Its login is in `schema.registry.basic.auth.…`, its certificates in `schema.registry.ssl.…`. Empty: none.",
+  ),
+  "state.dir": setting(
+    string("", medium),
+    "The folder with the state of the jobs, which continue after a restart. Empty: it is only in memory, and they end with the service. `blum start` sets a folder beside the broker's data.",
+  ),
+});
+
+export type GatewaySettings = typeof gatewaySettings;

@@ -1,0 +1,73 @@
+// The gateway's own cluster and registry: by which addresses tables name them, and how a user logs in there.
+import type { ClientOptions } from "@blumfeld/client";
+import type { RegistryConnection } from "@blumfeld/registry/client";
+import type { ServiceContext, User } from "@blumfeld/service";
+import { defaultRegistryUrl } from "../../catalog/registered-schemas.ts";
+import { addressesIn } from "../../connectors/addresses.ts";
+import type { LoginData } from "../../connectors/kafka/cluster-login.ts";
+
+/** How long the cluster may take to name its brokers. */
+const clusterMsMax = 10_000;
+
+const withoutLogins = (urls: string): string => urls.replaceAll(/(^|,|\/\/)[^/,?#\\]*@/g, "$1");
+
+export class HomeCluster {
+  readonly #context: Pick<ServiceContext, "admin" | "cluster">;
+  readonly #registry: RegistryConnection | undefined;
+  readonly #bootstrapServers: string;
+  /** The addresses of the brokers. They are never forgotten, because a broker that is down is not listed. */
+  readonly #addresses: Set<string>;
+
+  constructor(context: Pick<ServiceContext, "admin" | "cluster">, registry: RegistryConnection | undefined) {
+    this.#context = context;
+    this.#registry = registry;
+    this.#bootstrapServers = [context.cluster.bootstrapServers].flat().join(",");
+    this.#addresses = new Set(addressesIn(this.#bootstrapServers));
+  }
+
+  get addresses(): string {
+    return [...this.#addresses].join(",");
+  }
+
+  /** Asks the cluster for its brokers, if a table lists an address that is not known to be one of them. */
+  async learn(list: string): Promise<void> {
+    if (this.foreignBrokers(list).length === 0) return;
+    for (const { host, port } of (await this.#context.admin.describeCluster({ timeoutMs: clusterMsMax })).nodes)
+      this.#addresses.add(addressesIn(`${host.includes(":") ? `[${host}]` : host}:${port}`)[0]!);
+  }
+
+  foreignBrokers(list: string): string[] {
+    return list
+      .split(",")
+      .flatMap((one) => (addressesIn(one).every((each) => this.#addresses.has(each)) ? [] : one.trim()));
+  }
+
+  foreignRegistries(list: string): string[] {
+    const own = ["", ...addressesIn(withoutLogins(String(this.#registry?.url ?? defaultRegistryUrl)))];
+    return list.split(",").flatMap((one) => (own.includes(addressesIn(withoutLogins(one))[0] ?? "") ? [] : one.trim()));
+  }
+
+  /** Rejects with an HttpError 401 if the user was deleted. */
+  async loginOf(user: User): Promise<LoginData> {
+    const { sasl, tls } = await user.clientOptions();
+    const plain = sasl && { ...sasl, ...(sasl.mechanism === "OAUTHBEARER" && { token: await sasl.token() }) };
+    const cluster = { addresses: this.addresses, bootstrapServers: this.#bootstrapServers, tls, sasl: plain };
+    const registry = this.#registry;
+    if (registry === undefined || sasl === this.#context.cluster.sasl)
+      return { ...cluster, registry, authorization: null };
+    const authorization = (await user.authorization()) ?? (await headerOf(sasl));
+    return { ...cluster, registry: withoutOwnLogin(registry), authorization };
+  }
+}
+
+async function headerOf(sasl: ClientOptions["sasl"]): Promise<string | null> {
+  if (sasl?.mechanism === "OAUTHBEARER") return `Bearer ${await sasl.token()}`;
+  if (sasl === undefined || !("password" in sasl)) return null;
+  return `Basic ${Buffer.from(`${sasl.username}:${sasl.password}`).toString("base64")}`;
+}
+
+/** Keeps only the address and whom to trust. A keystore is a login too. */
+function withoutOwnLogin({ tls, url }: RegistryConnection): RegistryConnection {
+  const trust = Object.entries(tls?.settings ?? {}).filter(([name]) => !/^ssl\.key(store)?\./.test(name));
+  return { url: withoutLogins(String(url)), ...(trust.length > 0 && { tls: { settings: Object.fromEntries(trust) } }) };
+}

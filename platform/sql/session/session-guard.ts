@@ -1,0 +1,37 @@
+// What a session asks before it acts for its user. Sessions of programs and of `blum sql` have no guard: they run with
+// the rights of their process. A guard refuses by throwing.
+import type { ModuleRights } from "../catalog/catalogs.ts";
+import type { SharedFolder } from "../catalog/stored-objects.ts";
+import type { TopicUser } from "../catalog/topic-tables.ts";
+import type { ConnectedTable } from "../connectors/connector.ts";
+import type { JobGuard, JobNeeds } from "../jobs/job-guard.ts";
+import type { RunningJob } from "../jobs/jobs.ts";
+import type { Statement } from "../syntax/statements.ts";
+import type { SessionState } from "./state.ts";
+
+export interface GuardedJob {
+  readonly name: string;
+  readonly isQuery: boolean;
+  readonly needs: JobNeeds;
+}
+
+export interface SessionGuard {
+  /** The user's own default catalog, and the one that lies beneath it for all users. Null: the engine's is used. */
+  readonly catalog: { readonly folder: string; readonly shared: SharedFolder } | null;
+  /** Finds the user as whom topics are tables. Null: the session's `cluster` decides. */
+  readonly topicUser: (() => Promise<TopicUser>) | null;
+  /**
+   * Checks the folders that a statement opens before it has a plan: catalogs, and the savepoint of a new job. Also gets
+   * the rights by which `modules`, `checkOptions` and `sees` answer during this statement.
+   */
+  begin(statement: Statement, state: SessionState, savepoint: string | null): Promise<void>;
+  readonly modules: ModuleRights;
+  /** Is called before a connector reads a table's options, which replaces the placeholders of config providers. */
+  checkOptions(table: ConnectedTable): void;
+  sees(job: RunningJob): boolean;
+  describe(job: RunningJob): Promise<void>;
+  /** Is called before a job is stopped. `folder`: that of its savepoint, with the setting that names it. */
+  alter(job: RunningJob, folder: readonly [setting: string, path: string] | null): Promise<void>;
+  /** Checks a planned job, and calls `start` with its guard. */
+  admit<Started>(job: GuardedJob, start: (guard: JobGuard) => Started): Promise<Started>;
+}
