@@ -148,6 +148,11 @@ export class ConsumerInstance {
     feed.subscribe(topics, this.#listener(feed));
   }
 
+  /** The topics of which the instance may have fetched records. */
+  assignedTopics(): readonly string[] {
+    return this.#feed?.consumer.assignment().map(({ topic }) => topic) ?? [];
+  }
+
   subscribedTopics(): readonly string[] {
     if (this.#subscription === null) return [];
     return "topics" in this.#subscription ? this.#subscription.topics : this.#matched;

@@ -1,6 +1,7 @@
 // Responses that last as long as the client wants: produce streams and streams of records. When the proxy stops, it ends them properly, so that clients connect
-// again elsewhere instead of losing their connection.
+// again elsewhere instead of losing their connection. A response also ends when its user is deleted or loses the right.
 import type { Timers } from "@blumfeld/core/base";
+import type { ServiceContext, User } from "@blumfeld/service";
 
 export interface LongAnswer {
   /** Aborts when the answer has to end. The reason is an HttpError if the client should be told why, else null. */
@@ -11,12 +12,21 @@ export interface LongAnswer {
   close(): void;
 }
 
+/** What the user of an answer must stay allowed to do. */
+export interface TopicUse {
+  readonly user: User;
+  readonly operation: "read" | "write";
+  readonly topic: string;
+}
+
 export class LongAnswers {
+  readonly #rights: ServiceContext["rights"];
   readonly #timers: Timers;
   readonly #open = new Set<AbortController>();
   #isStopping = false;
 
-  constructor(timers: Timers) {
+  constructor(timers: Timers, rights: ServiceContext["rights"]) {
+    this.#rights = rights;
     this.#timers = timers;
   }
 
@@ -25,16 +35,26 @@ export class LongAnswers {
   }
 
   /** `late`: the reason with which the signal aborts if the answer still runs after `msMax`. */
-  open(msMax: number = Number.POSITIVE_INFINITY, late: Error | null = null): LongAnswer {
+  open(
+    { operation, topic, user }: TopicUse,
+    msMax: number = Number.POSITIVE_INFINITY,
+    late: Error | null = null,
+  ): LongAnswer {
     const controller = new AbortController();
     if (this.#isStopping) controller.abort(null);
     this.#open.add(controller);
     const timer = msMax === Number.POSITIVE_INFINITY ? null : this.#timers.after(msMax, () => controller.abort(late));
+    const unwatch = this.#rights.watch(
+      user,
+      (error) => controller.abort(error),
+      () => this.#rights.requireTopics(user, operation, [topic]),
+    );
     return {
       signal: controller.signal,
       end: () => controller.abort(null),
       close: () => {
         timer?.cancel();
+        unwatch();
         this.#open.delete(controller);
       },
     };

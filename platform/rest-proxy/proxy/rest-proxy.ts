@@ -1,23 +1,22 @@
 // What the endpoints of the REST proxy share: its clients, its limits, and its settings as numbers.
 import { aclOperations } from "@blumfeld/client";
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
-import { RegistryClient } from "@blumfeld/registry/client";
 import { registryConnectionFrom } from "@blumfeld/registry/client/from-settings";
-import { HttpError, type ServiceContext, type User } from "@blumfeld/service";
-import { restCodes } from "../base/errors.ts";
+import type { ServiceContext, User } from "@blumfeld/service";
 import { restLimits } from "../base/limits.ts";
 import type { restSettings } from "../base/settings.ts";
 import { type ClientSettings, clientSettingsFrom } from "../clients/client-settings.ts";
 import { Consumers } from "../clients/consumers.ts";
 import { MemoryBudget } from "../clients/memory-budget.ts";
 import { Producers } from "../clients/producers.ts";
+import { RegistryAccess } from "../clients/registry-access.ts";
 import { Instances } from "../consume/instances.ts";
 import { PartEncoder } from "../produce/part-encoder.ts";
 import { RateLimit } from "../produce/rate-limit.ts";
 import type { ProducedCounters } from "../produce/record-stream.ts";
-import { SchemaStore } from "../schemas/schema-store.ts";
 import { LongAnswers } from "./long-answers.ts";
 import { RequestRates } from "./request-rates.ts";
+import { UserSchemas } from "./user-schemas.ts";
 
 export type RestContext = ServiceContext<typeof restSettings>;
 
@@ -30,7 +29,8 @@ export class RestProxy {
   readonly producers: Producers;
   readonly consumers: Consumers;
   readonly instances: Instances;
-  readonly schemas: SchemaStore;
+  readonly schemas: UserSchemas;
+  readonly rights: RestContext["rights"];
   readonly longAnswers: LongAnswers;
   /** The memory for all produce streams together. */
   readonly streamBudget = new MemoryBudget(restLimits.streamedBytesAllMax);
@@ -50,19 +50,30 @@ export class RestProxy {
   readonly #id: string;
   readonly #random: Random;
 
-  constructor({ clock, logger, meter, random, settings, timers }: RestContext, clusterId: string) {
+  constructor({ clock, logger, meter, owners, random, rights, settings, timers }: RestContext, clusterId: string) {
     const clients: ClientSettings = clientSettingsFrom(settings.unknown);
     this.clusterId = clusterId;
     this.ports = { clock, timers, logger };
+    this.rights = rights;
     this.producers = new Producers({ ...this.ports, options: clients.producer });
     this.consumers = new Consumers(clients.consumer);
     this.instanceMsMax = settings.get("consumer.instance.timeout.ms");
-    this.instances = new Instances(timers, this.instanceMsMax);
+    this.instances = new Instances({
+      timers,
+      rights,
+      idleMsMax: this.instanceMsMax,
+      areLoginsRenewed: settings.get("authentication.method") === "BEARER",
+    });
     const login = "schema.registry.basic.auth.user.info";
-    const registry = new RegistryClient(registryConnectionFrom(settings, { [login]: settings.get(login) }));
+    const connection = registryConnectionFrom(settings, { [login]: settings.get(login) });
     const areFormatsChecked = settings.get("blumfeld.json.schema.check.formats");
-    this.schemas = new SchemaStore(registry, clock, settings.isGiven("schema.registry.url"), areFormatsChecked);
-    this.longAnswers = new LongAnswers(timers);
+    this.schemas = new UserSchemas({
+      registry: new RegistryAccess(connection, clusterId, owners),
+      clock,
+      argumentsFor: (client) => [client, clock, settings.isGiven("schema.registry.url"), areFormatsChecked],
+      requireWrite: (user, topic, subject) => this.mayWrite(user, topic)(subject),
+    });
+    this.longAnswers = new LongAnswers(timers, rights);
     this.rateLimit = rateLimitFrom(settings, clock);
     this.batchEntriesMax = settings.get("api.v3.produce.batch.maximum.entries");
     this.streamMsMax = settings.get("streaming.connection.max.duration.ms");
@@ -102,28 +113,34 @@ export class RestProxy {
   }
 
   encoderFor(user: User, topic: string): PartEncoder {
-    return new PartEncoder({ topic, schemas: this.schemas, mayWrite: this.mayWrite(user, topic) });
+    const { schemas } = this;
+    return new PartEncoder({
+      topic,
+      // A stream outlasts the user's store.
+      get schemas() {
+        return schemas.of(user);
+      },
+      mayWrite: this.mayWrite(user, topic),
+    });
   }
 
   /**
-   * Returns a function that rejects if the user may not register a schema of a subject, because the user may not write to the topic. The proxy has one login of
-   * its own for the registry. So without this check, every user could register schemas for any topic.
+   * Returns a function that rejects if the user may not use or register a schema of a subject, because the user may not
+   * write to the topic. A registry that does not know the cluster's users cannot check that.
    */
   mayWrite(user: User, topic: string): (subject: string) => Promise<void> {
     return async (subject) => {
       if (user.name === null) return;
       // A request may name the subject of another topic. The user then needs the permission to write to that topic.
-      const owner = /^([\w.-]+)-(?:key|value)$/.exec(subject)?.[1] ?? topic;
+      const owner = /^(?::\.[^:]*:)?([\w.-]+)-(?:key|value)$/.exec(subject)?.[1] ?? topic;
       for (const found of await (await user.admin()).describeTopics([...new Set([topic, owner])])) {
         const { authorizedOperations: bits, error, name } = found;
         // A missing topic is no reason to refuse: Kafka creates the topic with its first record, if the user may do that.
         if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") continue;
-        // If the user may not even see the topic, Kafka returns an error instead of the operations that the user may do on it. Pass this error on to the user.
-        if (error !== null) throw error;
-        if (bits !== null && ((bits >> aclOperations.write) & 1) === 0)
-          throw new HttpError(403, `User ${user.name} may not write to the topic ${name}`, {
-            code: restCodes.kafkaAuthorization,
-          });
+        // If the user may not even see the topic, Kafka returns an error instead of the operations that the user may do on it.
+        if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
+        if (error !== null || (bits !== null && ((bits >> aclOperations.write) & 1) === 0))
+          throw this.rights.refusal(user, { operation: "write", type: "topic", name });
       }
     };
   }

@@ -34,6 +34,8 @@ export interface RestRoute {
   /** How the body is read. Default: `json` for POST, PUT and PATCH, else none. */
   readonly body?: BodyKind;
   readonly bodyBytesMax?: number;
+  /** False for an endpoint that only produces, fetches or commits as the user: the audit log does not get its requests. */
+  readonly isChange?: false;
   readonly query?: readonly QueryParameter[];
   /** The names of schemas in the OpenAPI document. `request`: the schema of the body. `response`: the schema of a successful answer. */
   readonly request?: string;

@@ -28,10 +28,11 @@ export function allowedRoutes(
 export function declareEndpoints(context: RestContext, proxy: RestProxy, routes: readonly RestRoute[]): void {
   const baseUrl = baseUrlFrom(context);
   for (const route of routes) {
-    const { body, bodyBytesMax, method, path, webSocket } = route;
+    const { body, bodyBytesMax, isChange, method, path, webSocket } = route;
     const options = {
       ...(body === undefined ? {} : { body }),
       ...(bodyBytesMax === undefined ? {} : { bodyBytesMax }),
+      ...(isChange === undefined ? {} : { isChange }),
       ...(webSocket === undefined ? {} : { webSocket: socketHandler(webSocket, proxy, baseUrl) }),
     };
     context.http.route(method, servicePath(path), options, async (request) => {

@@ -13,16 +13,18 @@ import { partitionRoutes } from "../v3/partition-routes.ts";
 import { recordRoutes } from "../v3/record-routes.ts";
 import { topicRoutes } from "../v3/topic-routes.ts";
 
+const ofData = (routes: readonly RestRoute[]): RestRoute[] => routes.map((route) => ({ ...route, isChange: false }));
+
 export const restRoutes: readonly RestRoute[] = [
   ...v2TopicRoutes,
-  ...v2ProduceRoutes,
-  ...v2ConsumerRoutes,
+  ...ofData(v2ProduceRoutes),
+  ...ofData(v2ConsumerRoutes),
   ...clusterRoutes,
   ...topicRoutes,
   ...partitionRoutes,
   ...configRoutes,
   ...aclRoutes,
   ...groupRoutes,
-  ...recordRoutes,
+  ...ofData(recordRoutes),
   ...streamRoutes,
 ];

@@ -62,12 +62,13 @@ export async function sendRecords(
   await socket.send(`{"place":"${stream.place}","records":[]}`);
   while (!ended.signal.aborted) {
     await wanted.some(ended.signal);
-    if (!(await stream.wait(ended.signal))) break;
+    if (ended.signal.aborted || !(await stream.wait(ended.signal))) break;
     wanted.left -= await stream.write(writer, messageParts, Math.min(recordsMax, wanted.left));
     writer.ascii(`],"place":"${stream.place}"}`);
     await socket.send(writer.take());
   }
   if (complaint !== null) throw complaint;
+  if (stop.reason instanceof HttpError) throw stop.reason;
 }
 
 function creditIn(text: string): number | null {

@@ -38,13 +38,15 @@ export const streamRoutes: readonly RestRoute[] = [
   },
 ];
 
+const readingOf = ({ params, user }: RestCall) => ({ user, operation: "read", topic: params.topic_name! }) as const;
+
 async function events(call: RestCall): Promise<unknown> {
   const { headers, proxy, query, signal } = call;
   const { accept = "*/*" } = headers;
   if (!/text\/event-stream|text\/\*|\*\/\*/.test(accept))
     throw new HttpError(406, "HTTP 406 Not Acceptable: the answer has the type text/event-stream");
   const stream = await TopicStream.open(call, (headers["last-event-id"] as string | undefined) ?? query.get("place"));
-  const open = proxy.longAnswers.open();
+  const open = proxy.longAnswers.open(readingOf(call));
   signal.addEventListener("abort", () => open.end(), { once: true });
   const end = (): void => {
     open.close();
@@ -62,7 +64,7 @@ async function sockets(call: RestCall, socket: TextSocket): Promise<void> {
   const credit = query.get("credit");
   if (credit !== null && !/^\d{1,9}$/.test(credit)) throw new HttpError(400, "credit is no number");
   const stream = await TopicStream.open(call, query.get("place"));
-  const open = proxy.longAnswers.open();
+  const open = proxy.longAnswers.open(readingOf(call));
   try {
     await sendRecords(stream, socket, open.signal, credit === null ? null : Number(credit));
   } finally {

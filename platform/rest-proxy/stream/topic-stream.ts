@@ -4,7 +4,6 @@
 import { type Assignment, aclOperations, type Consumer } from "@blumfeld/client";
 import type { TimerHandle } from "@blumfeld/core/base";
 import { HttpError } from "@blumfeld/service";
-import { refusal, restCodes } from "../base/errors.ts";
 import { restLimits } from "../base/limits.ts";
 import type { ChunkWriter } from "../consume/chunk-writer.ts";
 import { RecordFeed } from "../consume/record-feed.ts";
@@ -64,7 +63,7 @@ export class TopicStream {
         async (where) => [where.partition, await consumer.position(where, { signal })] as const,
       );
       const next = new Map(await Promise.all(places));
-      const json = new RecordJson(format satisfies StreamFormat, proxy.schemas, topic);
+      const json = new RecordJson(format satisfies StreamFormat, proxy.schemas.of(user), topic);
       const stream = new TopicStream(new RecordFeed(consumer), json, next, close);
       if (!query.has("partitions")) stream.#watchPartitions(topic, proxy);
       return stream;
@@ -149,7 +148,7 @@ async function readablePartitionCount(call: RestCall, topic: string): Promise<nu
   const { authorizedOperations: bits, error, partitions } = found!;
   if (error !== null) throw error;
   if (bits !== null && ((bits >> aclOperations.read) & 1) === 0)
-    throw refusal(restCodes.kafkaAuthorization, `The user may not read the topic ${topic}`);
+    throw call.proxy.rights.refusal(call.user, { operation: "read", type: "topic", name: topic });
   return partitions.length;
 }
 

@@ -212,7 +212,7 @@ async function read(call: RestCall): Promise<unknown> {
   const finish = (): void => end();
   try {
     const feed = await found.beginRead();
-    const records = readRecords(feed, new DataReader(format, proxy.schemas), {
+    const records = readRecords(feed, new DataReader(format, proxy.schemas.of(call.user)), {
       timeoutMs: Math.min(asked.timeout ?? Number.POSITIVE_INFINITY, timeoutMs ?? proxy.readMsMax),
       bytesMax: Math.min(asked.bytes ?? Number.POSITIVE_INFINITY, proxy.readBytesMax),
       bytesMin: bytesMin ?? proxy.readBytesMin,

@@ -63,7 +63,14 @@ async function produce(call: RestCall, partition: number | undefined): Promise<u
   const request = await readV2ProduceRequest(reader, pause);
   if (partition !== undefined && request.hasPartitions) throw unprocessable("Unrecognized field: partition");
   const isReadAgain = !Array.isArray(request.records);
-  const parts = { reader, isReadAgain, format, topic, schemas: proxy.schemas, mayWrite: proxy.mayWrite(user, topic) };
+  const parts = {
+    reader,
+    isReadAgain,
+    format,
+    topic,
+    schemas: proxy.schemas.of(user),
+    mayWrite: proxy.mayWrite(user, topic),
+  };
   const keys = await v2EncoderFor("key", request.keySchema, request.hasKeys, parts);
   const values = await v2EncoderFor("value", request.valueSchema, request.hasValues, parts);
   const encoded = () =>

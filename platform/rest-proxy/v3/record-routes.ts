@@ -44,6 +44,7 @@ function stream(call: RestCall): unknown {
   const body = call.body as AsyncIterable<readonly Buffer[]>;
   const answers = async function* (): AsyncGenerator<string | Buffer> {
     const open = proxy.longAnswers.open(
+      { user, operation: "write", topic },
       proxy.streamMsMax,
       new HttpError(408, "The stream has been open for too long: open a new one"),
     );

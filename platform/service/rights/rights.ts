@@ -105,7 +105,8 @@ export class Rights {
     const look = async (): Promise<void> => {
       try {
         // The list of users costs one request for all of them, and a login costs a connection for each.
-        if (user.isScramUser !== true || (await scramUsers.has(name)) !== true) await user.admin();
+        if (user.isScramUser === true) await scramUsers.confirm(name);
+        if (user.isScramUser !== true || (await scramUsers.has(name)) === null) await user.admin();
         await check?.();
       } catch (error) {
         if (!this.#watches.has(stop)) return;
