@@ -159,7 +159,8 @@ export class HttpService {
         const madeAt = revision?.();
         const respond = (result: unknown): FastifyReply | Promise<FastifyReply> => {
           const answer = answerOf(result);
-          this.#audit(request as Asked, answer.status, options.isChange ?? method !== "GET");
+          if (answer.isAudited !== false)
+            this.#audit(request as Asked, answer.status, options.isChange ?? method !== "GET");
           const type = this.#typeFor(request.raw.headers.accept);
           // With CORS, the headers of an answer depend on the request, so the answer is not cached for other requests.
           if (madeAt !== undefined && this.#parts.cors === null) {

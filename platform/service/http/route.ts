@@ -88,13 +88,15 @@ export interface Answer {
    * So it may use the memory of the previous part again.
    */
   readonly body: unknown;
+  /** False keeps the request out of the audit log: it has changed nothing, or the instance that answered has logged it. */
+  readonly isAudited?: boolean;
 }
 
 const answers = new WeakSet<object>();
 
 /** Makes an answer for a handler to return. By default, the status is 200, and there are no headers and no body. */
-export function answer({ body = null, headers = {}, status = 200 }: Partial<Answer>): Answer {
-  const made = { status, headers, body };
+export function answer({ body = null, headers = {}, isAudited = true, status = 200 }: Partial<Answer>): Answer {
+  const made = { status, headers, body, isAudited };
   answers.add(made);
   return made;
 }
