@@ -16,6 +16,7 @@ function filtered(call: Call, all: readonly Association[]): Association[] {
   const lifecycle = call.text("lifecycle");
   return all.filter(
     (one) =>
+      call.shown.subject(one.subject) &&
       (types.length === 0 || types.includes(one.associationType)) &&
       (resourceType === null || one.resourceType === resourceType) &&
       (lifecycle === null || one.lifecycle === lifecycle),

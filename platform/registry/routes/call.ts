@@ -1,6 +1,7 @@
 // One request to the registry, with the subjects and contexts to which its path and query refer.
 import type { Registry } from "../decisions/registry.ts";
 import { refusals } from "../refusals.ts";
+import type { SchemaVersion } from "../state/schema-record.ts";
 import { defaultContext, joinSubject, normalSubject, splitSubject } from "../state/subject.ts";
 
 export interface ServiceFacts {
@@ -21,7 +22,19 @@ export interface CallFacts {
   readonly context: string | null;
 }
 
+/** What a response may show to the user. Routes leave the rest out of their lists before they cut out a page. */
+export interface Shown {
+  readonly subject: (name: string) => boolean;
+  readonly version: (version: SchemaVersion) => boolean;
+  readonly kek: (name: string) => boolean;
+  readonly kmsProperty: (name: string) => boolean;
+}
+
+const yes = (): boolean => true;
+export const everything: Shown = { subject: yes, version: yes, kek: yes, kmsProperty: yes };
+
 export class Call {
+  shown = everything;
   readonly registry: Registry;
   readonly service: ServiceFacts;
   readonly nowMs: number;

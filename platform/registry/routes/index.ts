@@ -9,7 +9,7 @@ import { schemaRoutes } from "./schemas.ts";
 import { settingRoutes } from "./settings.ts";
 import { subjectRoutes } from "./subjects.ts";
 
-export { Call, type CallFacts, type ServiceFacts } from "./call.ts";
+export { Call, type CallFacts, everything, type ServiceFacts, type Shown } from "./call.ts";
 export { type Access, PlainText, type Route } from "./route.ts";
 export { keyPaths };
 

@@ -99,9 +99,12 @@ function kekNames(call: Call): unknown {
   const { keys } = call.registry;
   const prefixes = call.all("subjectPrefix").map((prefix) => call.inContext(prefix));
   const isUsed = ({ name }: Kek): boolean =>
-    prefixes.length === 0 || keys.deksOf(name).some(({ subject }) => prefixes.some((one) => subject.startsWith(one)));
+    prefixes.length === 0 ||
+    keys
+      .deksOf(name)
+      .some(({ subject }) => call.shown.subject(subject) && prefixes.some((one) => subject.startsWith(one)));
   const found = keys.allKeks().filter((kek) => (call.flag("deleted") || !kek.deleted) && isUsed(kek));
-  return call.page(found.map(({ name }) => name));
+  return call.page(found.map(({ name }) => name).filter(call.shown.kek));
 }
 
 function newDek(call: Call, subject: string) {
@@ -144,7 +147,11 @@ export const keyRoutes: readonly Route[] = [
     const { answer, records } = createKek(call.registry.keys, call.body, kekOptions(call));
     return { records, answer: kekAnswer(answer) };
   }),
-  read(kek, (call) => kekAnswer(kekAsked(call))),
+  read(kek, (call) => {
+    const found = kekAsked(call);
+    const kmsProps = Object.entries(found.kmsProps).filter(([name]) => call.shown.kmsProperty(name));
+    return kekAnswer({ ...found, kmsProps: Object.fromEntries(kmsProps) });
+  }),
   write("PUT", kek, "configure", (call) => {
     const { answer, records } = changeKek(call.registry.keys, call.param("name"), call.body, kekOptions(call));
     return { records, answer: kekAnswer(answer) };
@@ -156,7 +163,7 @@ export const keyRoutes: readonly Route[] = [
 
   read(deks, (call) => {
     const found = call.registry.keys.deksOf(kekAsked(call).name).filter((dek) => call.flag("deleted") || !dek.deleted);
-    return call.page([...new Set(found.map(({ subject }) => subject))]);
+    return call.page([...new Set(found.map(({ subject }) => subject))].filter(call.shown.subject));
   }),
   write("POST", deks, "write", (call) => newDek(call, subjectInBody(call))),
   read(`${deks}/:subject`, (call) => shownDek(call, "1")),

@@ -14,7 +14,7 @@ const formatOf = (call: Call) => ({ format: call.text("format"), referenceFormat
  * The versions that have the id in the path. If the request names no context, the default context is searched first and then the others. The first context that
  * has the id counts.
  */
-function versionsWithId(call: Call): readonly SchemaVersion[] {
+export function versionsWithId(call: Call): readonly SchemaVersion[] {
   const { state } = call.registry;
   const text = call.param("id");
   const id = /^\d{1,10}$/.test(text) ? Number(text) : -1;
@@ -27,8 +27,14 @@ function versionsWithId(call: Call): readonly SchemaVersion[] {
   throw refusals.schemaIdNotFound(text);
 }
 
+function shownWithId(call: Call): readonly SchemaVersion[] {
+  const versions = versionsWithId(call).filter(call.shown.version);
+  if (versions.length === 0) throw refusals.schemaIdNotFound(call.param("id"));
+  return versions;
+}
+
 function schemaById(call: Call): unknown {
-  const versions = versionsWithId(call);
+  const versions = shownWithId(call);
   const subject = call.text("subject");
   const ofSubject = subject === null ? undefined : versions.findLast((one) => one.subject === call.inContext(subject));
   const shown = ofSubject ?? versions[0]!;
@@ -43,26 +49,25 @@ function schemaById(call: Call): unknown {
 /** The subjects and versions in which the schema with this id is registered. */
 function usesOf(call: Call): SchemaVersion[] {
   const subject = call.text("subject");
-  return versionsWithId(call).filter(
+  return shownWithId(call).filter(
     (one) => (call.flag("deleted") || !one.deleted) && (subject === null || one.subject === call.inContext(subject)),
   );
 }
 
-function usesOfGuid(call: Call): { readonly context: string; readonly id: number; readonly schema: SchemaVersion }[] {
+/** The versions of all contexts that have the GUID in the path. */
+export function usesOfGuid(call: Call): SchemaVersion[] {
   const { state } = call.registry;
   const guid = call.param("guid").toLowerCase();
   return state.contextNames().flatMap((context) => {
     const id = state.idOf(context, guid);
-    if (id === null) return [];
-    const schema = state.versionsWithId(context, id).find((one) => guidOf(one) === guid);
-    return schema === undefined ? [] : [{ context, id, schema }];
+    return id === null ? [] : state.versionsWithId(context, id).filter((one) => guidOf(one) === guid);
   });
 }
 
 function schemaByGuid(call: Call): unknown {
-  const [use] = usesOfGuid(call);
+  const use = usesOfGuid(call).find(call.shown.version);
   if (use === undefined) throw refusals.schemaIdNotFound(call.param("guid"));
-  return schemaContentAnswer(call.registry, use.schema, formatOf(call));
+  return schemaContentAnswer(call.registry, use, formatOf(call));
 }
 
 function listSchemas(call: Call): unknown {
@@ -75,7 +80,7 @@ function listSchemas(call: Call): unknown {
   const subjects = subjectsWithPrefix(call, allContexts);
   const found = subjects.flatMap((subject) => {
     const versions = registry.state.versionsOf(subject).filter((one) => call.flag("deleted") || !one.deleted);
-    return call.flag("latestOnly") ? versions.slice(-1) : versions;
+    return (call.flag("latestOnly") ? versions.slice(-1) : versions).filter(call.shown.version);
   });
   const aliases = call.flag("aliases") ? aliasesOf(call, subjects) : new Map<string, string[]>();
   return call.page(ruleType === null ? found : found.filter(hasRule)).map((schema) => ({
@@ -89,7 +94,8 @@ function aliasesOf(call: Call, subjects: readonly string[]): Map<string, string[
   const wanted = new Set(subjects);
   const aliases = new Map<string, string[]>();
   for (const [name, { alias }] of call.registry.state.configuredSubjects()) {
-    if (alias !== undefined && wanted.has(alias)) aliases.set(alias, [...(aliases.get(alias) ?? []), name]);
+    if (alias !== undefined && wanted.has(alias) && call.shown.subject(name))
+      aliases.set(alias, [...(aliases.get(alias) ?? []), name]);
   }
   return aliases;
 }
@@ -99,7 +105,7 @@ export const schemaRoutes: readonly Route[] = [
   reading("GET", "/schemas", listSchemas),
   reading("GET", "/schemas/ids/:id", schemaById),
   reading("GET", "/schemas/ids/:id/schema", (call) => {
-    return new PlainText(textIn(call.registry, versionsWithId(call)[0]!, call.text("format")));
+    return new PlainText(textIn(call.registry, shownWithId(call)[0]!, call.text("format")));
   }),
   reading("GET", "/schemas/ids/:id/subjects", (call) =>
     call.page([...new Set(usesOf(call).map((one) => one.subject))]),
@@ -109,8 +115,9 @@ export const schemaRoutes: readonly Route[] = [
   ),
   reading("GET", "/schemas/guids/:guid", schemaByGuid),
   reading("GET", "/schemas/guids/:guid/ids", (call) => {
-    const uses = usesOfGuid(call);
+    const uses = usesOfGuid(call).filter(call.shown.version);
     if (uses.length === 0) throw refusals.schemaIdNotFound(call.param("guid"));
-    return uses.map(({ context, id }) => ({ context, id }));
+    const ids = new Map(uses.map(({ id, subject }) => [splitSubject(subject).context, id]));
+    return [...ids].map(([context, id]) => ({ context, id }));
   }),
 ];

@@ -3,8 +3,8 @@ import { deleteContext } from "../decisions/delete.ts";
 import { configInScope, modeInScope } from "../decisions/registry.ts";
 import { changeConfig, changeMode, deleteConfig, deleteMode } from "../decisions/settings.ts";
 import { refusals } from "../refusals.ts";
-import { normalContext } from "../state/subject.ts";
-import type { Call } from "./call.ts";
+import { defaultContext, normalContext } from "../state/subject.ts";
+import { type Call, everything } from "./call.ts";
 import { type Route, reading, writing } from "./route.ts";
 
 function scopeConfig(call: Call): unknown {
@@ -53,7 +53,10 @@ export const settingRoutes: readonly Route[] = [
 
   reading("GET", "/contexts", (call) => {
     const prefix = call.text("contextPrefix") ?? "";
-    return call.page(call.registry.state.contextNames().filter((name) => name.startsWith(prefix)));
+    const { state } = call.registry;
+    const isShown = (name: string): boolean =>
+      name === defaultContext || call.shown === everything || state.subjectsOf(name).some(call.shown.subject);
+    return call.page(state.contextNames().filter((name) => name.startsWith(prefix) && isShown(name)));
   }),
   writing("DELETE", "/contexts/:name", "configure", (call) =>
     deleteContext(call.registry, normalContext(call.param("name"))),

@@ -38,29 +38,35 @@ export function subjectsWithPrefix(call: Call, prefixDefault: string): string[] 
   });
 }
 
+/** The subject that a request reads from. */
+export function subjectToRead(call: Call): string {
+  const includesDeleted = ["deleted", "deletedOnly", "deletedAsNegative"].some((name) => call.flag(name));
+  return subjectAnywhere(call.registry.state, call.aliasedSubject, includesDeleted);
+}
+
 function versionNumbers(call: Call): unknown {
   const isDeletedOnly = call.flag("deletedOnly");
   const isNegative = call.flag("deletedAsNegative");
   const includesDeleted = call.flag("deleted") || isDeletedOnly || isNegative;
-  const subject = subjectAnywhere(call.registry.state, call.aliasedSubject, includesDeleted);
   const versions = call.registry.state
-    .versionsOf(subject)
+    .versionsOf(subjectToRead(call))
+    .filter(call.shown.version)
     .filter((one) => (isDeletedOnly ? one.deleted : includesDeleted || !one.deleted));
   if (versions.length === 0) throw refusals.subjectNotFound(call.subject);
   return call.page(versions.map(({ deleted, version }) => (deleted && isNegative ? -version : version)));
 }
 
-function storedVersion(call: Call): SchemaVersion {
+export function storedVersion(call: Call): SchemaVersion {
   const { state } = call.registry;
   const includesDeleted = call.flag("deleted");
-  const subject = subjectAnywhere(state, call.aliasedSubject, includesDeleted);
+  const subject = subjectToRead(call);
   return findStored(state, subject, call.param("version"), { includesDeleted });
 }
 
 function* lookUp(call: Call): Steps<unknown> {
   const { registry } = call;
   const includesDeleted = call.flag("deleted");
-  const subject = subjectAnywhere(registry.state, call.aliasedSubject, includesDeleted);
+  const subject = subjectToRead(call);
   const versions = registry.state.versionsOf(subject).filter((one) => includesDeleted || !one.deleted);
   if (versions.length === 0) throw refusals.subjectNotFound(subject);
   const request = schemaRequestOf(call.body);
@@ -75,7 +81,7 @@ function* lookUp(call: Call): Steps<unknown> {
 function byMetadata(call: Call): unknown {
   const { state } = call.registry;
   const includesDeleted = call.flag("deleted");
-  const subject = subjectAnywhere(state, call.aliasedSubject, includesDeleted);
+  const subject = subjectToRead(call);
   const versions = state.versionsOf(subject).filter((one) => includesDeleted || !one.deleted);
   if (versions.length === 0) throw refusals.subjectNotFound(subject);
   const values = call.all("value");
@@ -95,7 +101,9 @@ function* registered(call: Call, subject: string, request: SchemaRequest): Steps
 }
 
 export const subjectRoutes: readonly Route[] = [
-  reading("GET", "/subjects", (call) => call.page(subjectsWithPrefix(call, allContexts).sort())),
+  reading("GET", "/subjects", (call) =>
+    call.page(subjectsWithPrefix(call, allContexts).filter(call.shown.subject).sort()),
+  ),
   readingInSteps("POST", "/subjects/:subject", lookUp),
   reading("GET", "/subjects/:subject/metadata", byMetadata),
   writing("DELETE", "/subjects/:subject", "delete", (call) =>
@@ -117,7 +125,7 @@ export const subjectRoutes: readonly Route[] = [
   }),
   reading("GET", "/subjects/:subject/versions/:version/referencedby", (call) => {
     const { subject, version } = storedVersion(call);
-    const referrers = call.registry.state.referrersOf(subject, version);
+    const referrers = call.registry.state.referrersOf(subject, version).filter(call.shown.version);
     return [...new Set(referrers.filter((one) => call.flag("deleted") || !one.deleted).map(({ id }) => id))];
   }),
   writing("DELETE", "/subjects/:subject/versions/:version", "delete", (call) => {

@@ -1,174 +1,79 @@
-// Decides what users may do, by the cluster's ACLs on a subject's topic. The user's own connection asks the cluster what the user may do with the topic, so the
-// registry keeps no rules itself. Without logins everybody acts as the service, and everything is allowed.
-import type { Admin, TopicDescription } from "@blumfeld/client";
-import { HttpError, type User } from "@blumfeld/service";
-import type { KeyState } from "../keys/key-state.ts";
-import { type Access, type Call, keyPaths, type Route } from "../routes/index.ts";
-import { isObject } from "../state/fields.ts";
-import type { RegistryState } from "../state/registry-state.ts";
-import { splitSubject } from "../state/subject.ts";
+// Lets a request through or refuses it, by the cluster's ACLs. The rules are in `rights/`. Without logins everybody acts as
+// the service, and everything is allowed.
+import { createHash } from "node:crypto";
+import type { Admin } from "@blumfeld/client";
+import { HttpError, type ServiceContext, type User, type UserRights } from "@blumfeld/service";
+import { RecentMap } from "../client/recent-map.ts";
+import { Refused, RequestCheck, type Verdict } from "../rights/request-check.ts";
+import { isKeyOrValue, topicOf } from "../rights/subject-names.ts";
+import { SubjectRights } from "../rights/subject-rights.ts";
+import { operationsFor, TopicRights } from "../rights/topic-rights.ts";
+import { type Call, everything, type Route } from "../routes/index.ts";
+import type { SchemaContent } from "../state/schema-record.ts";
+import type { SlicePorts } from "./slices.ts";
 
-/** Kafka's numbers for the operations that ACLs allow. Each number is also the position of the operation's bit in `authorizedOperations`. */
-const operation = { read: 3, write: 4, delete: 6, alter: 7, describe: 8 } as const;
+export interface AccessParts extends Pick<ServiceContext, "audit" | "rights"> {
+  readonly service: Admin;
+  readonly ports: SlicePorts;
+}
 
-/** For each kind of access to a subject, the operations on its topic that permit it. A user who may do any one of them has this access. */
-const neededOnTopic: Readonly<Record<Access, readonly number[]>> = {
-  read: [operation.read, operation.write],
-  write: [operation.write],
-  delete: [operation.delete],
-  configure: [operation.alter],
-};
+/** How many presented schemas are remembered at least. A serializer needs one only until its next few requests. */
+const presentedMax = 10_000;
 
 export class RegistryAccess {
-  readonly #state: RegistryState;
-  readonly #keys: KeyState;
+  readonly #parts: AccessParts;
+  /** The shared schemas whose text a user has sent. The user may refer to them, as Protobuf's serializers do next. */
+  readonly #presented = new RecentMap<string, true>(presentedMax);
 
-  constructor(state: RegistryState, keys: KeyState) {
-    this.#state = state;
-    this.#keys = keys;
+  constructor(parts: AccessParts) {
+    this.#parts = parts;
   }
 
-  /** Throws an error with the status 403 if the user may not make this request. */
-  async check(user: User, route: Route, call: Call): Promise<void> {
-    if (user.name === null) return;
-    if (route.path === keyPaths.kek && route.access === "read") {
-      const name = call.param("name");
-      if (!(await this.#readableKeks(user, [name])).has(name)) throw denied(user, route, `KEK ${name}`);
-      return;
-    }
-    const subjects = this.#subjectsOf(route, call);
-    if (subjects === null) {
-      if (route.access !== "read" && !(await isAllowedOnCluster(user, operation.alter)))
-        throw denied(user, route, "cluster");
-      return;
-    }
-    // The same schema may be registered in several subjects. A user who may read one of them may read the schema.
-    const allowed = await allowedSubjects(user, route.access, subjects);
-    if (subjects.length > 0 && allowed.size === 0) throw denied(user, route, `subject ${subjects[0]}`);
+  /** Rejects with an HttpError 403 if the user may not make this request. Sets what the response may show. */
+  async check(user: User, route: Route, call: Call, isLeader: boolean): Promise<"allowed" | "ask-leader"> {
+    if (user.name === null) return "allowed";
+    const { rights } = this.#parts;
+    // A new right counts at once: for a list, and before a refusal.
+    const isList = route.access === "read" && !route.path.includes("/:");
+    let verdict = isList ? null : await this.#verdict(user, await rights.of(user), route, call, isLeader);
+    if (verdict === null || verdict instanceof Refused)
+      verdict = await this.#verdict(user, await rights.of(user, 0), route, call, isLeader);
+    if (verdict instanceof Refused) throw this.#refusal(user, verdict);
+    return verdict;
   }
 
-  /** Removes from a list of subjects, schemas or KEKs those that the user may not read. */
-  async visible(user: User, { path }: Route, answer: unknown): Promise<unknown> {
-    if (user.name === null || !Array.isArray(answer)) return answer;
-    if (path === keyPaths.keks) {
-      const readable = await this.#readableKeks(user, answer);
-      return answer.filter((name) => readable.has(name));
-    }
-    if (!lists.has(path)) return answer;
-    const subjectOf = (one: unknown): string => (typeof one === "string" ? one : (one as { subject: string }).subject);
-    const allowed = await allowedSubjects(user, "read", [...new Set(answer.map(subjectOf))]);
-    return answer.filter((one) => allowed.has(subjectOf(one)));
+  async #verdict(user: User, entries: UserRights, route: Route, call: Call, isLeader: boolean): Promise<Verdict> {
+    call.shown = everything;
+    if (entries.isAdministrator) return "allowed";
+    const { ports, service } = this.#parts;
+    const keyOf = (subject: string, { references, text }: SchemaContent): string =>
+      createHash("sha256")
+        .update(JSON.stringify([user.name, subject, text, references]))
+        .digest("base64");
+    const topics = new TopicRights(user, service);
+    const subjects = new SubjectRights({
+      registry: call.registry,
+      entries,
+      topics,
+      hasPresented: (one) => !isKeyOrValue(one.subject) && this.#presented.get(keyOf(one.subject, one)) === true,
+    });
+    const notePresented = (subject: string, content: SchemaContent) =>
+      this.#presented.set(keyOf(subject, content), true);
+    return new RequestCheck({ subjects, topics, ports, isLeader, notePresented }, route, call).verdict();
   }
 
-  /**
-   * Which of these key encryption keys (KEKs) the user may read: those that protect the data of a subject that the user may read. A user who may change KEKs
-   * may read all of them.
-   */
-  async #readableKeks(user: User, names: readonly string[]): Promise<ReadonlySet<string>> {
-    const subjectsOf = (name: string): readonly string[] =>
-      [...this.#keys.deksOf(name), ...this.#state.encryptedWith(name)].map(({ subject }) => subject);
-    const allowed = await allowedSubjects(user, "read", [...new Set(names.flatMap(subjectsOf))]);
-    const readable = names.filter((name) => subjectsOf(name).some((subject) => allowed.has(subject)));
-    const mayReadAll = readable.length < names.length && (await isAllowedOnCluster(user, operation.alter));
-    return new Set(mayReadAll ? names : readable);
+  #refusal(user: User, { access, asked, on }: Refused): HttpError {
+    const { audit, rights } = this.#parts;
+    const [operation] = operationsFor[access];
+    if (on === null) return rights.refusal(user, { operation, type: "cluster", name: "kafka-cluster" });
+    if (asked !== null) {
+      if (on !== "") audit.access(user.name, { operation, type: "subject", name: on }, false);
+      const problem = `User:${user.name} has no ${operation} permission on a subject that uses ${asked}`;
+      return new HttpError(403, `${problem}; it takes that permission on the subject or its topic`, { code: 40301 });
+    }
+    const nextStep = isKeyOrValue(on)
+      ? `it takes that permission on the subject or on topic ${topicOf(on)}`
+      : undefined;
+    return rights.refusal(user, { operation, type: "subject", name: on }, nextStep);
   }
-
-  /** The subjects that a request is about. Null if its path has nothing to do with subjects. */
-  #subjectsOf({ access, path }: Route, call: Call): readonly string[] | null {
-    if (path.includes(":subject")) return [followsAliases(path) ? call.aliasedSubject : call.subject];
-    if (path === keyPaths.deks && access !== "read") {
-      const { subject } = isObject(call.body) ? call.body : {};
-      return typeof subject === "string" ? [call.inContext(subject)] : null;
-    }
-    if (path.startsWith("/schemas/ids/")) {
-      const id = Number(call.param("id"));
-      const contexts = this.#state.contextNames();
-      return contexts.flatMap((name) => this.#state.versionsWithId(name, id).map(({ subject }) => subject));
-    }
-    if (path.startsWith("/schemas/guids/")) {
-      const guid = call.param("guid").toLowerCase();
-      return this.#state.contextNames().flatMap((name) => {
-        const id = this.#state.idOf(name, guid);
-        return id === null ? [] : this.#state.versionsWithId(name, id).map(({ subject }) => subject);
-      });
-    }
-    return null;
-  }
-}
-
-/**
- * Whether an alias in this path stands for the subject that it refers to. In other paths, such as those for configurations and encryption keys, a name always
- * means the subject with exactly this name.
- */
-const followsAliases = (path: string): boolean => path.startsWith("/subjects/") || path.startsWith("/compatibility/");
-
-/** Paths whose responses are lists of subjects, or of objects that contain a subject. Subjects that the user may not read are removed from these lists. */
-const lists: ReadonlySet<string> = new Set([
-  "/subjects",
-  "/schemas",
-  "/schemas/ids/:id/subjects",
-  "/schemas/ids/:id/versions",
-  keyPaths.deks,
-  "/associations/resources/:id",
-  "/associations/resources/:namespace/:name",
-]);
-
-/** The topic whose ACLs apply to a subject: the one whose keys or values the subject describes, or else the topic with the subject's name. */
-export function topicOf(subject: string): string {
-  return splitSubject(subject).name.replace(/-(key|value)$/, "");
-}
-
-const hasBit = (bits: number | null, number: number): boolean => bits !== null && ((bits >> number) & 1) === 1;
-
-async function allowedSubjects(user: User, access: Access, subjects: readonly string[]): Promise<ReadonlySet<string>> {
-  const topics = [...new Set(subjects.map(topicOf))];
-  const admin = await user.admin();
-  const described = topics.length === 0 ? [] : await admin.describeTopics(topics);
-  const byTopic = new Map(described.map((one) => [one.name, one]));
-  // For a topic that does not exist yet, the cluster cannot tell what the user may do. So a user who wants to change the schemas for such a topic must have the
-  // right to create the topic.
-  const missing = access === "read" ? [] : described.filter(isMissing).map(({ name }) => name);
-  const mayCreate = await creatableTopics(admin, missing);
-  const isAllowed = (topic: TopicDescription | undefined): boolean => {
-    if (topic === undefined) return false;
-    if (isMissing(topic)) return access === "read" || mayCreate.has(topic.name);
-    return neededOnTopic[access].some((one) => hasBit(topic.authorizedOperations, one));
-  };
-  return new Set(subjects.filter((subject) => isAllowed(byTopic.get(topicOf(subject)))));
-}
-
-/** Whether the topic is missing. The cluster says so only to users who may see the topic. */
-const isMissing = ({ error }: TopicDescription): boolean =>
-  error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "INVALID_TOPIC_EXCEPTION";
-
-/**
- * If CreateTopics returns one of these errors, the user has the permission to create the topic, because the cluster checks this first. INVALID_TOPIC_EXCEPTION
- * is possible because the registry takes the topic's name from a subject, and a subject may have a name that no topic can have.
- */
-const foundAfterRights: ReadonlySet<string> = new Set([
-  "INVALID_TOPIC_EXCEPTION",
-  "INVALID_REPLICATION_FACTOR",
-  "TOPIC_ALREADY_EXISTS",
-  "POLICY_VIOLATION",
-]);
-
-/** Which of these topics the user may create. The cluster only checks the requests (`validateOnly`) and creates nothing. */
-async function creatableTopics(admin: Admin, names: readonly string[]): Promise<ReadonlySet<string>> {
-  if (names.length === 0) return new Set();
-  const asked = await admin.createTopics(
-    names.map((name) => ({ name, partitions: 1, replicationFactor: 1 })),
-    { validateOnly: true },
-  );
-  return new Set(
-    asked.filter(({ error }) => error === null || foundAfterRights.has(error.code)).map(({ name }) => name),
-  );
-}
-
-async function isAllowedOnCluster(user: User, wanted: number): Promise<boolean> {
-  const admin = await user.admin();
-  return hasBit((await admin.describeCluster({ includeAuthorizedOperations: true })).authorizedOperations, wanted);
-}
-
-function denied({ name }: User, { access }: Route, place: string): HttpError {
-  return new HttpError(403, `User ${name} may not ${access} on ${place}: the cluster's ACLs decide`, { code: 40301 });
 }

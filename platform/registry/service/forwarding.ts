@@ -1,4 +1,5 @@
-// Forwards a write request to the instance of the registry that leads, and returns that instance's response unchanged.
+// Forwards a request to the instance of the registry that leads, and returns that instance's response unchanged. The leader
+// writes it to the audit log.
 import { type Answer, answer, type HttpRequest, type ServiceContext } from "@blumfeld/service";
 import { refusals } from "../refusals.ts";
 
@@ -42,6 +43,7 @@ export async function forward(
     const type = response.headers.get("content-type");
     return answer({
       status: response.status,
+      isAudited: false,
       headers: type === null ? {} : { "content-type": type },
       body: bytes.length === 0 ? null : bytes,
     });

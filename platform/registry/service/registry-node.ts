@@ -2,10 +2,11 @@
 // leader.
 import { KafkaError } from "@blumfeld/client";
 import type { Clock, Timers } from "@blumfeld/core/base";
-import { type HttpRequest, type ServiceContext, answer as sent } from "@blumfeld/service";
+import { type HttpRequest, type ServiceContext, answer as sent, type User } from "@blumfeld/service";
 import { type Decision, type Registry, writtenRecords } from "../decisions/registry.ts";
 import { RegistryError, refusals } from "../refusals.ts";
 import { Call, PlainText, type Route, type ServiceFacts } from "../routes/index.ts";
+import { subjectToRead } from "../routes/subjects.ts";
 import { normalContext } from "../state/subject.ts";
 import type { RegistryAccess } from "./access.ts";
 import { forward, forwardHeader } from "./forwarding.ts";
@@ -44,7 +45,7 @@ export class RegistryNode {
   }
 
   async answer(route: Route, request: HttpRequest): Promise<unknown> {
-    const { access, leadership, peerFetch, ports, registry, service, writeMsMax } = this.#parts;
+    const { leadership, peerFetch, ports, registry, service, writeMsMax } = this.#parts;
     const { body, params, query, user } = request;
     const { context: given }: { readonly context?: string } = params;
     const context = given === undefined ? null : normalContext(given);
@@ -52,16 +53,26 @@ export class RegistryNode {
     // Open the store before the access check. For requests about encryption keys, the check needs to know the keys, because who may read a key depends on the
     // subjects that use it.
     const store = await this.#storeOf(route);
-    await access.check(user, route, call);
-    if (!route.isWrite) {
-      const { answer } = await inSlices(route.handle(call), ports);
-      return bodyOf(await access.visible(user, route, answer));
+    const check = (isLeader: boolean) => this.#checked(user, route, call, isLeader);
+    const isLeader = leadership.leader?.isSelf === true;
+    const first = await check(isLeader);
+    if (first.verdict === "allowed") {
+      if (!route.isWrite) return bodyOf((await inSlices(route.handle(call), ports)).answer);
+      const known = isLeader ? null : await knownAnswer(route, call, ports);
+      if (known !== null) return unchanged(known.answer);
     }
-    const known = leadership.leader?.isSelf === true ? null : await knownAnswer(route, call, ports);
-    if (known !== null) return bodyOf(known.answer);
     let leader = await leadership.current();
     while (leader !== null) {
-      if (leader.isSelf) return bodyOf(await this.#write(route, call, leader.signal));
+      if (leader.isSelf && !route.isWrite) {
+        await check(true);
+        return bodyOf((await inSlices(route.handle(call), ports)).answer);
+      }
+      if (leader.isSelf) {
+        // Rights depend on the state: an earlier write may have taken the subject's name, or changed its alias.
+        const recheck = () => (first.verdict === "allowed" && first.revision === this.#revision ? null : check(true));
+        const { answer, records } = await this.#write(route, call, leader.signal, recheck);
+        return records.length === 0 ? unchanged(answer) : bodyOf(answer);
+      }
       if (request.headers[forwardHeader] !== undefined) break;
       const search = query.toString();
       const target = search === "" ? request.path : `${request.path}?${search}`;
@@ -77,13 +88,30 @@ export class RegistryNode {
     throw refusals.noLeader();
   }
 
+  get #revision(): number {
+    const { keys, state } = this.#parts.registry;
+    return state.revision + keys.revision;
+  }
+
+  /** Checks the user's rights, again if the path has come to mean another subject meanwhile. */
+  async #checked(user: User, route: Route, call: Call, isLeader: boolean) {
+    const meant = (): string =>
+      user.name !== null && route.path.includes(":subject") ? `${call.aliasedSubject} ${subjectToRead(call)}` : "";
+    for (;;) {
+      const [revision, before] = [this.#revision, meant()];
+      const verdict = await this.#parts.access.check(user, route, call, isLeader);
+      if (before === meant()) return { revision, verdict };
+    }
+  }
+
   #storeOf({ isAboutKeys }: Route): RecordStore | Promise<RecordStore> {
     return isAboutKeys === true ? this.#parts.keys() : this.#parts.schemas;
   }
 
-  #write(route: Route, call: Call, leading: AbortSignal): Promise<unknown> {
+  #write(route: Route, call: Call, leading: AbortSignal, recheck: () => unknown): Promise<Decision<unknown>> {
     const { ports, registry, writeMsMax } = this.#parts;
     const written = this.#writes.then(async () => {
+      await recheck();
       const bounded = (): AbortSignal => AbortSignal.any([leading, AbortSignal.timeout(writeMsMax)]);
       let signal = bounded();
       try {
@@ -93,7 +121,7 @@ export class RegistryNode {
         const { answer, records } = await inSlices(route.handle(call), ports);
         signal = bounded();
         if (records.length > 0) await store.write(writtenRecords(registry, records), signal);
-        return answer;
+        return { answer, records };
       } catch (error) {
         if (error instanceof RegistryError) throw error;
         if (leading.aborted) throw refusals.noLeader();
@@ -123,6 +151,9 @@ async function knownAnswer(route: Route, call: Call, ports: SlicePorts): Promise
 }
 
 export const registryMediaType = "application/vnd.schemaregistry.v1+json";
+
+/** The response to a write that had nothing to change, as when a serializer registers its schema again. */
+const unchanged = (body: unknown): unknown => sent({ status: body === null ? 204 : 200, body, isAudited: false });
 
 function bodyOf(answer: unknown): unknown {
   if (answer === null) return undefined;

@@ -44,7 +44,7 @@ export const registryService = defineService({
 type Context = ServiceContext<typeof registrySettings>;
 
 async function start(context: Context): Promise<StartedService> {
-  const { admin, clock, cluster, fail, http, logger, peerFetch, settings, timers } = context;
+  const { admin, audit, clock, cluster, fail, http, logger, peerFetch, rights, settings, timers } = context;
   const registry = registryOf(context);
   const { keys, state } = registry;
   const groupId = settings.get("schema.registry.group.id") ?? "";
@@ -108,7 +108,7 @@ async function start(context: Context): Promise<StartedService> {
       keys: keyStore.open,
       leadership,
       service: { clusterId: clusterId ?? "", groupId, version: apiVersion },
-      access: new RegistryAccess(state, registry.keys),
+      access: new RegistryAccess({ audit, rights, service: admin, ports: { clock, timers } }),
       peerFetch,
       forwardedHeaders: settings.get("inter.instance.headers.whitelist").map((name) => name.toLowerCase()),
       ports: { clock, timers },
@@ -195,7 +195,7 @@ function addressOf({ remoteUrls, settings }: Context): { scheme: string; host: s
 }
 
 function declare(http: Context["http"], node: RegistryNode, route: Route, revision: () => number): void {
-  const options = route.method === "GET" ? { revision } : {};
+  const options = route.method === "GET" ? { revision } : { isChange: route.isWrite };
   const paths = hasContexts(route) ? [route.path, `/contexts/:context${route.path}`] : [route.path];
   for (const path of paths) {
     http.route(route.method, path, options, async (request) => {

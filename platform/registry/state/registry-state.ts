@@ -257,10 +257,12 @@ function put<Value>(map: Map<string | null, Value>, subject: string | null, valu
 const referrerKey = (subject: string, version: number): string => `${subject}\n${version}`;
 
 /** The names of the key encryption keys (KEKs) with which the schema's rules encrypt. */
-function kekNamesIn({ ruleSet }: SchemaVersion): readonly string[] {
+function kekNamesIn({ metadata, ruleSet }: SchemaVersion): readonly string[] {
   if (ruleSet === null) return [];
   const rules = [ruleSet.migrationRules, ruleSet.domainRules, ruleSet.encodingRules].flatMap((some) => some ?? []);
-  return rules.flatMap(({ params }) => params?.["encrypt.kek.name"] ?? []);
+  return rules.flatMap(
+    ({ params }) => params?.["encrypt.kek.name"] ?? metadata?.properties?.["encrypt.kek.name"] ?? [],
+  );
 }
 
 const referredBy = (schema: SchemaVersion): string[] =>
