@@ -71,7 +71,6 @@ export class ConnectedRights {
     // client that may not have it.
     if (allowed === null) return client.hold(user.isInDoubt?.(resources) === true);
     subscribing.restrict(session, client, new Set(resources.filter((_, index) => !allowed[index])));
-    this.gateway.shares.refresh(session);
     client.hold(false);
   }
 }

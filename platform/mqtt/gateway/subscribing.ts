@@ -99,8 +99,11 @@ export class Subscribing {
       const all = rules.topicsFor(subscription.filter);
       if (subscription.share !== null) {
         const lacking = this.lackingRight(client, subscription, all, hidden);
-        if (lacking !== null && subscription.isBarred !== true) this.gateway.denied(client, lacking);
-        subscription.isBarred = lacking !== null;
+        if ((lacking !== null) !== (subscription.isBarred === true)) {
+          subscription.isBarred = lacking !== null;
+          if (lacking !== null) this.gateway.denied(client, lacking);
+          this.gateway.shares.refresh(session);
+        }
       }
       const topics = all.filter((topic) => hidden.has(topic));
       const known = subscription.hiddenTopics;
