@@ -105,8 +105,9 @@ export class Rights {
     const look = async (): Promise<void> => {
       try {
         // The list of users costs one request for all of them, and a login costs a connection for each.
-        if (user.isScramUser === true) await scramUsers.confirm(name);
-        if (user.isScramUser !== true || (await scramUsers.has(name)) === null) await user.admin();
+        const isListed = user.isScramUser === true ? await scramUsers.has(name) : null;
+        // `admin` also ends a deleted user's delegation token. A remembered password may still pass it, so the list decides.
+        if (isListed !== true) await user.admin().finally(() => (isListed === false ? scramUsers.confirm(name) : null));
         await check?.();
       } catch (error) {
         if (!this.#watches.has(stop)) return;
