@@ -80,6 +80,8 @@ export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinition
    * check logins, so `cluster.sasl` must be set.
    */
   readonly logInWithPassword: (name: string, password: string) => User | Promise<User>;
+  /** Finds the Kafka user with this OAuth access token, for a service that fetches tokens itself. Fails like `logIn`. */
+  readonly logInWithToken: (token: string) => User | Promise<User>;
   /**
    * Begins a login with SCRAM, in which a broker checks the client's messages. This works only if the brokers require logins, and issue delegation tokens to
    * the service for its users. Throws an HttpError 503 if too many logins are being checked.

@@ -198,6 +198,7 @@ export async function startService<D extends ServiceDefinitions>(
       serve: (protocol) => server.serve(protocol, (request) => routes.refusalOfSocket(request)),
       logIn: (credentials) => logins.userOf(credentials),
       logInWithPassword: (name, password) => logins.withPassword(name, password),
+      logInWithToken: (token) => logins.withToken(token),
       logInByExchange: (mechanism) => logins.exchange(mechanism),
       rights,
       owners,

@@ -1,22 +1,30 @@
 // An HTTP request as the handler of a route sees it. Properties that few handlers use are computed when they are first read.
-import type { IncomingHttpHeaders } from "@blumfeld/host/http";
+import { clientCertificateOf, type IncomingHttpHeaders } from "@blumfeld/host/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Credentials } from "../login/logins.ts";
 import type { User } from "../login/user.ts";
 import { HttpError } from "./http-error.ts";
 import type { HttpRequest } from "./route.ts";
+
+/** Who has sent a request, as far as that is known. */
+export interface Sender {
+  user: User | null;
+  /** The name that the client has given outside of the header `Authorization`. */
+  claimed?: string;
+}
 
 export class AskedRequest implements HttpRequest<string> {
   readonly body: unknown;
   readonly #request: FastifyRequest;
   readonly #reply: FastifyReply;
-  readonly #user: User | null;
+  readonly #sender: Sender;
   #signal: AbortSignal | null = null;
 
-  constructor(request: FastifyRequest, reply: FastifyReply, body: unknown, user: User | null) {
+  constructor(request: FastifyRequest, reply: FastifyReply, body: unknown, sender: Sender) {
     this.body = body;
     this.#request = request;
     this.#reply = reply;
-    this.#user = user;
+    this.#sender = sender;
   }
 
   get method(): string {
@@ -42,8 +50,18 @@ export class AskedRequest implements HttpRequest<string> {
   }
 
   get user(): User {
-    if (this.#user === null) throw new HttpError(401, "Unauthorized");
-    return this.#user;
+    if (this.#sender.user === null) throw new HttpError(401, "Unauthorized");
+    return this.#sender.user;
+  }
+
+  get credentials(): Credentials {
+    const { raw } = this.#request;
+    return { authorization: raw.headers.authorization, certificate: clientCertificateOf(raw) };
+  }
+
+  identify(user: User | string): void {
+    if (typeof user === "string") this.#sender.claimed = user;
+    else this.#sender.user = user;
   }
 
   get origin(): string {

@@ -9,7 +9,7 @@ import type { User } from "../login/user.ts";
 import type { Audit } from "../rights/audit.ts";
 import { sendAnswer, wholeAnswer } from "./answers.ts";
 import { ArrivingBody } from "./arriving-body.ts";
-import { AskedRequest, pathOf } from "./asked-request.ts";
+import { AskedRequest, pathOf, type Sender } from "./asked-request.ts";
 import { BodyReader, bodyBytesMax, parseJson } from "./body.ts";
 import { type Cors, corsHeaders, isPreflight } from "./cors.ts";
 import { ForeignPages } from "./foreign-page.ts";
@@ -67,8 +67,7 @@ export interface RequestHead {
 }
 
 /** What is remembered about a request from the arrival of its headers until its handler runs. */
-interface Kept {
-  user: User | null;
+interface Kept extends Sender {
   contentType: string | undefined;
 }
 type Asked = FastifyRequest & { kept: Kept };
@@ -152,9 +151,10 @@ export class HttpService {
       url: path,
       config: { isOpen },
       handler: (request, reply) => {
-        const { contentType, user } = (request as Asked).kept;
+        const { kept } = request as Asked;
+        const { contentType } = kept;
         if (options.webSocket !== undefined && request.raw.headers.upgrade !== undefined)
-          return this.#openSocket(request, reply, new AskedRequest(request, reply, undefined, user), options.webSocket);
+          return this.#openSocket(request, reply, new AskedRequest(request, reply, undefined, kept), options.webSocket);
         if (contentType !== undefined) request.raw.headers["content-type"] = contentType;
         const madeAt = revision?.();
         const respond = (result: unknown): FastifyReply | Promise<FastifyReply> => {
@@ -177,7 +177,7 @@ export class HttpService {
           return sendAnswer(reply, answer, type);
         };
         const handle = (body: unknown): unknown => {
-          const asked: unknown = new AskedRequest(request, reply, body, user);
+          const asked: unknown = new AskedRequest(request, reply, body, kept);
           return handler(asked as Parameters<typeof handler>[0]);
         };
         if (kind !== "none") {
@@ -356,7 +356,7 @@ export class HttpService {
     if (status !== 401 && status !== 403 && !(isChange && status < 300)) return;
     const { audit } = this.#parts;
     const address = raw.socket.remoteAddress ?? "";
-    if (status === 401) audit.failedLogin(claimedName(raw.headers.authorization), address);
+    if (status === 401) audit.failedLogin(kept?.claimed ?? claimedName(raw.headers.authorization), address);
     else audit.request(kept?.user?.name ?? null, address, method, pathOf(url), status);
   }
 

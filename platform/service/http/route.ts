@@ -1,5 +1,6 @@
 // How a service declares a route, and what its handler gets and returns.
 import type { IncomingHttpHeaders } from "@blumfeld/host/http";
+import type { Credentials } from "../login/logins.ts";
 import type { User } from "../login/user.ts";
 import type { TextSocket } from "./text-socket.ts";
 
@@ -26,6 +27,13 @@ export interface HttpRequest<Path extends string = string, Body = unknown> {
   readonly origin: string;
   /** Aborts if the client disconnects before the response has been sent. */
   readonly signal: AbortSignal;
+  /** For an open route that checks logins itself: what the client has shown. Nothing has checked its `Authorization`. */
+  readonly credentials: Credentials;
+  /**
+   * For such a route: names the sender in the audit log and the access log. A string is a name that the client only claims,
+   * for the entry of a failed login.
+   */
+  identify(user: User | string): void;
 }
 
 interface Bodies {

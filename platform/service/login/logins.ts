@@ -123,6 +123,12 @@ export class Logins {
     return this.#known(`PASSWORD ${username}\0${password}`, () => sasl);
   }
 
+  /** Finds a user by an OAuth access token, whatever the service's own method is. Throws the same errors as `userOf`. */
+  withToken(token: string): User | Promise<User> {
+    if (token.length > authorizationCharsMax || !/^[\w.~+/-]+=*$/.test(token)) throw this.#refusal("Unauthorized");
+    return this.#known(`BEARER Bearer ${token}`, () => ({ mechanism: "OAUTHBEARER", token: async () => token }));
+  }
+
   /**
    * Begins a login whose messages a broker checks, so that the service never gets the password. Throws an HttpError 503 if too many logins are being checked.
    */
