@@ -101,6 +101,10 @@ export interface Decision {
   readonly reason: string;
 }
 
+/** The MQTT gateway asks for an entry that allows a name only once the cluster has such an entry. */
+export const limitsMqttNames = (acls: readonly Acl[]): boolean =>
+  acls.some((acl) => acl.permission === "allow" && platformPattern(acl)?.resourceType === "mqtt-topic");
+
 /** What the services decide for a principal, apart from ownership. `acls`: all entries of the cluster. */
 export function decisionFor(acls: readonly Acl[], principal: string, right: PlatformRight): Decision {
   const onCluster = acls.filter(({ resourceType }) => resourceType === "cluster");
@@ -118,6 +122,8 @@ export function decisionFor(acls: readonly Acl[], principal: string, right: Plat
     .entriesFor(principal, right.type, right.operation)
     .filter((entry) => covers(entry, right.name, principal.slice("User:".length)));
   const entry = entries.find(({ permission }) => permission === "deny") ?? entries[0];
+  if (entry === undefined && right.type === "mqtt-topic" && !limitsMqttNames(acls))
+    return { principal, isAllowed: true, because: null, reason: "no entry limits the names of MQTT topics" };
   if (entry === undefined) return { principal, isAllowed: false, because: null, reason: "no entry allows it" };
   const isAllowed = entry.permission === "allow";
   const reason = `${isAllowed ? "allowed" : "denied"} by an entry for ${entry.principal}`;
@@ -129,7 +135,7 @@ export function decisionsAbout(acls: readonly Acl[], right: PlatformRight): Deci
   const relevant = acls.filter(
     (acl) => acl.resourceType === "cluster" || platformPattern(acl)?.resourceType === right.type,
   );
-  const named = new Set(relevant.map(({ principal }) => principal));
+  const named = new Set(["User:*", ...relevant.map(({ principal }) => principal)]);
   // An entry for everybody on `devices/{user}/#` applies to the user whom a level of the topic names.
   const levels = right.type === "mqtt-topic" ? right.name.split("/").map((level) => `User:${level}`) : [];
   return [...new Set([...named, ...levels])]

@@ -148,6 +148,7 @@ const whoCan = async (question: string): Promise<string[]> =>
   (await adminJson(`acl who-can ${question}`)).allowed.map(({ principal }: { principal: string }) => principal).sort();
 
 test("entries for the platform are written, shown and decided by their own types", { timeout: 60_000 }, async () => {
+  expect(await whoCan("write mqtt-topic:devices/d7/heat")).toEqual(["User:*"]);
   for (const entry of [
     "allow User:* write connector:orders-*",
     "allow User:pia alter connector:*",
