@@ -1,5 +1,5 @@
 // `blum console`: opens the web console for any Kafka cluster. It is the same service as the console that `blum start` offers for its own broker.
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { CliIo } from "../base/io.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import type { ServiceRow } from "../services/service-table.ts";
@@ -9,6 +9,7 @@ Examples:
   blum console                                         for the broker on 127.0.0.1:9092
   blum console --bootstrap kafka1:9092                 for another cluster, Apache Kafka's too
   blum console --command-config admin.properties       with a login, and as this user
+  blum console --read-only                             refuses every change
   blum console --set schema.registry.url=http://127.0.0.1:8081 --set blumfeld.connect.url=http://127.0.0.1:8083
 
 It listens on this machine only. docs/console.md tells how to give it to others.`;
@@ -24,5 +25,6 @@ export function createConsoleCommand(io: CliIo, row: ServiceRow): Command {
     ...(connect === undefined ? {} : { "blumfeld.connect.url": connect }),
     ...(sql === undefined ? {} : { "blumfeld.sql.url": sql }),
   };
-  return createServiceCommand(io, row, { isStartDefault: true, properties: known, examples });
+  const switches = [{ option: new Option("--read-only", "refuse every change"), setting: "blumfeld.read.only" }];
+  return createServiceCommand(io, row, { isStartDefault: true, properties: known, examples, switches });
 }

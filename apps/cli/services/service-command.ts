@@ -27,6 +27,8 @@ export interface ServiceCommandOptions {
   /** Settings that apply unless the user sets them. */
   readonly properties?: Readonly<Record<string, string>>;
   readonly examples?: string;
+  /** Flags of this service alone. Each sets a setting to true. */
+  readonly switches?: readonly { readonly option: Option; readonly setting: string }[];
 }
 
 /**
@@ -37,7 +39,8 @@ const partsMsMax = 30_000;
 
 export function createServiceCommand(io: CliIo, row: ServiceRow, options: ServiceCommandOptions = {}): Command {
   const command = new Command(row.name).description(`${row.title}: a service beside a Kafka cluster.`);
-  command
+  const { properties, switches = [] } = options;
+  const start: Command = command
     .command("start", { isDefault: options.isStartDefault === true })
     .description(`Start the ${row.title} on this machine.`)
     .option("-c, --config <file>", "the properties file of the original service")
@@ -53,9 +56,13 @@ export function createServiceCommand(io: CliIo, row: ServiceRow, options: Servic
     .addOption(new Option("--log-level <level>").choices(["debug", "info", "warn", "error", "silent"]).default("info"))
     .option("--json", "print the ready line as JSON")
     // If `sql` and `start` have the same option, commander gives its value to `sql`. So read the options of both commands.
-    .action((_flags: ServiceFlags, start: Command) =>
-      run(io, row, start.optsWithGlobals<ServiceFlags>(), options.properties ?? {}),
-    );
+    .action(() => {
+      const flags = start.optsWithGlobals<ServiceFlags & Record<string, unknown>>();
+      const switched = switches.filter(({ option }) => flags[option.attributeName()] === true);
+      const set = [...flags.set, ...switched.map(({ setting }) => `${setting}=true`)];
+      return run(io, row, { ...flags, set }, properties ?? {});
+    });
+  for (const { option } of switches) start.addOption(option);
   return command.addHelpText("after", options.examples ?? examplesOf(row));
 }
 

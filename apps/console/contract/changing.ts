@@ -55,6 +55,8 @@ export type Change =
     }
   | { readonly kind: "access.add"; readonly entries: readonly AccessEntry[] }
   | { readonly kind: "access.remove"; readonly entries: readonly AccessEntry[] }
+  | { readonly kind: "role.grant"; readonly grant: RoleGrant }
+  | { readonly kind: "role.revoke"; readonly grant: RoleGrant }
   | { readonly kind: "user.setPassword"; readonly user: string; readonly password: string; readonly mechanism?: string }
   | { readonly kind: "user.delete"; readonly users: readonly string[] }
   | {
@@ -131,8 +133,31 @@ export type OffsetGoal =
   | { readonly shift: number }
   | { readonly offset: number };
 
+export interface RoleGrant {
+  readonly role: string;
+  readonly principal: string;
+  /** A name, a prefix such as `orders-*`, or `*`. */
+  readonly scope: string;
+  readonly host: string;
+}
+
 export interface AccessEntry {
-  readonly resourceType: "topic" | "group" | "cluster" | "transactional-id" | "delegation-token" | "user";
+  /** One of Kafka's types, or one of the platform's, whose entries the cluster stores with the type `user`. */
+  readonly resourceType:
+    | "topic"
+    | "group"
+    | "cluster"
+    | "transactional-id"
+    | "delegation-token"
+    | "user"
+    | "connector"
+    | "job"
+    | "subject"
+    | "mqtt-topic"
+    | "file"
+    | "host"
+    | "config-provider"
+    | "function";
   readonly resourceName: string;
   readonly patternType: "literal" | "prefixed";
   readonly principal: string;

@@ -19,6 +19,10 @@ export type ConsoleCode =
   /** The request was not sent by the console's own page (`FOREIGN_PAGE`), or was sent to a host name that the console does not know (`FOREIGN_HOST`). */
   | "FOREIGN_PAGE"
   | "FOREIGN_HOST"
+  /** A service around the cluster has refused the user. The message names the missing right. */
+  | "FORBIDDEN"
+  /** The console was started with `blumfeld.read.only`. */
+  | "READ_ONLY"
   | "BAD_REQUEST"
   | "NOT_FOUND"
   /** The request goes beyond a limit of the console, which the message names. */

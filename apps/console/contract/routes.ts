@@ -29,7 +29,7 @@ import type {
   TextPage,
 } from "./records.ts";
 import type { SchemaCandidate, SchemaPage, SchemaVerdict, SubjectRow } from "./schemas.ts";
-import type { Login, Session } from "./session.ts";
+import type { LoggedOut, Login, Session } from "./session.ts";
 import type { ComparedTopics, SettingsOwner, SettingsPage } from "./settings.ts";
 import type { JobList, JobPage, QueryPage, QueryRequest } from "./sql.ts";
 import type { TopicPage, TopicRow } from "./topics.ts";
@@ -110,7 +110,9 @@ export interface GetRoutes {
 /** The `POST` requests, whose body is JSON. Only `api/apply`, `api/login` and `api/logout` change anything. */
 export interface PostRoutes {
   readonly "api/login": { readonly body: Login; readonly answer: Session };
-  readonly "api/logout": { readonly body: object; readonly answer: Session };
+  readonly "api/logout": { readonly body: object; readonly answer: LoggedOut };
+  /** Begins a login at the OpenID provider. The browser goes to `url`, and comes back to the page at `hash`. */
+  readonly "api/oidc/login": { readonly body: { readonly hash: string }; readonly answer: { readonly url: string } };
   readonly "api/changes": { readonly body: Picture; readonly answer: Changes };
   readonly "api/strip": { readonly body: StripRequest; readonly answer: Strip };
   readonly "api/downloads": { readonly body: DownloadRequest; readonly answer: Download };

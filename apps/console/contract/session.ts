@@ -9,6 +9,10 @@ export interface Session {
   readonly consoleVersion: string;
   /** True: the page has to log in with `POST api/login` before any other request is answered. */
   readonly isLoginNeeded: boolean;
+  /** How users can log in on the page: with a password, and at an OpenID provider. */
+  readonly logins: { readonly hasPassword: boolean; readonly hasProvider: boolean };
+  /** Whether the console refuses every change. */
+  readonly isReadOnly: boolean;
   /** The user's principal, such as `User:ann`. Null if the console needs no login: the page then has the console's own rights. */
   readonly principal: string | null;
   /** The cluster that the page shows; null while nobody is logged in. */
@@ -84,4 +88,10 @@ export interface FirstAnswers {
 export interface Login {
   readonly user: string;
   readonly password: string;
+}
+
+/** The answer of `POST api/logout`. */
+export interface LoggedOut extends Session {
+  /** The address at which the browser ends the login at the OpenID provider too. Null: there is none. */
+  readonly providerUrl: string | null;
 }

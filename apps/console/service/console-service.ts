@@ -2,22 +2,24 @@
 // cluster.
 import { defineService, type ServiceContext, ServiceRefused } from "@blumfeld/service";
 import { version } from "../../cli/base/version.ts";
-import type { Login } from "../contract/index.ts";
-import { badRequest, ConsoleError, failureBody, httpFailure } from "./base/console-error.ts";
+import { failureBody } from "./base/console-error.ts";
 import { Plans } from "./changing/plans.ts";
+import { declareLogins } from "./login/login-routes.ts";
+import { providerOptions } from "./login/provider-options.ts";
 import { PageFiles } from "./pages/page-files.ts";
 import { Downloads } from "./records/download.ts";
 import { Limits } from "./requests/limits.ts";
 import { neighboursFrom } from "./requests/neighbours.ts";
 import { hostsSetting, isLoopbackHost, pageGuard } from "./requests/page-guard.ts";
-import { jsonAnswer, Router } from "./requests/router.ts";
+import { hasCertificate, People } from "./requests/people.ts";
+import { Router } from "./requests/router.ts";
 import { type ConsoleSettings, consoleSettings } from "./requests/settings.ts";
 import { Viewers } from "./requests/viewers.ts";
 import { firstAnswers } from "./routes/first-answers.ts";
 import { declareReading } from "./routes/reading.ts";
 import { declareRecords } from "./routes/records.ts";
 import { declareServices } from "./routes/services.ts";
-import { loginNeeded, type SessionOptions, sessionPage } from "./routes/session-page.ts";
+import type { SessionOptions } from "./routes/session-page.ts";
 import { declareSql } from "./routes/sql.ts";
 
 type Context = ServiceContext<ConsoleSettings>;
@@ -33,25 +35,31 @@ export const consoleService = defineService({
   settings: consoleSettings,
   errorBody: failureBody,
   async start(context) {
-    const { clock, http, settings } = context;
-    const isLoginNeeded = needsLogin(context);
+    const { http, settings } = context;
+    const provider = providerOptions(context);
+    const method = settings.get("authentication.method");
+    const isLoginNeeded = provider !== null || needsLogin(context);
     http.guard(pageGuard({ hosts: settings.get(hostsSetting), isLoginNeeded }), { checksHost: true });
-    const viewers = new Viewers(context, {
+    const takesPasswords = provider === null || method !== "BEARER";
+    const people = new People(context, {
       isLoginNeeded,
       sessionIdleMsMax: settings.get("blumfeld.session.idle.ms"),
-      neighboursFor: (login) => neighboursFrom(settings, clock, login),
+      takesPasswords,
+      takesTokens: provider !== null || method === "BEARER",
+      takesCertificates: knowsUsers(context),
     });
-    // Reads the settings for the other services that the console uses, such as the Schema Registry, once at the start. So wrong settings are reported now and
-    // not at the first request.
-    neighboursFrom(settings, clock, null);
+    const viewers = new Viewers(context, people, neighboursFrom(settings, context, isLoginNeeded));
+    const isReadOnly = settings.get("blumfeld.read.only");
     const options: SessionOptions = {
       version,
       label: settings.get("blumfeld.cluster.label") || null,
       environment: settings.get("blumfeld.cluster.environment") || null,
+      logins: { hasPassword: takesPasswords, hasProvider: provider !== null },
+      isReadOnly,
     };
-    declareSession(context, viewers, options);
+    declareLogins(context, { people, viewers, options, provider });
     declarePage(context, viewers, options);
-    const router = new Router(http, viewers, new Limits(), context.logger);
+    const router = new Router(http, viewers, new Limits(), context.logger, isReadOnly);
     declareReading(router);
     declareRecords(router, new Downloads(context));
     declareServices(router);
@@ -84,11 +92,17 @@ function endWhenIdle({ end, timers }: Context, viewers: Viewers, idleMs: number)
   return { cancel: () => timer.cancel() };
 }
 
+/** Whether the console itself logs in to the cluster, so that the cluster can tell users apart. */
+const knowsUsers = ({ cluster }: Context): boolean => cluster.sasl !== undefined || hasCertificate(cluster.tls);
+
 /**
  * Whether users have to log in: if the settings say so, and always if other machines can reach the console. Throws a ServiceRefused if other machines can reach
  * the console, the cluster checks no logins, and the settings do not name the console's hosts.
  */
-function needsLogin({ cluster, remoteUrls, settings }: Context): boolean {
+function needsLogin(context: Context): boolean {
+  const { cluster, remoteUrls, settings } = context;
+  const needsCertificate = settings.get("ssl.client.authentication") === "REQUIRED" || settings.get("ssl.client.auth");
+  if (needsCertificate && knowsUsers(context)) return true;
   const asked = settings.get("authentication.method") !== "NONE";
   const isOpen = !remoteUrls.every((url) => isLoopbackHost(new URL(url).hostname.replace(/^\[|\]$/g, "")));
   if (cluster.sasl !== undefined) return asked || isOpen;
@@ -100,43 +114,11 @@ function needsLogin({ cluster, remoteUrls, settings }: Context): boolean {
   return false;
 }
 
-function declareSession({ clock, http }: Context, viewers: Viewers, options: SessionOptions): void {
-  http.route("GET", "/api/session", { isOpen: true }, async ({ headers }) => {
-    try {
-      const { neighbours, view } = await viewers.viewerOf(headers);
-      return await jsonAnswer(await sessionPage(view, neighbours, options), headers);
-    } catch (error) {
-      if (error instanceof ConsoleError && error.failure.code === "LOGIN_NEEDED")
-        return jsonAnswer(loginNeeded(options, clock.wallMs()), headers);
-      throw httpFailure(error);
-    }
-  });
-  http.route("POST", "/api/login", { isOpen: true, body: "json" }, async ({ body, headers, origin }) => {
-    const { password, user } = (body ?? {}) as Login;
-    if (typeof user !== "string" || typeof password !== "string")
-      throw badRequest("the login lacks a name or a password");
-    const { hostname, protocol } = new URL(origin);
-    // The session's cookie works only over encrypted connections, except in a browser on the console's own machine.
-    if (protocol !== "https:" && !isLoopbackHost(hostname) && headers["x-forwarded-proto"] !== "https")
-      throw new ConsoleError(
-        "LOGIN_FAILED",
-        "the console is reached without encryption, so the password would be readable on its way",
-        "use https, or a proxy that adds it",
-      );
-    const cookie = await viewers.logIn(user, password);
-    const { neighbours, view } = await viewers.viewerOf({ cookie });
-    return jsonAnswer(await sessionPage(view, neighbours, options), headers, { "set-cookie": cookie });
-  });
-  http.route("POST", "/api/logout", { isOpen: true, body: "json" }, async ({ headers }) =>
-    jsonAnswer(loginNeeded(options, clock.wallMs()), headers, { "set-cookie": viewers.logOut(headers) }),
-  );
-}
-
 function declarePage({ clock, http, random, timers }: Context, viewers: Viewers, options: SessionOptions): void {
   const files = new PageFiles();
-  http.route("GET", "/", { isOpen: true }, ({ headers }) => {
+  http.route("GET", "/", { isOpen: true }, (request) => {
     const nonce = Buffer.from(random.bytes(16)).toString("base64url");
-    return files.index(nonce, firstAnswers(viewers, headers, options, { clock, timers }));
+    return files.index(nonce, firstAnswers(viewers, request, options, { clock, timers }));
   });
   http.route("GET", "/:file", { isOpen: true }, ({ headers, params }) =>
     files.file(params.file, String(headers["accept-encoding"] ?? "")),

@@ -102,7 +102,7 @@ export async function changesSince(
   const old = await pictureBefore(clusterId, since);
   void keepToday(clusterId, signal);
   if (old === null) return { ...(await get("api/changes", { since: since ?? 0 }, signal)), isFirstVisit: true };
-  if (compared?.picture.atMs !== old.atMs || compared.picture.clusterId !== clusterId)
+  if (compared?.picture.atMs !== old.atMs || compared.picture.clusterId !== old.clusterId)
     compared = { picture: old, answer: await post("api/changes", old, signal) };
   const { answer } = compared;
   const seen = await get("api/changes", { since: old.atMs }, signal);

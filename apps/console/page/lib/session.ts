@@ -1,6 +1,6 @@
 // Who uses the page, and which cluster and services it shows. The page asks for this every 10 seconds, and more often while something does not answer. So it
 // also learns when the cluster goes away and when it is back.
-import type { Failure, Session } from "../../contract/index.ts";
+import type { Failure, Permission, Session } from "../../contract/index.ts";
 import { keepAnswer } from "./answer.ts";
 import { clusterRefusals, failureOf, get, isLoginNeeded, noteClock } from "./api.ts";
 import { firstAnswers } from "./first-answers.ts";
@@ -12,6 +12,10 @@ export interface SessionState {
 }
 
 export const session = createStore<SessionState>({ value: null, failure: null });
+
+/** Every action that needs a permission changes something, so a read-only console refuses it. */
+export const readOnlyReason = (permission: Permission | null | undefined): string | null =>
+  permission != null && session.get().value?.isReadOnly === true ? "This console is read-only." : null;
 
 /** The user who logged in last on this page. */
 let lastUser: string | null = null;

@@ -2,6 +2,7 @@
 import type { ButtonHTMLAttributes, ComponentChildren, TargetedEvent } from "preact";
 import { useId, useRef } from "preact/hooks";
 import type { Permission } from "../../contract/index.ts";
+import { readOnlyReason } from "../lib/session.ts";
 import { Command } from "./copy.tsx";
 import { placeBeside } from "./floating.ts";
 
@@ -17,7 +18,8 @@ interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement>, "ico
   children: ComponentChildren;
 }
 
-export function Button({ look = "", permission, reason, children, onClick, ...rest }: ButtonProps) {
+export function Button({ look = "", permission, reason: given, children, onClick, ...rest }: ButtonProps) {
+  const reason = readOnlyReason(permission) ?? given;
   const isRefused = permission?.isAllowed === false || (reason ?? null) !== null;
   const hint = useRef<HTMLDivElement>(null);
   const timer = useRef(0);

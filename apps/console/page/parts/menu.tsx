@@ -3,6 +3,7 @@
 import type { ComponentChildren, TargetedKeyboardEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { Permission } from "../../contract/index.ts";
+import { readOnlyReason } from "../lib/session.ts";
 import { placeBeside } from "./floating.ts";
 
 export interface MenuItem {
@@ -104,8 +105,9 @@ const startsWith = (entry: HTMLElement, letter: string): boolean =>
   (entry.textContent ?? "").trim().toLowerCase().startsWith(letter.toLowerCase());
 
 function Entry({ item, close }: { item: MenuItem; close: () => void }) {
-  const isRefused = item.permission?.isAllowed === false;
-  const hint = isRefused ? `You lack the right: ${item.permission?.missing ?? "unknown"}` : item.hint;
+  const readOnly = readOnlyReason(item.permission);
+  const isRefused = readOnly !== null || item.permission?.isAllowed === false;
+  const hint = isRefused ? (readOnly ?? `You lack the right: ${item.permission?.missing ?? "unknown"}`) : item.hint;
   return (
     <>
       {item.startsPart && <hr />}
@@ -127,7 +129,7 @@ function Entry({ item, close }: { item: MenuItem; close: () => void }) {
         <span class="grow">
           {item.label}
           {hint !== undefined && <span class="muted small block">{hint}</span>}
-          {isRefused && item.permission?.command && (
+          {isRefused && readOnly === null && item.permission?.command && (
             <span class="muted small block">
               An administrator gives it with <code>{item.permission.command}</code>
             </span>

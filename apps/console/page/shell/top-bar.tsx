@@ -25,6 +25,7 @@ export function TopBar() {
         <span class={`dot${isWell ? "" : " away"}`} />
         <span class="cut">{cluster === null ? "Blumfeld" : (cluster.label ?? cluster.bootstrap)}</span>
         {cluster?.environment && <span class={`badge ${isProduction ? "production" : ""}`}>{cluster.environment}</span>}
+        {value?.isReadOnly && <span class="badge">read-only</span>}
       </a>
       <button type="button" class="search-button" onClick={openPalette}>
         <Icon name="find" />
@@ -84,5 +85,7 @@ function UserMenu({ principal, zone }: { principal: string | null; zone: string 
 }
 
 async function logOut(): Promise<void> {
-  takeSession(await post("api/logout", {}));
+  const ended = await post("api/logout", {});
+  takeSession(ended);
+  if (ended.providerUrl !== null) location.assign(ended.providerUrl);
 }

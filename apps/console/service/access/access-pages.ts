@@ -7,8 +7,19 @@ import {
   aclOperations,
   aclResourceTypes,
 } from "@blumfeld/client";
+import { isPlatformResourceType, type PlatformRight, platformResourceTypes } from "@blumfeld/core/security";
 import { authorizerOf } from "../../../cli/access/authorizer-of.ts";
-import type { AccessPage, WhoCan, WhoCanRow } from "../../contract/index.ts";
+import {
+  decisionFor,
+  decisionsAbout,
+  isResourceType,
+  operationProblem,
+  otherRights,
+  resourceTypeNames,
+  shown,
+} from "../../../cli/access/platform-access.ts";
+import { partText, rolesIn } from "../../../cli/access/role.ts";
+import type { AccessEntry, AccessPage, WhoCan, WhoCanRow } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { partOf } from "../base/kept.ts";
 import { permissionOf } from "../base/permissions.ts";
@@ -41,8 +52,23 @@ export async function accessPage(view: ClusterView): Promise<AccessPage> {
     view.cluster.part(60_000),
   ]);
   const canChange = permissionOf(value?.authorizedOperations ?? null, principal, { ...cluster, operation: "alter" });
-  return { entries, users, quotas, tokens, canChange };
+  const { grants, roles } = rolesIn(entries.value ?? []);
+  return {
+    entries: { ...entries, value: entries.value?.map(entryOf) ?? null },
+    roles: roles.map(({ name, parts }) => ({ name, rights: parts.map(partText) })),
+    grants,
+    platformOperations,
+    users,
+    quotas,
+    tokens,
+    canChange,
+  };
 }
+
+const entryOf = (acl: Acl): AccessEntry => ({ ...acl, ...shown(acl) });
+const platformOperations = Object.fromEntries(
+  Object.entries(platformResourceTypes).map(([type, { operations }]) => [type, operations]),
+);
 
 interface Question {
   readonly principal: string | null;
@@ -56,13 +82,25 @@ const notes = ["Users in super.users, a setting of the brokers, may do everythin
 export async function whoCan(view: ClusterView, { name, operation, principal, type }: Question): Promise<WhoCan> {
   if (operation !== null && !Object.hasOwn(aclOperations, operation))
     throw badRequest(`${operation} is not an operation`, `use ${Object.keys(aclOperations).join(", ")}`);
-  if (type !== null && !Object.hasOwn(aclResourceTypes, type))
-    throw badRequest(`${type} is not a type of resource`, `use ${Object.keys(aclResourceTypes).join(", ")}`);
+  if (type !== null && !isResourceType(type))
+    throw badRequest(`${type} is not a type of resource`, `use ${resourceTypeNames.join(", ")}`);
   const { admin } = view;
   if (name === null || type === null) {
     if (principal === null) throw badRequest("name a principal, or a thing with its type");
-    const acls = await admin.describeAcls(type === null ? {} : { resourceType: type as AclResourceType }, options);
-    return { rows: whatMay(acls, principal, operation), notes };
+    const rows = whatMay(await admin.describeAcls({}, options), principal, operation);
+    return { rows: rows.filter(({ resourceType }) => type === null || resourceType === type), notes };
+  }
+  if (isPlatformResourceType(type)) {
+    const found = operation === null ? null : operationProblem(type, operation);
+    if (found !== null) throw badRequest(found.problem, found.nextStep);
+    const acls = await admin.describeAcls({}, options);
+    const rows = (operation === null ? platformOperations[type]! : [operation]).flatMap((what) => {
+      const right = { type, name, operation: what } as PlatformRight;
+      const decisions = principal === null ? decisionsAbout(acls, right) : [decisionFor(acls, principal, right)];
+      const about = { resourceType: type, resourceName: name, patternType: "literal", operation: what } as const;
+      return decisions.map((one) => ({ ...one, ...about, because: one.because && entryOf(one.because) }));
+    });
+    return { rows, notes: [...notes, ...[otherRights[type] ?? []].flat()] };
   }
   const filter = { resourceType: type as AclResourceType, resourceName: name, patternType: "match" } as const;
   const acls = await admin.describeAcls(filter, options);
@@ -112,6 +150,22 @@ function whatMay(acls: readonly Acl[], principal: string, operation: string | nu
     .filter((acl) => operation === null || acl.operation === operation || acl.operation === "all")
     .map((acl): WhoCanRow => {
       const { host, patternType, permission, resourceName, resourceType } = acl;
+      const entry = entryOf(acl);
+      if (isPlatformResourceType(entry.resourceType)) {
+        const right = { type: entry.resourceType, name: entry.resourceName, operation: acl.operation } as PlatformRight;
+        const { isAllowed, reason } = decisionFor(acls, principal, right);
+        const { patternType, resourceName, resourceType } = entry;
+        return {
+          principal,
+          resourceType,
+          resourceName,
+          patternType,
+          operation: acl.operation,
+          isAllowed,
+          because: entry,
+          reason,
+        };
+      }
       const isAllowed =
         permission === "allow" &&
         authorizerOf(acls).authorize(

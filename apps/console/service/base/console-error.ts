@@ -8,6 +8,8 @@ const statuses: Readonly<Record<ConsoleCode, number>> = {
   LOGIN_FAILED: 401,
   FOREIGN_PAGE: 403,
   FOREIGN_HOST: 403,
+  FORBIDDEN: 403,
+  READ_ONLY: 403,
   BAD_REQUEST: 400,
   NOT_FOUND: 404,
   LIMIT: 429,
@@ -45,6 +47,19 @@ export const notRead = (failure: Failure): HttpError => Object.assign(new HttpEr
 export const badRequest = (message: string, nextStep: string | null = null): ConsoleError =>
   new ConsoleError("BAD_REQUEST", message, nextStep);
 
+/** The error for a service's refusal. Its 401 is not passed on, because the user's session with the console is valid. */
+export const refusedBy = (message: string, status: 401 | 403): ConsoleError =>
+  status === 403
+    ? new ConsoleError("FORBIDDEN", message)
+    : new ConsoleError(
+        "FORBIDDEN",
+        `the service does not accept the login: ${message}`,
+        "check its authentication.method, and the console's login for it",
+      );
+
+/** Whether the cluster or a service has refused something for lack of a right. */
+export const isRefusal = ({ code }: Failure): boolean => code === "FORBIDDEN" || code.endsWith("_AUTHORIZATION_FAILED");
+
 /** The client's error codes that mean that no broker answers. */
 const awayCodes: ReadonlySet<string> = new Set([
   "NETWORK_EXCEPTION",
@@ -66,7 +81,8 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof KafkaError)
     return { code: error.code, message: error.message, nextStep: error.nextStep || null };
   if (error instanceof Error) {
-    const { message, name, nextStep } = error as Error & Told;
+    const { message, name, nextStep, status } = error as Error & Told;
+    if (name.endsWith("CallError") && (status === 401 || status === 403)) return refusedBy(message, status).failure;
     if (name === "RegistryCallError" || name === "ConnectCallError")
       return { code: "SERVICE_AWAY", message, nextStep: nextStep || null };
     // Errors of this name come from code that the console shares with the `blum` commands.
@@ -86,8 +102,9 @@ export function httpFailure(error: unknown): HttpError {
   return Object.assign(new HttpError(statusOf(error, failure), failure.message, { cause: error }), { failure });
 }
 
-function statusOf(error: unknown, { code }: Failure): number {
-  if (code.endsWith("_AUTHORIZATION_FAILED")) return 403;
+function statusOf(error: unknown, failure: Failure): number {
+  const { code } = failure;
+  if (isRefusal(failure)) return 403;
   if (code.startsWith("UNKNOWN_TOPIC") || code === "GROUP_ID_NOT_FOUND") return 404;
   if (awayCodes.has(code)) return 503;
   const { status } = error as { readonly status?: unknown };

@@ -1,8 +1,8 @@
 // A value that is read from the cluster when somebody asks for it, kept for a while, and shared by all who ask. If reading it again fails, the last value
-// stays, together with the reason.
+// stays, together with the reason, unless the user has lost the right to see it.
 import type { Clock, Timers } from "@blumfeld/core/base";
 import type { Failure, Part } from "../../contract/index.ts";
-import { failureOf } from "./console-error.ts";
+import { failureOf, isRefusal } from "./console-error.ts";
 import { WorkPause } from "./work-pause.ts";
 
 export interface KeptPorts {
@@ -118,6 +118,7 @@ export class Kept<Value> {
       this.#error = null;
     } catch (error) {
       this.#error = failureOf(error);
+      if (isRefusal(this.#error)) this.#value = null;
     }
     this.#readMs = this.#isOutdated ? Number.NEGATIVE_INFINITY : clock.monotonicMs();
   }

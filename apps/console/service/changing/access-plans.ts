@@ -3,6 +3,15 @@
 import type { Acl, AclOperationName } from "@blumfeld/client";
 import { aclOperations } from "@blumfeld/client";
 import { shellWord } from "@blumfeld/core/base";
+import { isPlatformResourceType } from "@blumfeld/core/security";
+import { resourceText } from "../../../cli/access/acl-text.ts";
+import {
+  entryProblem,
+  isResourceType,
+  limitsMqttNames,
+  resourceTypeNames,
+  stored,
+} from "../../../cli/access/platform-access.ts";
 import type { AccessEntry, QuotaEntity } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
@@ -12,13 +21,15 @@ import { regretMs } from "./topic-plans.ts";
 const options = { timeoutMs: 15_000 };
 
 function aclOf(entry: AccessEntry): Acl {
-  if (Object.hasOwn(aclOperations, entry.operation))
-    return { ...entry, operation: entry.operation as AclOperationName };
-  throw badRequest(`${entry.operation} is not an operation`, `use ${Object.keys(aclOperations).join(", ")}`);
+  if (!Object.hasOwn(aclOperations, entry.operation))
+    throw badRequest(`${entry.operation} is not an operation`, `use ${Object.keys(aclOperations).join(", ")}`);
+  if (!isResourceType(entry.resourceType))
+    throw badRequest(`${entry.resourceType} is not a type of resource`, `use ${resourceTypeNames.join(", ")}`);
+  return { ...entry, ...stored(entry), operation: entry.operation as AclOperationName };
 }
 
-const resourceOf = ({ patternType, resourceName, resourceType }: AccessEntry): string =>
-  resourceType === "cluster" ? "cluster" : `${resourceType}:${resourceName}${patternType === "prefixed" ? "*" : ""}`;
+const resourceOf = (entry: AccessEntry): string =>
+  entry.resourceType === "cluster" ? "cluster" : resourceText(stored(entry));
 
 const hostFlags = ({ host }: AccessEntry): string[] => (host === "*" ? [] : ["--host", host]);
 
@@ -40,7 +51,7 @@ const removeLine = (entry: AccessEntry): string =>
     entry.host,
   );
 
-const sentence = (entry: AccessEntry): string =>
+export const sentence = (entry: AccessEntry): string =>
   `${entry.principal} ${entry.permission === "allow" ? "may" : "may not"} ${entry.operation.replaceAll("-", " ")} ${resourceOf(entry)}${entry.host === "*" ? "" : ` from ${entry.host}`}.`;
 
 function checked(entries: readonly AccessEntry[]): Acl[] {
@@ -50,14 +61,21 @@ function checked(entries: readonly AccessEntry[]): Acl[] {
 
 export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }) => {
   const acls = checked(entries);
+  const [found] = entries.flatMap((entry) => entryProblem(entry) ?? []);
+  if (found !== undefined) throw badRequest(found.problem, found.nextStep);
   const present = await view.admin.describeAcls({}, options).catch(() => null);
-  const isFirst = entries.some(({ resourceName, resourceType }) =>
-    present?.every((acl) => acl.resourceType !== resourceType || acl.resourceName !== resourceName),
+  const isFirst = entries.some(
+    ({ resourceName, resourceType }) =>
+      !isPlatformResourceType(resourceType) &&
+      present?.every((acl) => acl.resourceType !== resourceType || acl.resourceName !== resourceName),
   );
   return {
     sheet: sheet(`Add ${countText(entries.length, "entry", "entries")}`, {
       effects: [
         ...entries.map((entry) => info(sentence(entry))),
+        ...(present !== null && !limitsMqttNames(present) && limitsMqttNames(acls)
+          ? [warning("From now on every MQTT client needs an entry for the topic names that it uses.")]
+          : []),
         ...(isFirst
           ? [
               warning(
@@ -69,6 +87,7 @@ export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }
       commands: entries.map(addLine),
       undo: entries.map(removeLine).join("\n"),
     }),
+    audited: entries.map(sentence),
     async *apply() {
       const created = await view.admin.createAcls(acls, options);
       yield* outcomes(
@@ -91,6 +110,7 @@ export const planRemoveAccess: Planner<"access.remove"> = async ({ view }, { ent
       commands: entries.map(removeLine),
       undo: entries.map(addLine).join("\n"),
     }),
+    audited: entries.map(sentence),
     async *apply() {
       const deleted = await view.admin.deleteAcls(acls, options);
       yield* outcomes(
@@ -193,6 +213,7 @@ export const planQuota: Planner<"quota.set"> = async ({ view }, { entity, values
       commands: lines(pairs),
       undo: lines(pairs.map(([key]) => [key, before[key]] as const)).join("\n"),
     }),
+    audited: lines(pairs),
     apply: () =>
       one(
         "quotas",

@@ -7,6 +7,8 @@ export type Sheet = Omit<Plan, "id" | "untilMs" | "change">;
 
 export interface Planned {
   readonly sheet: Sheet;
+  /** What the audit log says about the change, one entry for each text. Default: the title. They must have no secret. */
+  readonly audited?: readonly string[];
   /**
    * If a topic of this plan was deleted since the plan was made, and another topic now has its name, returns the same change for the new topic. Otherwise
    * returns null.

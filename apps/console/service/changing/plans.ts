@@ -1,8 +1,8 @@
 // `api/plan` and `api/apply`. A plan lives for ten minutes and belongs to the session that has asked for it. Applying it is the only way to change anything.
-import type { Clock, Random } from "@blumfeld/core/base";
+import type { ServiceContext } from "@blumfeld/service";
 import type { Apply, ApplyLine, Change, Plan } from "../../contract/index.ts";
-import { badRequest, ConsoleError, failureOf, PlanOutdated } from "../base/console-error.ts";
-import type { Asked } from "../requests/router.ts";
+import { badRequest, ConsoleError, failureOf, isRefusal, PlanOutdated } from "../base/console-error.ts";
+import { type Asked, requireWritable } from "../requests/router.ts";
 import type { Planned, Planner } from "./planned.ts";
 
 type Load<Kind extends Change["kind"]> = () => Promise<Planner<Kind>>;
@@ -10,6 +10,7 @@ type Load<Kind extends Change["kind"]> = () => Promise<Planner<Kind>>;
 const access = () => import("./access-plans.ts");
 const groups = () => import("./group-plans.ts");
 const replicas = () => import("./replica-plans.ts");
+const roles = () => import("./role-plans.ts");
 const sending = () => import("./send-plans.ts");
 const services = () => import("./service-plans.ts");
 const settings = () => import("./setting-plans.ts");
@@ -32,6 +33,8 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "replicas.move": async () => (await replicas()).planReplicas,
   "access.add": async () => (await access()).planAddAccess,
   "access.remove": async () => (await access()).planRemoveAccess,
+  "role.grant": async () => (await roles()).planGrant,
+  "role.revoke": async () => (await roles()).planRevoke,
   "user.setPassword": async () => (await access()).planPassword,
   "user.delete": async () => (await access()).planDeleteUsers,
   "quota.set": async () => (await access()).planQuota,
@@ -46,6 +49,7 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
 };
 
 interface Kept extends Planned {
+  readonly kind: Change["kind"];
   readonly session: string;
   readonly untilMs: number;
 }
@@ -55,15 +59,18 @@ const plansMax = 1_000;
 const thingsMax = 1_000;
 const tickMs = 1_000;
 
+type Ports = Pick<ServiceContext, "audit" | "clock" | "random">;
+
 export class Plans {
-  readonly #ports: { readonly clock: Clock; readonly random: Random };
+  readonly #ports: Ports;
   readonly #plans = new Map<string, Kept>();
 
-  constructor(ports: { readonly clock: Clock; readonly random: Random }) {
+  constructor(ports: Ports) {
     this.#ports = ports;
   }
 
   async make(asked: Asked): Promise<Plan> {
+    requireWritable(asked);
     const change = asked.body as Change;
     const kind = change?.kind;
     if (!Object.hasOwn(planners, kind ?? ""))
@@ -78,14 +85,16 @@ export class Plans {
     const planned = await plan(asked, change);
     const { clock, random } = this.#ports;
     const untilMs = clock.wallMs() + livesMs;
+    if (planned.sheet.refused.some(isRefusal)) this.#audit(asked, kind, planned, false);
     if (planned.sheet.refused.length > 0) return { ...planned.sheet, id: null, untilMs, change: kind };
     const id = Buffer.from(random.bytes(16)).toString("base64url");
-    this.#plans.set(id, { ...planned, session: asked.session, untilMs: clock.monotonicMs() + livesMs });
+    this.#plans.set(id, { ...planned, kind, session: asked.session, untilMs: clock.monotonicMs() + livesMs });
     if (this.#plans.size > plansMax) this.#plans.delete(this.#plans.keys().next().value!);
     return { ...planned.sheet, id, untilMs, change: kind };
   }
 
   async *apply(asked: Asked): AsyncGenerator<ApplyLine | null> {
+    requireWritable(asked);
     const { plan: id, typed } = (asked.body ?? {}) as Apply;
     const plan = this.#plans.get(id);
     const { clock } = this.#ports;
@@ -102,21 +111,34 @@ export class Plans {
     if (changeNow !== null) throw new PlanOutdated(await this.make({ ...asked, body: changeNow }));
     const isStopped = yield* this.#countDown(asked, plan.sheet.delayMs);
     if (isStopped) return;
-    let hasBegun = false;
+    let [hasBegun, isDone, isRefused] = [false, false, false];
     try {
       for await (const line of plan.apply(asked)) {
         hasBegun ||= line.kind === "step";
+        isDone ||= line.kind === "end" && (line.outcome === "done" || line.outcome === "partly");
+        isRefused ||= line.kind === "failure" && isRefusal(line.error);
         // The group still has members, so the change could not be made yet. The plan is kept, so that the page can apply it again.
         if (line.kind === "end" && line.outcome === "waiting") this.#plans.set(id, plan);
         yield line;
         yield null;
       }
     } catch (error) {
+      isRefused ||= isRefusal(failureOf(error));
       yield { kind: "failure", about: plan.sheet.title, error: failureOf(error) };
       yield hasBegun
         ? { kind: "end", outcome: "partly", text: "The change has begun, and nobody knows how far it is." }
         : { kind: "end", outcome: "failed", text: "Nothing was changed." };
+    } finally {
+      // This also runs if the page has closed the request meanwhile.
+      if (hasBegun || isDone) this.#audit(asked, plan.kind, plan, true);
+      if (isRefused) this.#audit(asked, plan.kind, plan, false);
     }
+  }
+
+  /** The change `topic.addPartitions` is the operation `add-partitions` on the type `topic`. */
+  #audit({ userName }: Asked, kind: Change["kind"], { audited, sheet }: Planned, allowed: boolean): void {
+    const [type = kind, operation = "change"] = kind.replace(/[A-Z]/g, "-$&").toLowerCase().split(".");
+    for (const name of audited ?? [sheet.title]) this.#ports.audit.access(userName, { type, operation, name }, allowed);
   }
 
   /** Counts down before a change that cannot be undone. Returns true if the page has closed the request meanwhile. */

@@ -1,13 +1,13 @@
 // Plans for changes of schemas and connectors, which live in services beside the cluster.
 
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
-import { shellWord } from "@blumfeld/core/base";
+import { hiddenSecret, shellWord, withoutUrlSecrets } from "@blumfeld/core/base";
 import type { SchemaType } from "@blumfeld/schemas";
 import { checkSchema } from "../../../cli/schema/schema-check.ts";
 import type { Change } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
-import { isSecretName, presentConfig, withSecrets } from "../connectors/connector-pages.ts";
+import { presentConfig, shownValue, withSecrets } from "../connectors/connector-pages.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { type Asked, neededService } from "../requests/router.ts";
 import { registryCall } from "../schemas/registry-call.ts";
@@ -112,7 +112,9 @@ export const planConnector: Planner<"connector.save"> = async (asked, { config: 
   const shown = Object.fromEntries(
     Object.entries(config).map(([key, value]) => [
       key,
-      isSecretName(key) ? `\${env:${key.toUpperCase().replace(/\W/g, "_")}}` : value,
+      shownValue(key, String(value)) !== String(value) || value === hiddenSecret
+        ? `\${env:${key.toUpperCase().replace(/\W/g, "_")}}`
+        : value,
     ]),
   );
   return {
@@ -124,7 +126,7 @@ export const planConnector: Planner<"connector.save"> = async (asked, { config: 
       ],
       undo: isNew ? blum("connector", "delete", name) : null,
       refused: checked.configs.flatMap(({ value }) =>
-        value.errors.map((error) => refusal(badRequest(error), value.name)),
+        value.errors.map((error) => refusal(badRequest(withoutUrlSecrets(error)), value.name)),
       ),
     }),
     apply: () =>

@@ -5,7 +5,7 @@ import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { gatewayOf, openSession, runWhole } from "../sql/gateway.ts";
-import { isChange, parsed } from "../sql/statements.ts";
+import { isChange, outlineOf, parsed } from "../sql/statements.ts";
 import { info, loss, one, type Planner, sheet } from "./planned.ts";
 import { regretMs } from "./topic-plans.ts";
 
@@ -31,6 +31,7 @@ export const planStatements: Planner<"sql.run"> = async (asked, { statements: sc
       ],
       commands: [blum("sql", "--gateway", target.url, script.trim())],
     }),
+    audited: statements.filter((statement) => isChange([statement])).map(outlineOf),
     apply: () =>
       one(
         "the statements",
@@ -56,6 +57,7 @@ export const planStopJob: Planner<"job.stop"> = async (asked, { id, name }) => {
       commands: [blum("sql", "--gateway", target.url, statement)],
       delayMs: regretMs,
     }),
+    audited: [`Stop job ${id}`],
     apply: () => one(name, () => inSession(target, (client) => runWhole(client, statement)), "The job has ended."),
   };
 };

@@ -193,9 +193,10 @@ export async function clientsPage(ports: KeptPorts, { targets }: Neighbours): Pr
   return { mqtt, rest };
 }
 
-async function metricsOf({ headers, url }: Target): Promise<string> {
-  const response = await fetch(`${url.replace(/^mqtt/, "http")}/metrics`, {
-    headers,
+async function metricsOf({ fetch, url }: Target): Promise<string> {
+  const response = await fetch(`${url}/metrics`, {
+    method: "GET",
+    headers: {},
     signal: AbortSignal.timeout(answerMsMax),
   });
   const text = await response.text();

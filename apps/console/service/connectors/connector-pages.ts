@@ -1,6 +1,7 @@
 // The answers about connectors. They come from the REST API of any Connect worker: Blumfeld's own or Apache Kafka's.
 import { createHash } from "node:crypto";
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { hiddenSecret, withoutSecret, withoutUrlSecrets } from "@blumfeld/core/base";
 import type {
   ConnectorDraft,
   ConnectorField,
@@ -31,9 +32,9 @@ interface Expanded {
   readonly info?: { readonly config: Readonly<Record<string, string>>; readonly type?: string };
 }
 
-export const isSecretName = (name: string): boolean => /password|secret|token|credential|\bkey$|jaas/i.test(name);
-/** The page gets this text in place of a secret value. */
-const hiddenValue = "********";
+/** The page gets no secret, not even that of the user's own connector. It also hides what only may be one. */
+export const shownValue = (name: string, value: string): string =>
+  /token|credential|\bkey$/i.test(name) ? hiddenSecret : withoutSecret(name, value);
 
 /**
  * Puts the secrets of an existing connector back into a configuration that comes from the page. `present`: the connector's configuration; null: there is no
@@ -43,10 +44,12 @@ export function withSecrets(
   config: Readonly<Record<string, string>>,
   present: Readonly<Record<string, string>> | null,
 ): Record<string, string> {
-  const own = Object.entries(config).map(([key, value]): [string, string] => [
-    key,
-    value === hiddenValue && isSecretName(key) ? (present?.[key] ?? value) : value,
-  ]);
+  const own = Object.entries(config).map(([key, value]): [string, string] => {
+    const stored = present?.[key];
+    // A page of an earlier release hides a secret with more stars.
+    const isHidden = stored !== undefined && String(value).replace(/^\*{8}$/, hiddenSecret) === shownValue(key, stored);
+    return [key, isHidden ? stored : value];
+  });
   return Object.fromEntries(own);
 }
 
@@ -68,7 +71,7 @@ async function configToCheck(
   connect: ConnectClient,
   { config, name }: ConnectorDraft,
 ): Promise<Record<string, string>> {
-  const hasHidden = Object.values(config).includes(hiddenValue);
+  const hasHidden = Object.values(config).some((value) => String(value).includes(hiddenSecret));
   return { ...withSecrets(config, hasHidden ? await presentConfig(connect, name) : null), name };
 }
 
@@ -100,6 +103,8 @@ function rowOf(name: string, { info, status }: Expanded, view?: ClusterView): Co
   };
 }
 
+const shownTrace = (trace: string | undefined): string | null => (trace == null ? null : withoutUrlSecrets(trace));
+
 const groupOf = (name: string, config: Readonly<Record<string, string>>): string =>
   config["consumer.override.group.id"] ?? `connect-${name}`;
 
@@ -107,7 +112,7 @@ const groupOf = (name: string, config: Readonly<Record<string, string>>): string
 function firstLine(trace: string): string {
   const causes = trace.split("\n").filter((line) => line.startsWith("Caused by: "));
   const line = (causes.at(-1) ?? trace.split("\n")[0]!).replace(/^Caused by: /, "");
-  return line.replace(/^[\w.$]+(Exception|Error): /, "").slice(0, 500);
+  return withoutUrlSecrets(line.replace(/^[\w.$]+(Exception|Error): /, "")).slice(0, 500);
 }
 
 export async function connectorPage(connect: ConnectClient, view: ClusterView, name: string): Promise<ConnectorPage> {
@@ -127,12 +132,10 @@ export async function connectorPage(connect: ConnectClient, view: ClusterView, n
       id,
       state: state as ConnectorState,
       worker,
-      trace: trace ?? null,
+      trace: shownTrace(trace),
     })),
-    trace: status.connector.trace ?? null,
-    config: Object.fromEntries(
-      Object.entries(info.config).map(([key, value]) => [key, isSecretName(key) ? hiddenValue : value]),
-    ),
+    trace: shownTrace(status.connector.trace),
+    config: Object.fromEntries(Object.entries(info.config).map(([key, value]) => [key, shownValue(key, value)])),
     offsets,
     group: row.type === "sink" ? groupOf(name, info.config) : null,
     deadLetters: await partOf(view.parts, () => lettersIn(view, deadLetters)),
@@ -163,7 +166,11 @@ async function logOf(connect: ConnectClient, name: string) {
       readonly level: string;
       readonly message: string;
     }[];
-    return lines.map(({ level, message, time }) => ({ atMs: Date.parse(time), level, text: message }));
+    return lines.map(({ level, message, time }) => ({
+      atMs: Date.parse(time),
+      level,
+      text: withoutUrlSecrets(message),
+    }));
   } catch (error) {
     if (error instanceof ConnectCallError && error.status === 404)
       throw new ConsoleError(
@@ -246,9 +253,9 @@ export async function connectorForm(connect: ConnectClient, draft: ConnectorDraf
       isAdvanced: definition.importance === "LOW",
       isVisible: value.visible,
       initial: definition.default_value,
-      value: value.value !== null && isSecretName(definition.name) ? hiddenValue : value.value,
+      value: value.value === null ? null : shownValue(definition.name, value.value),
       suggestions: value.recommended_values,
-      errors: value.errors,
+      errors: value.errors.map(withoutUrlSecrets),
     });
   }
   const groups = [...fields].filter(([, list]) => list.length > 0).map(([name, list]) => ({ name, fields: list }));

@@ -1,85 +1,130 @@
 // Clients for the services around the cluster: Schema Registry, Connect and others. Their addresses come only from the settings, never from the page.
 import { ConnectClient } from "@blumfeld/connect/client";
-import type { Clock } from "@blumfeld/core/base";
 import type { Settings } from "@blumfeld/core/model/settings";
-import { RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
+import type { HttpFetch } from "@blumfeld/host/http";
+import { fetchWith, RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
 import { ServiceRefused } from "@blumfeld/service";
 import { Schemas } from "../decoding/schemas.ts";
+import {
+  Neighbour,
+  type NeighbourName,
+  type NeighbourOptions,
+  type NeighbourParts,
+  type Person,
+} from "./neighbour-fetch.ts";
+import { basicHeader, hasCertificate } from "./people.ts";
 import type { ConsoleSettings } from "./settings.ts";
 
 export interface Neighbours {
   readonly registry: RegistryClient | null;
   readonly schemas: Schemas | null;
   readonly connect: ConnectClient | null;
-  /** The services to which the page's requests can be passed on, with the HTTP headers that log in there. */
-  readonly targets: Readonly<Record<"registry" | "connect" | "sql" | "rest" | "mqtt", Target | null>>;
+  /** The services to which the page's requests can be passed on. */
+  readonly targets: Readonly<Record<NeighbourName, Target | null>>;
 }
 
 export interface Target {
+  /** The address, without a login. */
   readonly url: string;
-  readonly headers: Readonly<Record<string, string>>;
+  /** Sends a request with the rights of the user. */
+  readonly fetch: HttpFetch;
 }
 
-/**
- * The console's settings may have this value in place of a login for another service, such as the Schema Registry. The console then logs in to that service
- * with the name and password of the user who is logged in to the console.
- */
+/** The settings may have this value in place of a login for another service. It stands for the login of the user who asks. */
 const inherited = "SASL_INHERIT";
 /** How long a request to the Schema Registry may take, so that a registry that does not answer cannot hold up a page. */
 const registryMsMax = 3_000;
 
 /**
- * `login`: the name and password of the user who asks. The console logs in to a service with them only if the console's settings for that service say
- * `SASL_INHERIT`.
+ * Returns the function that makes a user's clients; null stands for everybody in a console without logins. Throws a
+ * ServiceRefused if a setting is wrong.
  */
 export function neighboursFrom(
   settings: Settings<ConsoleSettings>,
-  clock: Clock,
-  login: { readonly user: string; readonly password: string } | null,
-): Neighbours {
-  const registryUrl = settings.get("schema.registry.url") ?? "";
-  const texts = new Map([...settings.unknown].filter(([name]) => /^(schema\.registry|sasl)\./.test(name)));
-  const isInherited = texts.get("schema.registry.basic.auth.credentials.source") === inherited && login !== null;
-  let registry: RegistryClient | null = null;
-  let registryHeaders: Readonly<Record<string, string>> = {};
-  if (registryUrl !== "") {
-    try {
-      const given = isInherited ? { login } : registryFromProperties(texts);
-      registryHeaders = given.login == null ? {} : basic(`${given.login.user}:${given.login.password}`);
-      registry = new RegistryClient({ ...given, url: registryUrl, timeoutMs: registryMsMax, retryCount: 0 });
-    } catch (error) {
-      throw new ServiceRefused(
-        `a setting schema.registry.… is wrong: ${(error as Error).message}`,
-        "correct or remove it",
-        error,
-      );
-    }
-  }
-  const connectUrl = settings.get("blumfeld.connect.url") ?? "";
-  const loginIn = (setting: `blumfeld.${"connect" | "sql" | "rest" | "mqtt"}.login`): string | undefined => {
-    const written = settings.get(setting) ?? undefined;
-    return written !== inherited ? written : login === null ? undefined : `${login.user}:${login.password}`;
+  parts: NeighbourParts,
+  isLoginNeeded: boolean,
+): (person: Person | null) => Neighbours {
+  const other = (name: Exclude<NeighbourName, "registry">): NeighbourOptions => {
+    const login = settings.get(`blumfeld.${name}.login`) ?? null;
+    const { fixed, urls } = addressesIn((settings.get(`blumfeld.${name}.url`) ?? "").replace(/^mqtt/, "http"));
+    const isInherited = login === inherited;
+    const own = login === null ? fixed : isInherited ? null : basicHeader(login);
+    return {
+      name,
+      urls,
+      fixed: own,
+      isInherited,
+      hasCertificate: false,
+      fetch: (url, init) => fetch(url, init as RequestInit),
+    };
   };
-  const connectLogin = loginIn("blumfeld.connect.login");
-  const sqlLogin = loginIn("blumfeld.sql.login");
-  // A SQL gateway without logins lets everybody read every topic. Users of a console with logins could then read more than their ACLs allow, so such a console
-  // does not use this gateway.
-  const isSqlOpen = login === null || sqlLogin !== undefined;
-  const target = (url: string | null, headers: Target["headers"] = {}): Target | null =>
-    url === null || url === "" ? null : { url: url.split(",")[0]!.trim().replace(/\/+$/, ""), headers };
-  return {
-    registry,
-    schemas: registry === null ? null : new Schemas(registry, () => clock.monotonicMs()),
-    connect: connectUrl === "" ? null : new ConnectClient({ url: connectUrl, login: connectLogin }),
-    targets: {
-      registry: target(registryUrl, registryHeaders),
-      connect: target(connectUrl, basic(connectLogin)),
-      sql: target(isSqlOpen ? settings.get("blumfeld.sql.url") : null, basic(sqlLogin)),
-      rest: target(settings.get("blumfeld.rest.url"), basic(loginIn("blumfeld.rest.login"))),
-      mqtt: target(settings.get("blumfeld.mqtt.url"), basic(loginIn("blumfeld.mqtt.login"))),
-    },
+  const all = [registryOptions(settings, isLoginNeeded), ...(["connect", "sql", "rest", "mqtt"] as const).map(other)];
+  const known = new Map(
+    all
+      .filter(({ urls }) => urls.length > 0)
+      .map((one) => [one.name, { ...one, neighbour: new Neighbour(one, parts) }]),
+  );
+  return (person) => {
+    const target = (name: NeighbourName): Target | null => {
+      const found = known.get(name);
+      return found === undefined ? null : { url: found.urls[0]!, fetch: found.neighbour.fetchFor(person) };
+    };
+    const registryClient = (isDecoding: boolean): RegistryClient | null => {
+      const found = known.get("registry");
+      if (found === undefined) return null;
+      const send = found.neighbour.fetchFor(person, isDecoding) as typeof fetch;
+      return new RegistryClient({ url: found.urls.join(), fetch: send, timeoutMs: registryMsMax, retryCount: 0 });
+    };
+    const [connect, decoding] = [target("connect"), registryClient(true)];
+    return {
+      registry: registryClient(false),
+      schemas: decoding === null ? null : new Schemas(decoding, () => parts.clock.monotonicMs()),
+      connect: connect === null ? null : new ConnectClient(connect),
+      targets: {
+        registry: target("registry"),
+        connect,
+        sql: target("sql"),
+        rest: target("rest"),
+        mqtt: target("mqtt"),
+      },
+    };
   };
 }
 
-const basic = (login: string | undefined): Record<string, string> =>
-  login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString("base64")}` };
+function registryOptions(settings: Settings<ConsoleSettings>, isLoginNeeded: boolean): NeighbourOptions {
+  const { fixed, urls } = addressesIn(settings.get("schema.registry.url") ?? "");
+  const texts = new Map([...settings.unknown].filter(([name]) => /^(schema\.registry|sasl)\./.test(name)));
+  const source = "schema.registry.basic.auth.credentials.source";
+  const isInherited = isLoginNeeded && texts.get(source)?.toUpperCase() === inherited;
+  if (isInherited) texts.delete(source);
+  try {
+    const { login, tls, token } = urls.length === 0 ? {} : registryFromProperties(texts);
+    if (urls.length > 0) new RegistryClient({ url: urls.join() });
+    const given = token !== undefined ? `Bearer ${token}` : login && basicHeader(`${login.user}:${login.password}`);
+    return {
+      name: "registry",
+      urls,
+      fixed: isInherited ? null : (given ?? fixed),
+      isInherited,
+      hasCertificate: hasCertificate(tls),
+      fetch: tls === undefined ? (url, init) => fetch(url, init as RequestInit) : fetchWith(tls),
+    };
+  } catch (error) {
+    const problem = `a setting schema.registry.… is wrong: ${(error as Error).message}`;
+    throw new ServiceRefused(problem, "correct or remove it", error);
+  }
+}
+
+/** The addresses in a setting, and the login that one of them has before its host. */
+function addressesIn(text: string): Pick<NeighbourOptions, "urls" | "fixed"> {
+  let fixed: string | null = null;
+  const urls = text.split(",").flatMap((part) => {
+    const written = part.trim();
+    const whole = written.includes("://") ? written : `http://${written}`;
+    if (written === "" || !/^https?:/.test(whole) || !URL.canParse(whole)) return written || [];
+    const url = new URL(whole);
+    if (url.username !== "") fixed ??= basicHeader(decodeURIComponent(`${url.username}:${url.password}`));
+    return `${url.origin}${url.pathname}`.replace(/\/+$/, "");
+  });
+  return { urls, fixed };
+}

@@ -1,4 +1,5 @@
 // Declares the console's requests. For each one, it finds out who the user is, keeps to the limits, and turns every error into a sentence for the page.
+// No request is audited as a change here: only plans change something, and they write what it was.
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Logger } from "@blumfeld/core/base";
@@ -16,6 +17,7 @@ export interface Asked extends Viewer {
   readonly signal: AbortSignal;
   /** For requests that are passed on to a service: the rest of the path, after the part that names the service. */
   readonly path: string;
+  readonly isReadOnly: boolean;
 }
 
 type Handler = (asked: Asked) => unknown;
@@ -31,8 +33,10 @@ export class Router {
   readonly #viewers: Viewers;
   readonly #limits: Limits;
   readonly #logger: Logger;
+  readonly #isReadOnly: boolean;
 
-  constructor(http: ServiceContext["http"], viewers: Viewers, limits: Limits, logger: Logger) {
+  constructor(http: ServiceContext["http"], viewers: Viewers, limits: Limits, logger: Logger, isReadOnly: boolean) {
+    this.#isReadOnly = isReadOnly;
     this.#http = http;
     this.#logger = logger;
     this.#viewers = viewers;
@@ -53,11 +57,11 @@ export class Router {
 
   /** Declares a request whose answer comes as lines. `isSearch`: whether a request with this body counts as a search. */
   lines(path: string, handler: LineHandler, isSearch: (body: unknown) => boolean = () => false): void {
-    this.#http.route("POST", path, { isOpen: true, body: "json", bodyBytesMax }, async (request) => {
+    this.#http.route("POST", path, { isOpen: true, isChange: false, body: "json", bodyBytesMax }, async (request) => {
       try {
-        const viewer = await this.#viewers.viewerOf(request.headers);
+        const viewer = await this.#viewers.viewerOf(request);
         const leave = this.#limits.enter(viewer.session, isSearch(request.body));
-        const lines = handler(askedOf(request, viewer));
+        const lines = handler(askedOf(request, viewer, this.#isReadOnly));
         // The answer begins only when its first line is known. So a request that is refused before that still gets the HTTP status of an error.
         const first = await lines.next().catch((error: unknown) => {
           leave();
@@ -95,13 +99,14 @@ export class Router {
   }
 
   #route(method: "GET" | "POST" | "PUT", path: string, handler: Handler): void {
-    const options = method === "GET" ? { isOpen: true } : ({ isOpen: true, body: "json", bodyBytesMax } as const);
+    const options =
+      method === "GET" ? { isOpen: true } : ({ isOpen: true, isChange: false, body: "json", bodyBytesMax } as const);
     this.#http.route(method, path, options, async (request) => {
       try {
-        const viewer = await this.#viewers.viewerOf(request.headers);
+        const viewer = await this.#viewers.viewerOf(request);
         const leave = this.#limits.enter(viewer.session, false);
         try {
-          return await jsonAnswer(await handler(askedOf(request, viewer)), request.headers);
+          return await jsonAnswer(await handler(askedOf(request, viewer, this.#isReadOnly)), request.headers);
         } finally {
           leave();
         }
@@ -112,9 +117,19 @@ export class Router {
   }
 }
 
-function askedOf(request: HttpRequest<string>, viewer: Viewer): Asked {
+function askedOf(request: HttpRequest<string>, viewer: Viewer, isReadOnly: boolean): Asked {
   const { body, headers, path, query, signal } = request;
-  return { ...viewer, body, headers, path, query, signal };
+  return { ...viewer, body, headers, path, query, signal, isReadOnly };
+}
+
+/** Throws a ConsoleError if the console is read-only. */
+export function requireWritable({ isReadOnly }: Pick<Asked, "isReadOnly">): void {
+  if (isReadOnly)
+    throw new ConsoleError(
+      "READ_ONLY",
+      "this console is read-only",
+      "use the command blum, or a console without blumfeld.read.only",
+    );
 }
 
 /**

@@ -1,11 +1,20 @@
-// The sessions of users who have logged in. A page gets a random text in a cookie that scripts cannot read. The cluster checks the name and the password again
-// every few minutes.
+// The sessions of users who have logged in on the page. A page gets a random text in a cookie that scripts cannot read.
 import type { Clock, Random } from "@blumfeld/core/base";
+import type { User } from "@blumfeld/service";
+import type { Person } from "./neighbour-fetch.ts";
+
+export interface SessionLogin {
+  /** Rejects with an HttpError 401 once the cluster no longer accepts the login. */
+  person(): Promise<Person>;
+  /** Returns the address at which the browser ends the login at its provider too, and is sent back to `pageUrl`. */
+  logOut?(pageUrl: string): Promise<string | null>;
+}
 
 export interface Session {
   readonly id: string;
-  readonly name: string;
-  readonly password: string;
+  readonly login: SessionLogin;
+  /** The user that the login has last led to. */
+  user: User;
   usedMs: number;
 }
 
@@ -26,7 +35,7 @@ export class Sessions {
 
   /** Returns the session that a request's cookie names; null if there is none or it has ended. */
   find(cookies: string | undefined): Session | null {
-    const id = idIn(cookies);
+    const id = cookieIn(cookies, cookieName);
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
     const nowMs = this.#ports.clock.monotonicMs();
@@ -45,16 +54,20 @@ export class Sessions {
   }
 
   /** Begins a session, and returns the HTTP header that gives its cookie to the page. */
-  begin(name: string, password: string): string {
+  begin(user: User, login: SessionLogin): { readonly id: string; readonly cookie: string } {
     const id = Buffer.from(this.#ports.random.bytes(idBytes)).toString("base64url");
-    this.#sessions.set(id, { id, name, password, usedMs: this.#ports.clock.monotonicMs() });
+    this.#sessions.set(id, { id, user, login, usedMs: this.#ports.clock.monotonicMs() });
     if (this.#sessions.size > sessionsMax) this.#sessions.delete(this.#sessions.keys().next().value!);
-    return cookieHeader(id, "");
+    return { id, cookie: cookieHeader(id, "") };
+  }
+
+  endAllOf(user: User): void {
+    for (const session of this.#sessions.values()) if (session.user === user) this.#sessions.delete(session.id);
   }
 
   /** Ends the session, and returns the HTTP header that makes the browser forget its cookie. */
   end(cookies: string | undefined): string {
-    const id = idIn(cookies);
+    const id = cookieIn(cookies, cookieName);
     if (id !== null) this.#sessions.delete(id);
     return cookieHeader("", "; Max-Age=0");
   }
@@ -63,10 +76,10 @@ export class Sessions {
 const cookieHeader = (id: string, more: string): string =>
   `${cookieName}=${id}; Path=/; Secure; HttpOnly; SameSite=Strict${more}`;
 
-function idIn(cookies = ""): string | null {
-  for (const cookie of cookies.split(";")) {
+export function cookieIn(cookies: string | undefined, name: string): string | null {
+  for (const cookie of (cookies ?? "").split(";")) {
     const at = cookie.indexOf("=");
-    if (cookie.slice(0, at).trim() === cookieName) return cookie.slice(at + 1).trim();
+    if (cookie.slice(0, at).trim() === name) return cookie.slice(at + 1).trim();
   }
   return null;
 }

@@ -1,5 +1,5 @@
 // The settings of the console.
-import { atLeast, high, long, low, medium, password, string } from "@blumfeld/core/model/settings";
+import { atLeast, bool, distinct, list, high, long, low, medium, password, string } from "@blumfeld/core/model/settings";
 import { defineServiceSettings, setting } from "@blumfeld/service";
 
 export const consoleSettings = defineServiceSettings({
@@ -10,6 +10,28 @@ export const consoleSettings = defineServiceSettings({
   "blumfeld.cluster.environment": setting(
     string("", high),
     "What the cluster is for, such as `production` or `test`. The page shows it on top, production in red.",
+  ),
+  "blumfeld.read.only": setting(
+    bool(false, high),
+    "Whether the console refuses every change, whatever rights its users have.",
+  ),
+  "blumfeld.oidc.issuer.url": setting(
+    string("", medium),
+    "The issuer of the OpenID provider at which users log in. The brokers must accept its access tokens. Empty: none.",
+  ),
+  "blumfeld.oidc.client.id": setting(string("", medium), "The console's client id at that provider."),
+  "blumfeld.oidc.client.secret": setting(password(null, medium), "The client's secret. Not set: a public client."),
+  "blumfeld.oidc.scopes": setting(
+    list([], low, distinct),
+    "The scopes to ask for besides `openid`. Some providers issue refresh tokens only for `offline_access`.",
+  ),
+  "blumfeld.oidc.parameters": setting(
+    list([], low, distinct),
+    "Further parameters of the authorization request as NAME=VALUE, such as `audience=kafka` or `resource=urn:kafka`.",
+  ),
+  "blumfeld.oidc.console.url": setting(
+    string("", low),
+    "The console's address for browsers, if a proxy changes it. The provider sends them back to `api/oidc/callback` below it.",
   ),
   "blumfeld.session.idle.ms": setting(
     long(43_200_000, medium, atLeast(60_000)),
@@ -29,21 +51,21 @@ export const consoleSettings = defineServiceSettings({
   ),
   "blumfeld.connect.login": setting(
     password(null, medium),
-    "The login for that worker, as `user:password`. SASL_INHERIT: that of the user who asks.",
+    "A fixed login for that worker, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
   ),
   "blumfeld.sql.url": setting(string("", medium), "The SQL gateway. Empty: none."),
   "blumfeld.sql.login": setting(
     password(null, medium),
-    "The login for that gateway, as `user:password`. SASL_INHERIT: that of the user who asks. If users log in to the console, it is needed.",
+    "A fixed login for that gateway, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
   ),
   "blumfeld.rest.url": setting(string("", low), "The REST proxy, whose figures the page shows. Empty: none."),
   "blumfeld.rest.login": setting(
     password(null, low),
-    "The login for that proxy, as `user:password`. SASL_INHERIT: that of the user who asks.",
+    "A fixed login for that proxy, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
   ),
   "blumfeld.mqtt.login": setting(
     password(null, low),
-    "The login for the metrics of the MQTT gateway, as `user:password`. SASL_INHERIT: that of the user who asks.",
+    "A fixed login for the metrics of the MQTT gateway, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
   ),
   "blumfeld.mqtt.url": setting(
     string("", low),

@@ -1,97 +1,70 @@
-// Finds out which user has sent a request, and gives each user a view of the cluster through clients that act as this user. So the cluster's ACLs decide what
-// everybody sees.
-import { Admin, type ClientOptions } from "@blumfeld/client";
-import type { IncomingHttpHeaders } from "@blumfeld/host/http";
-import { HttpError, type ServiceContext } from "@blumfeld/service";
-import { ConsoleError } from "../base/console-error.ts";
+// Gives each user a view of the cluster through clients that act as this user, so that the cluster's ACLs decide what
+// everybody sees. Users share no client and no cache.
+import { type Acl, Admin, type ClientOptions } from "@blumfeld/client";
+import type { ServiceContext, User } from "@blumfeld/service";
 import { Decoder } from "../decoding/decoder.ts";
 import { ClusterView } from "../watch/cluster-view.ts";
+import type { Person } from "./neighbour-fetch.ts";
 import type { Neighbours } from "./neighbours.ts";
-import { Sessions } from "./sessions.ts";
+import type { Found, People, PersonRequest } from "./people.ts";
 
 export interface Viewer {
   readonly view: ClusterView;
   readonly decoder: Decoder;
   readonly neighbours: Neighbours;
+  /** The user's name. Null in a console without logins. */
+  readonly userName: string | null;
   /** The id of the user's session. Each session has limits of its own. */
   readonly session: string;
 }
 
 interface Known {
-  readonly view: ClusterView;
-  readonly decoder: Decoder;
-  readonly neighbours: Neighbours;
+  seen: Pick<Viewer, "view" | "decoder" | "neighbours">;
   close(): Promise<void>;
-}
-
-export interface ViewersOptions {
-  readonly isLoginNeeded: boolean;
-  readonly sessionIdleMsMax: number;
-  /**
-   * Creates the clients for the other services that the console shows, such as the Schema Registry. They log in as the user in `login`, or as the console
-   * itself if `login` is null.
-   */
-  neighboursFor(login: { readonly user: string; readonly password: string } | null): Neighbours;
 }
 
 /** For each user, the console has Kafka clients that act as this user. They are closed when the user has not used the console for this long. */
 const idleMsMax = 600_000;
 const viewsMax = 100;
 
-type Parts = Pick<ServiceContext, "admin" | "cluster" | "clock" | "timers" | "random" | "logger" | "logInWithPassword">;
+type Parts = Pick<ServiceContext, "admin" | "cluster" | "clock" | "timers" | "random" | "logger" | "rights">;
 
 export class Viewers {
-  readonly isLoginNeeded: boolean;
   readonly #parts: Parts;
-  readonly #options: ViewersOptions;
-  readonly #sessions: Sessions;
-  /** The views of the cluster, by the user's name; "" for the console itself. */
-  readonly #known = new Map<string, Known>();
+  readonly #people: People;
+  readonly #neighboursFor: (person: Person | null) => Neighbours;
+  /** The views of the cluster, by their logins, the least recently used first; null for the console itself. */
+  readonly #known = new Map<User | null, Known>();
   readonly #startedMs: number;
 
-  constructor(parts: Parts, options: ViewersOptions) {
+  constructor(parts: Parts, people: People, neighboursFor: (person: Person | null) => Neighbours) {
     this.#parts = parts;
-    this.#options = options;
+    this.#people = people;
+    this.#neighboursFor = neighboursFor;
     this.#startedMs = parts.clock.monotonicMs();
-    this.isLoginNeeded = options.isLoginNeeded;
-    this.#sessions = new Sessions(parts, options.sessionIdleMsMax);
   }
 
-  /** Throws a ConsoleError with `LOGIN_NEEDED` if the request has no valid session. */
-  async viewerOf(headers: IncomingHttpHeaders): Promise<Viewer> {
-    if (!this.isLoginNeeded) return this.#enter("", null, "");
-    const session = this.#sessions.find(headers.cookie);
-    if (session === null) throw loginNeeded();
-    try {
-      await this.#parts.logInWithPassword(session.name, session.password);
-    } catch (error) {
-      if (!(error instanceof HttpError) || error.status !== 401) throw error;
-      this.#sessions.end(headers.cookie);
-      throw loginNeeded();
-    }
-    return this.#enter(session.name, session.password, session.id);
+  /** Throws a ConsoleError with `LOGIN_NEEDED` if the request has no valid login. */
+  async viewerOf(request: PersonRequest): Promise<Viewer> {
+    return this.viewerFor(await this.#people.of(request, (user) => this.#end(user)));
   }
 
-  /** Lets the cluster check a name and a password, and begins a session. Returns the HTTP header that sets its cookie. */
-  async logIn(name: string, password: string): Promise<string> {
-    try {
-      await this.#parts.logInWithPassword(name, password);
-    } catch (error) {
-      if (!(error instanceof HttpError) || error.status !== 401) throw error;
-      throw new ConsoleError("LOGIN_FAILED", "the cluster does not accept this name and password");
-    }
-    return this.#sessions.begin(name, password);
-  }
-
-  logOut(headers: IncomingHttpHeaders): string {
-    return this.#sessions.end(headers.cookie);
+  async viewerFor({ person, session }: Found): Promise<Viewer> {
+    const user = person?.user ?? null;
+    const options = await user?.clientOptions();
+    const known = this.#known.get(user) ?? (person === null ? this.#ownView() : this.#viewOf(person, options!));
+    this.#known.delete(user);
+    this.#known.set(user, known);
+    if (this.#known.size > viewsMax) this.#end([...this.#known.keys()].find((key) => key !== null)!);
+    known.seen.view.use();
+    return { ...known.seen, userName: user?.name ?? null, session };
   }
 
   /** Whether nobody has used the console for `ms` milliseconds, and nobody is logged in. */
   isIdle(ms: number): boolean {
     const nowMs = this.#parts.clock.monotonicMs();
-    const isUsed = [...this.#known.values()].some(({ view }) => nowMs - view.usedMs < ms);
-    return !isUsed && nowMs - this.#startedMs >= ms && !this.#sessions.hasAny;
+    const isUsed = [...this.#known.values()].some(({ seen }) => nowMs - seen.view.usedMs < ms);
+    return !isUsed && nowMs - this.#startedMs >= ms && !this.#people.sessions.hasAny;
   }
 
   async close(): Promise<void> {
@@ -100,56 +73,77 @@ export class Viewers {
     await Promise.all(all.map((known) => known.close()));
   }
 
-  #enter(name: string, password: string | null, session: string): Viewer {
-    this.#closeIdle();
-    let known = this.#known.get(name);
-    if (known === undefined) {
-      known = this.#create(name, password);
-      this.#known.set(name, known);
-    }
-    known.view.use();
-    const { decoder, neighbours, view } = known;
-    return { view, decoder, neighbours, session };
+  #seenBy(person: Person | null, admin: Admin, options: ClientOptions): Known["seen"] {
+    const { clock, logger, random, timers } = this.#parts;
+    const neighbours = this.#neighboursFor(person);
+    const principal = person === null ? null : `User:${person.user.name}`;
+    const view = new ClusterView({ clock, logger, random, timers, admin, options, principal });
+    return { view, neighbours, decoder: new Decoder(neighbours.schemas) };
   }
 
-  #create(name: string, password: string | null): Known {
-    const { admin: own, cluster, logger } = this.#parts;
-    const neighbours = this.#options.neighboursFor(password === null ? null : { user: name, password });
-    const decoder = new Decoder(neighbours.schemas);
-    if (password === null) {
-      const view = new ClusterView({ ...this.#parts, logger, admin: own, options: cluster, principal: null });
-      return { view, decoder, neighbours, close: async () => view.close() };
-    }
-    // The login was checked with the mechanism by which the cluster checks passwords, so the user's clients use the same mechanism.
-    const mechanism = cluster.sasl?.mechanism;
-    const isPassword = mechanism === "PLAIN" || mechanism === "SCRAM-SHA-256" || mechanism === "SCRAM-SHA-512";
-    const options: ClientOptions = {
-      ...cluster,
-      sasl: { mechanism: isPassword ? mechanism : "SCRAM-SHA-512", username: name, password },
-    };
+  #ownView(): Known {
+    const seen = this.#seenBy(null, this.#parts.admin, this.#parts.cluster);
+    return { seen, close: async () => seen.view.close() };
+  }
+
+  /** The view ends with the login. Closing its client also ends the searches and downloads that are under way. */
+  #viewOf(person: Person, options: ClientOptions): Known {
+    const { clock, rights } = this.#parts;
+    const { user } = person;
     const admin = new Admin(options);
-    const view = new ClusterView({ ...this.#parts, admin, options, principal: `User:${name}` });
-    return {
-      view,
-      decoder,
-      neighbours,
-      close: async () => {
-        view.close();
+    let acls = this.#aclsOf(user);
+    const check = async (): Promise<void> => {
+      if (clock.monotonicMs() - known.seen.view.usedMs > idleMsMax) return this.#end(user);
+      await user.admin();
+      const [before, now] = await Promise.all([acls, this.#aclsOf(user)]);
+      if (now === null || this.#known.get(user) !== known) return;
+      acls = Promise.resolve(now);
+      if (before === null || !hasLostRights(before, now)) return;
+      // The caches have what the user was allowed to see before.
+      known.seen.view.close();
+      known.seen = this.#seenBy(person, admin, options);
+    };
+    const ended = (): void => {
+      this.#people.sessions.endAllOf(user);
+      this.#end(user);
+    };
+    const stopWatching = rights.watch(user, ended, check);
+    const known: Known = {
+      seen: this.#seenBy(person, admin, options),
+      async close() {
+        stopWatching();
+        known.seen.view.close();
         await admin.close();
       },
     };
+    return known;
   }
 
-  #closeIdle(): void {
-    const nowMs = this.#parts.clock.monotonicMs();
-    for (const [name, { close, view }] of this.#known) {
-      const isIdle = nowMs - view.usedMs > idleMsMax || this.#known.size > viewsMax;
-      if (name === "" || !isIdle) continue;
-      this.#known.delete(name);
-      void close();
+  /** The ACLs that apply to a user. Null if the cluster does not show them to the console. */
+  async #aclsOf({ name }: User): Promise<Acl[] | null> {
+    const { admin, logger } = this.#parts;
+    try {
+      const principals = [`User:${name}`, "User:*"];
+      return (
+        await Promise.all(principals.map((principal) => admin.describeAcls({ principal }, { timeoutMs: 5_000 })))
+      ).flat();
+    } catch (error) {
+      logger.debug({ err: error }, "a user's ACLs cannot be read");
+      return null;
     }
+  }
+
+  #end(user: User): void {
+    const known = this.#known.get(user);
+    this.#known.delete(user);
+    known?.close().catch((err: unknown) => this.#parts.logger.warn({ err }, "a user's client did not close"));
   }
 }
 
-const loginNeeded = (): ConsoleError =>
-  new ConsoleError("LOGIN_NEEDED", "log in with the name and the password that you have for the cluster");
+function hasLostRights(before: readonly Acl[], now: readonly Acl[]): boolean {
+  const hasOther = (list: readonly Acl[], permission: Acl["permission"], others: readonly Acl[]): boolean => {
+    const known = new Set(others.map((acl) => JSON.stringify(acl)));
+    return list.some((acl) => acl.permission === permission && !known.has(JSON.stringify(acl)));
+  };
+  return hasOther(before, "allow", now) || hasOther(now, "deny", before);
+}

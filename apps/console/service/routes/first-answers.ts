@@ -1,9 +1,9 @@
 // The answers that are written into the page's HTML, so that the page shows something of the cluster without any further request.
 import type { Clock, Timers } from "@blumfeld/core/base";
-import type { IncomingHttpHeaders } from "@blumfeld/host/http";
 import type { FirstAnswers } from "../../contract/index.ts";
 import { ConsoleError } from "../base/console-error.ts";
 import { overviewPage } from "../overview/overview.ts";
+import type { PersonRequest } from "../requests/people.ts";
 import type { Viewers } from "../requests/viewers.ts";
 import { loginNeeded, type SessionOptions, sessionPage } from "./session-page.ts";
 
@@ -15,13 +15,13 @@ const factsMsMax = 100;
 /** Resolves with null if the answers are not ready in time, or if they cannot be made. The page then sends the requests itself, and so learns the reason. */
 export async function firstAnswers(
   viewers: Viewers,
-  headers: IncomingHttpHeaders,
+  request: PersonRequest,
   options: SessionOptions,
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
 ): Promise<FirstAnswers | null> {
   return new Promise((resolve) => {
     const late = timers.after(waitMsMax, () => resolve(null));
-    answersFor(viewers, headers, options, clock)
+    answersFor(viewers, request, options, clock)
       .catch(() => null)
       .then((answers) => {
         late.cancel();
@@ -32,12 +32,12 @@ export async function firstAnswers(
 
 async function answersFor(
   viewers: Viewers,
-  headers: IncomingHttpHeaders,
+  request: PersonRequest,
   options: SessionOptions,
   clock: Clock,
 ): Promise<FirstAnswers> {
   try {
-    const { neighbours, view } = await viewers.viewerOf(headers);
+    const { neighbours, view } = await viewers.viewerOf(request);
     const [session, overview] = await Promise.all([
       sessionPage(view, neighbours, options, factsMsMax),
       overviewPage(view, neighbours, factsMsMax),

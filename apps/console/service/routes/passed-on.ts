@@ -3,19 +3,22 @@
 import { type Answer, answer } from "@blumfeld/service";
 import { ConsoleError } from "../base/console-error.ts";
 import { notStored } from "../base/lines.ts";
+import { isRegistryRead } from "../requests/neighbour-fetch.ts";
 import type { Target } from "../requests/neighbours.ts";
-import type { Asked } from "../requests/router.ts";
+import { type Asked, requireWritable } from "../requests/router.ts";
 
-/** For each service, the paths of requests that have a body but change nothing, because the service only computes something. */
-const harmless: Readonly<Record<string, RegExp>> = {
-  registry: /^\/(compatibility\/|subjects\/[^/]+$)/,
-  connect: /^\/connector-plugins\/[^/]+\/config\/(validate|dry-run)$/,
-  sql: /^$/,
-};
+/** Whether a request changes nothing, because the service only reads or computes something. */
+function isHarmless(name: string, method: string, path: string): boolean {
+  if (name === "registry") return isRegistryRead(method, path);
+  return (
+    method === "GET" || (name === "connect" && /^\/connector-plugins\/[^/]+\/config\/(validate|dry-run)$/.test(path))
+  );
+}
+
 const answerMsMax = 30_000;
 
 /** The address of a path at a service. Throws a ConsoleError for paths such as `/a/../b`, which would lead elsewhere than they say. */
-export function addressAt({ url }: Target, path: string): string {
+export function addressAt({ url }: Pick<Target, "url">, path: string): string {
   const address = new URL(`${url}${path}`);
   if (address.pathname !== (`${new URL(url).pathname.replace(/\/$/, "")}${path}` || "/"))
     throw new ConsoleError("BAD_REQUEST", "the path has parts that lead elsewhere, such as `..`");
@@ -30,15 +33,16 @@ export async function passOn(
   const target: Target | null = asked.neighbours.targets[name];
   if (target === null) throw new ConsoleError("SERVICE_AWAY", `no ${name} is configured for this console`);
   const path = asked.path.slice(`/api/${name}`.length);
-  if (method !== "GET" && !harmless[name]!.test(path))
+  // A dry run starts a source connector, which may change the system that it reads.
+  if (!isHarmless(name, method, path) || (method !== "GET" && path.endsWith("/dry-run"))) requireWritable(asked);
+  if (!isHarmless(name, method, path))
     throw new ConsoleError("NOT_SUPPORTED", `${method} ${path} would change something`, "use POST api/plan");
   const address = addressAt(target, path);
   const query = asked.query.size === 0 ? "" : `?${asked.query}`;
   try {
-    const response = await fetch(`${address}${query}`, {
+    const response = await target.fetch(`${address}${query}`, {
       method,
       headers: {
-        ...target.headers,
         accept: "application/json",
         ...(method === "GET" ? {} : { "content-type": "application/json" }),
       },

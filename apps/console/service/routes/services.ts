@@ -6,7 +6,15 @@ import { badRequest } from "../base/console-error.ts";
 import type { JsonText } from "../base/json-text.ts";
 import { RowVersions } from "../base/row-versions.ts";
 import { connectorForm, connectorPage, connectorRows, connectorTry, plugins } from "../connectors/connector-pages.ts";
-import { type Asked, needed, neededNumber, neededService, type Router, Sent } from "../requests/router.ts";
+import {
+  type Asked,
+  needed,
+  neededNumber,
+  neededService,
+  type Router,
+  requireWritable,
+  Sent,
+} from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { passOn } from "./passed-on.ts";
 
@@ -41,7 +49,10 @@ export function declareServices(router: Router): void {
   router.get("/api/connector", (asked) => connectorPage(connectOf(asked), asked.view, needed(asked.query, "name")));
   router.get("/api/plugins", (asked) => plugins(connectOf(asked)));
   router.post("/api/connector-form", (asked) => connectorForm(connectOf(asked), asked.body as ConnectorDraft));
-  router.post("/api/connector-try", (asked) => connectorTry(connectOf(asked), asked.body as ConnectorDraft));
+  router.post("/api/connector-try", (asked) => {
+    requireWritable(asked);
+    return connectorTry(connectOf(asked), asked.body as ConnectorDraft);
+  });
   for (const name of ["registry", "connect", "sql"] as const) {
     router.get(`/api/${name}/*`, async (asked) => new Sent(await passOn(asked, name, "GET")));
     router.post(`/api/${name}/*`, async (asked) => new Sent(await passOn(asked, name, "POST")));

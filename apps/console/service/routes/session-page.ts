@@ -10,6 +10,8 @@ export interface SessionOptions {
   readonly version: string;
   readonly label: string | null;
   readonly environment: string | null;
+  readonly logins: Session["logins"];
+  readonly isReadOnly: boolean;
 }
 
 interface Software {
@@ -34,10 +36,12 @@ const operations = {
   seeCluster: "describe",
 } as const;
 
-export const loginNeeded = ({ version }: SessionOptions, nowMs: number): Session => ({
+export const loginNeeded = ({ isReadOnly, logins, version }: SessionOptions, nowMs: number): Session => ({
   nowMs,
   consoleVersion: version,
   isLoginNeeded: true,
+  logins,
+  isReadOnly,
   principal: null,
   cluster: null,
   services: { registry: null, connect: null, sql: null, rest: null, mqtt: null },
@@ -66,6 +70,8 @@ export async function sessionPage(
     nowMs: clock.wallMs(),
     consoleVersion: options.version,
     isLoginNeeded: false,
+    logins: options.logins,
+    isReadOnly: options.isReadOnly,
     principal,
     cluster: {
       id: value?.clusterId ?? "",

@@ -108,7 +108,7 @@ test("only this machine's names are answered, and those that the settings allow"
 });
 
 test("a path that is passed on stays below the service's address", () => {
-  const at = (path: string) => () => addressAt({ url: "http://127.0.0.1:1/registry", headers: {} }, path);
+  const at = (path: string) => () => addressAt({ url: "http://127.0.0.1:1/registry" }, path);
   expect(at("/subjects/a%2Fb-value/versions")()).toBe("http://127.0.0.1:1/registry/subjects/a%2Fb-value/versions");
   for (const path of ["/../admin", "/compatibility/%2e%2e/subjects/a/versions", "/a\\..\\b"])
     expect(at(path)).toThrow("lead elsewhere");

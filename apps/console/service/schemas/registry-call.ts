@@ -5,7 +5,7 @@ import type { Target } from "../requests/neighbours.ts";
 const callMsMax = 10_000;
 
 export async function registryCall(
-  { headers, url }: Target,
+  { fetch, url }: Target,
   method: string,
   path: string,
   body?: object,
@@ -14,10 +14,7 @@ export async function registryCall(
   try {
     response = await fetch(url + path, {
       method,
-      headers: {
-        ...headers,
-        ...(body === undefined ? {} : { "content-type": "application/vnd.schemaregistry.v1+json" }),
-      },
+      headers: body === undefined ? {} : { "content-type": "application/vnd.schemaregistry.v1+json" },
       signal: AbortSignal.timeout(callMsMax),
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

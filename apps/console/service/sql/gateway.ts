@@ -1,6 +1,6 @@
 // Requests to the SQL gateway beside the cluster.
-import { GatewayClient, type GatewayPage } from "@blumfeld/sql/client";
-import { ConsoleError } from "../base/console-error.ts";
+import { GatewayClient, type GatewayFailure, type GatewayPage } from "@blumfeld/sql/client";
+import { ConsoleError, refusedBy } from "../base/console-error.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { type Asked, neededService } from "../requests/router.ts";
 import { addressAt } from "../routes/passed-on.ts";
@@ -14,17 +14,7 @@ const sleep = (ms: number): Promise<void> => new Promise((resolve) => void setTi
 
 /** Opens a session on the gateway. `settings` are those that the statement `SET` changes. */
 export const openSession = (target: Target, settings: Readonly<Record<string, string>>): Promise<GatewayClient> =>
-  asRefusal(() =>
-    GatewayClient.open(
-      {
-        url: target.url,
-        fetch: (url, { body, ...init }) =>
-          fetch(url, { ...init, headers: { ...target.headers, ...init.headers }, ...(body == null ? {} : { body }) }),
-        sleep,
-      },
-      settings,
-    ),
-  );
+  asRefusal(() => GatewayClient.open({ ...target, sleep }, settings));
 
 /** Runs a statement to its end, and returns the last page of its result. */
 export async function runWhole(client: GatewayClient, statement: string): Promise<GatewayPage | null> {
@@ -40,8 +30,9 @@ export async function asRefusal<Result>(work: () => Promise<Result>): Promise<Re
   try {
     return await work();
   } catch (error) {
-    const { message, name, nextStep } = error as Error & { readonly nextStep?: string };
+    const { message, name, nextStep, status } = error as GatewayFailure;
     if (name !== "GatewayFailure") throw error;
+    if (status === 401 || status === 403) throw refusedBy(message, status);
     throw new ConsoleError(nextStep ? "SERVICE_AWAY" : "BAD_REQUEST", message, nextStep || null);
   }
 }
@@ -50,14 +41,19 @@ export async function asRefusal<Result>(work: () => Promise<Result>): Promise<Re
 export async function jobAnswer(target: Target, path: string, signal: AbortSignal): Promise<unknown> {
   let response: Response;
   try {
-    response = await fetch(addressAt(target, path), {
-      headers: { ...target.headers, accept: "application/json" },
+    response = await target.fetch(addressAt(target, path), {
+      method: "GET",
+      headers: { accept: "application/json" },
       signal: AbortSignal.any([signal, AbortSignal.timeout(answerMsMax)]),
     });
   } catch (error) {
     throw new ConsoleError("SERVICE_AWAY", `the SQL gateway does not answer: ${(error as Error).message}`);
   }
   if (response.ok) return await response.json();
+  if (response.status === 401 || response.status === 403) {
+    const { errors } = (await response.json().catch(() => ({}))) as { readonly errors?: readonly string[] };
+    throw refusedBy(errors?.[0] ?? `the SQL gateway answers ${response.status}`, response.status);
+  }
   await response.body?.cancel();
   if (response.status !== 404) throw new ConsoleError("SERVICE_AWAY", `the SQL gateway answers ${response.status}`);
   throw path === "/jobs/overview"

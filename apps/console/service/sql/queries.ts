@@ -60,7 +60,7 @@ export class Queries {
   async #start(asked: Asked, script: string, isLive: boolean): Promise<QueryPage> {
     if (this.#open.size >= queriesMax)
       throw new ConsoleError("LIMIT", `the console runs ${queriesMax} queries at a time`, "stop one of them");
-    const statements = readStatements(script);
+    const statements = readStatements(script, asked.isReadOnly);
     const client = await openSession(gatewayOf(asked), {
       "execution.runtime-mode": isLive ? "streaming" : "batch",
     });

@@ -1,6 +1,6 @@
 // Reads the SQL that a user has typed, and finds out which statements only read and which change something.
 import { parseScript, type Statement } from "@blumfeld/sql/syntax";
-import { badRequest } from "../base/console-error.ts";
+import { badRequest, ConsoleError } from "../base/console-error.ts";
 
 const reading = /^(query|show\w*|describe\w*|explain)$/;
 /** Statements that change only the session in which they run. The session ends together with the page's query. */
@@ -29,12 +29,34 @@ export function parsed(script: string): readonly Statement[] {
 export const isChange = (statements: readonly Statement[]): boolean =>
   statements.some((statement) => !reading.test(statement.kind) && !isOfSession(statement));
 
+/** Why a read-only console refuses a statement. Null if it leaves nothing behind. */
+function lastingEffectOf(statement: Statement): { readonly effect: string; readonly nextStep: string | null } | null {
+  if (isChange([statement])) return { effect: "this statement changes something", nextStep: null };
+  if ((statement.kind === "createTable" || statement.kind === "createView") && !statement.isTemporary)
+    return { effect: "a catalog may keep this table or view", nextStep: "write CREATE TEMPORARY" };
+  // The syntax tree has the options of tables and hints without their quotes and escapes.
+  const tree = JSON.stringify(statement, (_, value) =>
+    typeof value === "bigint" ? null : value instanceof Map ? [...value] : value,
+  );
+  if (/"properties\.group\.id"/i.test(tree))
+    return { effect: "a query commits the offsets of its group", nextStep: "leave out properties.group.id" };
+  if (statement.kind === "createTable" && /"\w+-cdc"/i.test(tree))
+    return { effect: "a CDC table may create a replication slot in its database", nextStep: null };
+  return null;
+}
+
 /** Returns the texts of the statements. Throws a ConsoleError if one of them changes something, or if a statement other than the last one is a query. */
-export function readStatements(script: string): readonly string[] {
+export function readStatements(script: string, isReadOnly: boolean): readonly string[] {
   const statements = parsed(script);
+  const [lasting] = isReadOnly ? statements.flatMap((statement) => lastingEffectOf(statement) ?? []) : [];
+  if (lasting !== undefined)
+    throw new ConsoleError("READ_ONLY", `this console is read-only, and ${lasting.effect}`, lasting.nextStep);
   if (isChange(statements))
     throw badRequest("this would write into a table or start a job", "use “Start a job” for it");
   if (statements.slice(0, -1).some(({ kind }) => kind === "query"))
     throw badRequest("only the last statement may be a query", "run the others one by one");
   return statements.map(({ text }) => text);
 }
+
+/** A statement for the audit log: its beginning, up to the first literal, which might be a secret, or comment. */
+export const outlineOf = ({ text }: Statement): string => text.replace(/('|--|\/\*).*/s, "…").replace(/\s+/g, " ");

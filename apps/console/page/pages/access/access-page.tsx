@@ -15,6 +15,7 @@ import { Empty, FailureNotice, Mark, Notice, PartState, Waiting } from "../../pa
 import { type Column, Table } from "../../parts/table.tsx";
 import { Words } from "../../parts/words.tsx";
 import { AddAccess } from "./add-access.tsx";
+import { RolesCard } from "./roles.tsx";
 import { SetPassword, SetQuota } from "./users.tsx";
 
 export function AccessPage() {
@@ -34,7 +35,11 @@ export function AccessPage() {
           <Button
             look="main"
             permission={access?.canChange}
-            onClick={() => openDialog((close) => <AddAccess onClose={close} onDone={reload} />)}
+            onClick={() =>
+              openDialog((close) => (
+                <AddAccess platformOperations={access?.platformOperations ?? {}} onClose={close} onDone={reload} />
+              ))
+            }
           >
             Allow or deny…
           </Button>
@@ -102,7 +107,7 @@ function WhoCan() {
           <span>with</span>
           <input
             class="field"
-            placeholder="orders, or group:billing"
+            placeholder="orders, group:billing, connector:shop"
             value={what}
             onInput={(event) => setWhat(event.currentTarget.value)}
           />
@@ -251,6 +256,7 @@ function Lists({ access, reload }: { access: Access; reload: () => void }) {
         </Empty>
       )}
       <div class="cards">
+        {access.entries.value !== null && <RolesCard access={access} reload={reload} />}
         <section class="card">
           <header>
             <h2>Users with a password</h2>

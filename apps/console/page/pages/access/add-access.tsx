@@ -1,6 +1,6 @@
 // A form that adds an ACL entry, which allows or denies something.
 import { useState } from "preact/hooks";
-import type { AccessEntry } from "../../../contract/index.ts";
+import type { AccessEntry, AccessPage } from "../../../contract/index.ts";
 import { topicList } from "../../lib/lists.ts";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { Combobox } from "../../parts/combobox.tsx";
@@ -27,7 +27,19 @@ const operations = [
   "all",
 ];
 
-export function AddAccess({ onClose, onDone }: { onClose: () => void; onDone: () => void }) {
+const examples: Readonly<Record<string, string>> = {
+  "mqtt-topic": "devices/{user}/#",
+  file: "/data/orders.csv",
+  host: "db:5432",
+};
+
+interface AddAccessProps {
+  platformOperations: AccessPage["platformOperations"];
+  onClose: () => void;
+  onDone: () => void;
+}
+
+export function AddAccess({ platformOperations, onClose, onDone }: AddAccessProps) {
   const [entry, setEntry] = useState<AccessEntry>({
     resourceType: "topic",
     resourceName: "",
@@ -37,7 +49,12 @@ export function AddAccess({ onClose, onDone }: { onClose: () => void; onDone: ()
     operation: "read",
     permission: "allow",
   });
-  const change = (part: Partial<AccessEntry>): void => setEntry({ ...entry, ...part });
+  const operationsOf = (type: string): readonly string[] => platformOperations[type]?.concat("all") ?? operations;
+  const change = (part: Partial<AccessEntry>): void => {
+    const next = { ...entry, ...part };
+    const known = operationsOf(next.resourceType);
+    setEntry(known.includes(next.operation) ? next : { ...next, operation: known[0]! });
+  };
   const isCluster = entry.resourceType === "cluster";
   const isReady = /^[^:]+:.+$/.test(entry.principal) && (isCluster || entry.resourceName !== "");
   const whole = isCluster ? { ...entry, resourceName: "kafka-cluster", patternType: "literal" as const } : entry;
@@ -78,7 +95,7 @@ export function AddAccess({ onClose, onDone }: { onClose: () => void; onDone: ()
             value={entry.operation}
             onChange={(event) => change({ operation: event.currentTarget.value })}
           >
-            {operations.map((operation) => (
+            {operationsOf(entry.resourceType).map((operation) => (
               <option key={operation}>{operation}</option>
             ))}
           </select>
@@ -90,7 +107,7 @@ export function AddAccess({ onClose, onDone }: { onClose: () => void; onDone: ()
             value={entry.resourceType}
             onChange={(event) => change({ resourceType: event.currentTarget.value as AccessEntry["resourceType"] })}
           >
-            {types.map((type) => (
+            {[...types, ...Object.keys(platformOperations)].map((type) => (
               <option key={type}>{type}</option>
             ))}
           </select>
@@ -102,7 +119,7 @@ export function AddAccess({ onClose, onDone }: { onClose: () => void; onDone: ()
               value={entry.resourceName}
               onChange={(resourceName) => change({ resourceName: resourceName.trim() })}
               suggestions={entry.resourceType === "topic" ? (topicList.get().rows ?? []).map((row) => row.name) : []}
-              placeholder="orders, or * for all"
+              placeholder={`${examples[entry.resourceType] ?? "orders"}, or * for all`}
             />
             <label class="check bottom-check">
               <input

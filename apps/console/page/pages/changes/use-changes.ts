@@ -12,7 +12,9 @@ const everyMs = 30_000;
 const readingMs = 1_000;
 
 export function useChanges(since: number | null): { value: ChangesSince | undefined; failure: Failure | null } {
-  const cluster = useStore(session).value?.cluster?.id;
+  const { cluster: facts, principal } = useStore(session).value ?? {};
+  // Users of one browser may see different parts of the cluster, so each has pictures of their own.
+  const cluster = facts?.id && principal ? `${encodeURIComponent(principal)}@${facts.id}` : facts?.id;
   const [state, setState] = useState<{ value: ChangesSince | undefined; failure: Failure | null }>({
     value: undefined,
     failure: null,

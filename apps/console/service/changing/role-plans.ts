@@ -1,0 +1,84 @@
+// Plans that grant and revoke roles, as `blum role` does.
+import {
+  entriesOf,
+  entriesToRevoke,
+  type Grant,
+  grantEntry,
+  grantNote,
+  grantProblem,
+  isSame,
+  rolesIn,
+} from "../../../cli/access/role.ts";
+import { badRequest } from "../base/console-error.ts";
+import { blum } from "../base/shell.ts";
+import type { ClusterView } from "../watch/cluster-view.ts";
+import { sentence } from "./access-plans.ts";
+import { info, one, type Planner, sheet, warning } from "./planned.ts";
+
+const options = { timeoutMs: 15_000 };
+
+const knownIn = async ({ admin }: ClusterView) => rolesIn(await admin.describeAcls({ resourceType: "user" }, options));
+
+const commandOf = (verb: string, { host, principal, role, scope }: Grant): string =>
+  blum("role", verb, role, principal, scope, ...(host === "*" ? [] : ["--host", host]));
+
+function checked(grant: Grant): Grant {
+  const { host, principal, role, scope } = grant ?? {};
+  if (![host, principal, role, scope].every((text) => typeof text === "string" && text !== ""))
+    throw badRequest("a grant needs a role, a principal, a scope and a host");
+  if (!/^[^:]+:.+$/.test(principal))
+    throw badRequest(`${principal} is not a principal`, `write it as User:${principal}`);
+  return { host, principal, role, scope };
+}
+
+function throwFirst(results: readonly { readonly error: unknown }[]): void {
+  for (const { error } of results) if (error !== null) throw error;
+}
+
+export const planGrant: Planner<"role.grant"> = async ({ view }, change) => {
+  const grant = checked(change.grant);
+  const { roles } = await knownIn(view);
+  const role = roles.find(({ name }) => name === grant.role);
+  if (role === undefined)
+    throw badRequest(`the role ${grant.role} does not exist`, `use ${roles.map(({ name }) => name).join(", ")}`);
+  const found = grantProblem(role, grant);
+  if (found !== null) throw badRequest(found.problem, found.nextStep);
+  const entries = entriesOf(role, grant);
+  const note = grantNote(role, grant);
+  return {
+    sheet: sheet(`Grant ${role.name} on ${grant.scope} to ${grant.principal}`, {
+      effects: [...(note === null ? [] : [warning(note)]), ...entries.map((entry) => info(sentence(entry)))],
+      commands: [commandOf("grant", grant)],
+      undo: commandOf("revoke", grant),
+    }),
+    apply: () =>
+      one(
+        role.name,
+        async () => throwFirst(await view.admin.createAcls([grantEntry(grant), ...entries], options)),
+        `${grant.principal} has ${role.name} on ${grant.scope}.`,
+      ),
+  };
+};
+
+export const planRevoke: Planner<"role.revoke"> = async ({ view }, change) => {
+  const grant = checked(change.grant);
+  const { principal, role, scope } = grant;
+  const known = await knownIn(view);
+  if (!known.grants.some((other) => isSame(other, grant)))
+    throw badRequest(`${principal} does not have ${role} on ${scope}`);
+  const [, ...entries] = entriesToRevoke(grant, known);
+  return {
+    sheet: sheet(`Revoke ${role} on ${scope} from ${principal}`, {
+      effects: entries.map((entry) => info(`No longer applies: ${sentence(entry)}`)),
+      commands: [commandOf("revoke", grant)],
+      undo: commandOf("grant", grant),
+    }),
+    apply: () =>
+      one(
+        role,
+        // The principal may have got another role since the plan was made, whose entries must stay.
+        async () => throwFirst(await view.admin.deleteAcls(entriesToRevoke(grant, await knownIn(view)), options)),
+        `${principal} no longer has ${role} on ${scope}.`,
+      ),
+  };
+};
