@@ -8,5 +8,6 @@ export const aboutRoutes: readonly Route[] = [
     scope: { path: [], clusters: { "kafka-cluster": clusterId, "schema-registry-cluster": groupId } },
     id: "",
   })),
+  // The REST proxy recognizes this registry by the empty commit id, and then asks it as its users.
   reading("GET", "/v1/metadata/version", ({ service: { version } }) => ({ version, commitId: "" })),
 ];
