@@ -26,7 +26,7 @@ export type { User } from "./login/user.ts";
 export type { Access } from "./rights/audit.ts";
 export { type Owner, ownerIn } from "./rights/owners.ts";
 export { type Host, hostsIn, type PlaceRefusal, Places } from "./rights/places.ts";
-export type { RightOptions, UserRights } from "./rights/user-rights.ts";
+export { grantingStep, type RightOptions, type UserRights } from "./rights/user-rights.ts";
 export {
   defineService,
   type Service,

@@ -1,14 +1,22 @@
 // The interfaces of Kafka Connect's connectors. A worker checks the user's configuration with `settings` and `validate`. One worker then calls `start`, and
 // each task configuration that the connector returns goes to `startTask`, maybe on other workers. The calls to one task never overlap: the worker waits for one
 // before it makes the next.
+
 import type { Logger } from "@blumfeld/core/base";
 import { knownByMark } from "../data/known-by-mark.ts";
 import type { TopicPartition } from "./partition.ts";
+import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
 import type { ConfigProblem, PluginSettings, SettingsOf } from "./settings.ts";
 
 /** The settings of a connector, task or worker, as the user wrote them, but with placeholders such as `${file:…}` replaced by their values. */
 export type Config = Readonly<Record<string, string>>;
+
+/**
+ * Takes the settings of a Kafka client, such as `bootstrap.servers`, and returns the client options with which it acts as
+ * the connector's owner. Null if the settings name another cluster than the worker's, or a login of their own.
+ */
+export type OwnerLogin = (settings: ReadonlyMap<string, string>) => object | null;
 
 interface ConnectorBase<S extends PluginSettings> {
   /** The name for `connector.class`, such as `FileStreamSource`. */
@@ -22,6 +30,11 @@ interface ConnectorBase<S extends PluginSettings> {
    * together.
    */
   validate?(settings: SettingsOf<S>, config: Config): Promise<readonly ConfigProblem[]> | readonly ConfigProblem[];
+  /**
+   * What the configuration leads to, where `leadsTo` of the settings cannot say it: a default, or a host and a port in
+   * two settings. These places replace those of `leadsTo` for the same setting. The configuration may be invalid.
+   */
+  places?(config: Config): readonly Place[];
   /** Starts the connector, on one worker only. Its tasks may run on other workers. */
   start(context: ConnectorContext<S>): Promise<StartedConnector> | StartedConnector;
 }
@@ -38,6 +51,8 @@ export interface ConnectorContext<S extends PluginSettings> {
   readonly settings: SettingsOf<S>;
   readonly config: Config;
   readonly logger: Logger;
+  /** For Kafka clients that the connector creates itself. Set only if the connector has an owner. */
+  readonly ownerLogin?: OwnerLogin | undefined;
   /** Tells the worker to call `taskConfigs` again, for example because the database that the connector reads has a new table. */
   readonly requestTaskReconfiguration: () => void;
   /** Marks the connector as failed. Its status shows the error. */
@@ -90,6 +105,8 @@ interface TaskContext<S extends PluginSettings> {
   readonly settings: SettingsOf<S>;
   readonly config: Config;
   readonly logger: Logger;
+  /** For Kafka clients that the connector creates itself. Set only if the connector has an owner. */
+  readonly ownerLogin?: OwnerLogin | undefined;
   /** Aborts when the task has to end. Calls that are still waiting then, such as `poll`, must return. */
   readonly signal: AbortSignal;
 }

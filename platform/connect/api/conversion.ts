@@ -45,6 +45,11 @@ export interface ConverterUse {
   readonly part: RecordPart;
   /** The settings as the user wrote them, for converters that pass some of them to a client of their own, such as that of a schema registry. */
   readonly config: Readonly<Record<string, string>>;
+  /**
+   * Set if the converter uses the worker's Schema Registry for a connector that has an owner. Returns the header
+   * `Authorization` for one request to that registry.
+   */
+  readonly registryAuthorization?: (() => Promise<string>) | undefined;
 }
 
 /**

@@ -33,5 +33,6 @@ export { javaRegExp } from "../java/regular-expression.ts";
 export * from "./connector.ts";
 export * from "./conversion.ts";
 export type { TopicPartition } from "./partition.ts";
+export * from "./place.ts";
 export * from "./record.ts";
 export * from "./settings.ts";

@@ -4,8 +4,11 @@ import type { Definition, Settings } from "@blumfeld/core/settings";
 
 /** How a form for users shows this setting, and what the worker has to know about the setting's value. */
 export interface SettingDisplay {
-  /** Set if the value names a file, or is the URL of another system. The worker then checks that its connectors may use that file or system. */
-  readonly leadsTo?: "file" | "address";
+  /**
+   * Set if the value names a file, the URL of another system, the topic that a source writes, or a module whose code the
+   * plug-in runs. The worker then checks that the connector may use it. A sink writes its files; other plug-ins read them.
+   */
+  readonly leadsTo?: "file" | "address" | "topic" | "module";
   /** The heading under which a form shows the setting, such as `Connection`. */
   readonly group?: string;
   readonly displayName?: string;

@@ -1,5 +1,6 @@
 // Turns users' requests into records for the config topic. Each function checks a request against the present state of the connectors. It returns the records
 // to write, or refuses the request with a HerderError.
+import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState } from "../runtime/runtime.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
@@ -27,18 +28,30 @@ export function createConnector(
   connector: string,
   config: Config,
   target: TargetState | null,
+  owner: Owner | null = null,
 ): ConfigRecord[] {
   if (state.connectors.has(connector)) throw new HerderError(409, `Connector ${connector} already exists`);
   return [
     // The target state is written first. Otherwise a connector that is created as PAUSED or STOPPED would run for a moment.
     ...(target === null ? [] : [{ kind: "target", connector, target } as const]),
-    { kind: "connector", connector, config },
+    ...changeConnector(connector, config, owner),
   ];
 }
 
-export const changeConnector = (connector: string, config: Config): ConfigRecord[] => [
-  { kind: "connector", connector, config },
-];
+/** `before`: the connector as it is now, if it exists. */
+export function changeConnector(
+  connector: string,
+  config: Config,
+  owner: Owner | null = null,
+  before?: ConnectorEntry,
+): ConfigRecord[] {
+  const isPassedOn = before !== undefined && before.owner?.name !== owner?.name;
+  return [
+    // The tasks have the secrets of the previous owner, so they end first.
+    ...(isPassedOn ? [{ kind: "commit", connector, taskCount: 0 } as const] : []),
+    { kind: "connector", connector, config, ...(owner && { owner }) },
+  ];
+}
 
 /** Returns the connector's configuration after a change. Settings that `patch` does not name stay as they are, and those that it sets to null are removed. */
 export function patched(
@@ -75,15 +88,20 @@ export function setTarget(state: ClusterConfig, connector: string, target: Targe
 
 /**
  * Returns the records that store the task configurations that a connector has computed. Returns none if nothing has changed. If only the connector's own
- * configuration has changed, the same task configurations are written again, so that the tasks restart.
+ * configuration has changed, the same task configurations are written again, so that the tasks restart. `configOffset`: that of the configuration
+ * from which they were computed, if it is known.
  */
 export function setTaskConfigs(
   state: ClusterConfig,
   connector: string,
   taskConfigs: readonly Config[],
+  configOffset: number | null = null,
 ): ConfigRecord[] {
-  const { config, configOfTasks, isInconsistent, target, taskConfigs: before } = existing(state, connector);
+  const entry = existing(state, connector);
+  const { config, configOfTasks, isInconsistent, owner, target, taskConfigs: before } = entry;
   if (target === "STOPPED") return [];
+  // An earlier configuration may have had another owner, whose secrets are in these tasks.
+  if (owner !== null && configOffset !== null && configOffset !== entry.configOffset) return [];
   const isSame =
     !isInconsistent &&
     configOfTasks !== null &&

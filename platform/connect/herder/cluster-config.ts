@@ -5,6 +5,7 @@
 // the commit record, its new task configurations are not valid. But the cleaner of the compacted topic may already have removed the older ones with the same
 // keys. Then some of the valid task configurations are missing, and the connector is *inconsistent*: it has no tasks until the worker that runs it writes new
 // task configurations.
+import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState } from "../runtime/runtime.ts";
 import type { ConfigRecord, RestartRequest, SessionKey } from "../topics/config-records.ts";
@@ -13,6 +14,8 @@ import { connectorItem, taskItem, type WorkItem } from "./work.ts";
 export interface ConnectorEntry {
   readonly name: string;
   readonly config: Config;
+  /** The user as whom the connector runs. Null: it runs as the worker. */
+  readonly owner: Owner | null;
   /** The offset of the record with this configuration. A connector that runs with the configuration of an earlier record is out of date. */
   readonly configOffset: number;
   readonly target: TargetState;
@@ -106,7 +109,7 @@ export class ClusterConfig {
     this.#nextOffset = offset + 1;
     switch (record.kind) {
       case "connector":
-        return this.#replayConnector(record.connector, record.config, offset);
+        return this.#replayConnector(record.connector, record.config, record.owner ?? null, offset);
       case "task": {
         const { connector, task } = record.id;
         const tasks = this.#uncommitted.get(connector) ?? new Map<number, Config>();
@@ -133,7 +136,7 @@ export class ClusterConfig {
     }
   }
 
-  #replayConnector(name: string, config: Config | null, offset: number): void {
+  #replayConnector(name: string, config: Config | null, owner: Owner | null, offset: number): void {
     if (config === null) {
       this.#connectors.delete(name);
       this.#uncommitted.delete(name);
@@ -148,7 +151,7 @@ export class ClusterConfig {
       configOfTasks: null,
       isInconsistent: false,
     };
-    this.#connectors.set(name, { ...known, config, configOffset: offset });
+    this.#connectors.set(name, { ...known, config, owner, configOffset: offset });
   }
 
   #replayCommit(name: string, taskCount: number, offset: number): void {

@@ -1,9 +1,11 @@
 // What the runtime needs to turn a source's records into bytes for Kafka, and bytes from Kafka into a sink's records: the connector's converters and transforms
 // behind two functions. The functions return a promise only if a record has to wait for something, such as a schema's id from a registry. Otherwise they return
 // the result itself.
+
 import type { Message, ProducerRecord } from "@blumfeld/client";
 import type { Config, SinkConnector } from "../api/connector.ts";
 import type { SinkRecord, SourceRecord } from "../api/record.ts";
+import type { RegistryUser } from "../registry/worker-registry.ts";
 
 /** The step that refused a record. Dead letters name it in the header `__connect.errors.stage`. */
 export type Stage = "TRANSFORMATION" | "KEY_CONVERTER" | "VALUE_CONVERTER" | "HEADER_CONVERTER";
@@ -43,7 +45,11 @@ export interface SinkPipeline {
 /** Creates the pipelines, which convert the records of connectors. */
 export interface Pipelines {
   /** Creates the pipeline of a source connector. `config` is the connector's configuration with placeholders replaced. Throws if it is wrong. */
-  source(config: Config): Promise<SourcePipeline> | SourcePipeline;
+  source(config: Config, registryUser?: RegistryUser | null): Promise<SourcePipeline> | SourcePipeline;
   /** `connector` says whether the sink's task takes an UnparsedJson. Default: it does not. */
-  sink(config: Config, connector?: Pick<SinkConnector, "takesUnparsedJson">): Promise<SinkPipeline> | SinkPipeline;
+  sink(
+    config: Config,
+    connector?: Pick<SinkConnector, "takesUnparsedJson">,
+    registryUser?: RegistryUser | null,
+  ): Promise<SinkPipeline> | SinkPipeline;
 }

@@ -8,7 +8,7 @@ import { createSourcePipeline } from "./source-pipeline.ts";
 /** Returns the functions that create pipelines. `worker` is the worker's configuration: its converters are used for connectors that name none. */
 export function createPipelines(worker: Config, plugins: PluginTable): Pipelines {
   return {
-    source: (config) => createSourcePipeline({ config, worker, plugins }),
-    sink: (config, connector) => createSinkPipeline({ config, worker, plugins }, connector),
+    source: (config, registryUser) => createSourcePipeline({ config, worker, plugins, registryUser }),
+    sink: (config, connector, registryUser) => createSinkPipeline({ config, worker, plugins, registryUser }, connector),
   };
 }

@@ -4,7 +4,7 @@ import type { Config } from "../api/connector.ts";
 import type { RecordPart, RunningConverter } from "../api/conversion.ts";
 import { createPlugin, readConverterSettings, refused, withoutPrefix } from "../plugins/plugin-settings.ts";
 import { classNameOf, type PluginTable } from "../plugins/plugin-table.ts";
-import { withWorkerRegistry } from "../registry/worker-registry.ts";
+import { type RegistryUser, withOwnerRegistry, withWorkerRegistry } from "../registry/worker-registry.ts";
 import type { Stage } from "./pipeline.ts";
 
 export interface PipelineOptions {
@@ -13,6 +13,8 @@ export interface PipelineOptions {
   /** The worker's configuration. */
   readonly worker: Config;
   readonly plugins: PluginTable;
+  /** The connector's owner. Without one, converters use the worker's login for the worker's registry. */
+  readonly registryUser?: RegistryUser | null | undefined;
 }
 
 export interface ConverterStep {
@@ -35,7 +37,7 @@ export function recordConverters(options: PipelineOptions): RecordConverters {
   return { key: stepOf("key", options), value: stepOf("value", options), header: stepOf("header", options) };
 }
 
-function stepOf(part: RecordPart, { config, plugins, worker }: PipelineOptions): ConverterStep {
+function stepOf(part: RecordPart, { config, plugins, registryUser, worker }: PipelineOptions): ConverterStep {
   const setting = `${part}.converter`;
   const source: Config = isSet(config[setting]) ? config : worker;
   const name = source[setting]?.trim() || (part === "header" ? defaultHeaderConverter : undefined);
@@ -43,9 +45,12 @@ function stepOf(part: RecordPart, { config, plugins, worker }: PipelineOptions):
     throw refused(setting, null, "is set neither for the connector nor for the worker", "name a converter");
   const plugin = plugins.get(part === "header" ? "header_converter" : "converter", name);
   const prefix = `${setting}.`;
-  const given = withWorkerRegistry(plugin, source, prefix, worker);
+  const ofWorker = withWorkerRegistry(plugin, source, prefix, worker);
+  const { config: given, registryAuthorization } = registryUser
+    ? withOwnerRegistry(ofWorker, source === worker ? {} : config, prefix, registryUser)
+    : { config: ofWorker, registryAuthorization: undefined };
   const settings = readConverterSettings(plugin, given, prefix, part);
-  const use = { part, config: withoutPrefix(given, prefix) };
+  const use = { part, config: withoutPrefix(given, prefix), registryAuthorization };
   const converter = createPlugin(prefix, () => plugin.create(settings, use));
   return { stage: stages[part], className: classNameOf(plugin), converter };
 }

@@ -44,14 +44,14 @@ export const avroConverter = defineConverter({
   parts: ["key", "value"],
   version: builtInVersion,
   settings,
-  create(given, { part }) {
+  create(given, use) {
     const options = {
       hasMetaData: given.get("connect.meta.data"),
       isEnhanced: given.get("enhanced.avro.schema.support"),
       changesNames: given.get("scrub.invalid.names") ? ("scrub" as const) : false,
       takesOptionalKeys: given.get("allow.optional.map.keys"),
     };
-    return registryConverter(given, part, {
+    return registryConverter(given, use, {
       type: "AVRO",
       load: async () => (await import("./avro-format.ts")).avroMapping(options),
     });

@@ -54,7 +54,7 @@ export const jsonSchemaConverter = defineConverter({
   parts: ["key", "value"],
   version: builtInVersion,
   settings,
-  create(given, { part }) {
+  create(given, use) {
     const options = {
       decimalFormat: given.get("decimal.format").toUpperCase() === "NUMERIC" ? "NUMERIC" : "BASE64",
       isNullReplaced: !given.get("ignore.default.for.nullables"),
@@ -63,7 +63,7 @@ export const jsonSchemaConverter = defineConverter({
       hasOptionalNonRequired: given.get("use.optional.for.nonrequired"),
       isValidated: given.get("json.fail.invalid.schema"),
     } as const;
-    return registryConverter(given, part, {
+    return registryConverter(given, use, {
       type: "JSON",
       load: async () => (await import("./json-schema-format.ts")).jsonSchemaFormatMapping(options),
     });

@@ -63,7 +63,7 @@ export const protobufConverter = defineConverter({
   parts: ["key", "value"],
   version: builtInVersion,
   settings,
-  create(given, { part }) {
+  create(given, use) {
     const options = {
       isEnhanced: given.get("enhanced.protobuf.schema.support"),
       isScrubbed: given.get("scrub.invalid.names"),
@@ -78,7 +78,7 @@ export const protobufConverter = defineConverter({
         !given.get("optional.for.nullables") &&
         !given.get("wrapper.for.nullables"),
     };
-    return registryConverter(given, part, {
+    return registryConverter(given, use, {
       type: "PROTOBUF",
       load: async () => (await import("./protobuf-format.ts")).protobufMapping(options),
     });

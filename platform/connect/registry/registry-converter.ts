@@ -10,7 +10,7 @@ import {
 } from "@blumfeld/registry/client";
 import { type Framed, headerName, payloadPrefix, readFrame, type SchemaKey } from "@blumfeld/registry/framing";
 import type { Schema as ParsedSchema } from "@blumfeld/schemas";
-import type { ConverterContext, RecordPart, RunningConverter, SchemaAndValue } from "../api/conversion.ts";
+import type { ConverterContext, ConverterUse, RunningConverter, SchemaAndValue } from "../api/conversion.ts";
 import { keepingNulls } from "../data/changed-schema.ts";
 import { checkValue } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
@@ -42,10 +42,10 @@ const none = Buffer.alloc(0);
 
 export function registryConverter(
   settings: RegistryConverterSettings,
-  part: RecordPart,
+  use: ConverterUse,
   format: LazyFormat,
 ): RunningConverter {
-  return new RegistryRunningConverter(settings, part === "key" ? "key" : "value", format);
+  return new RegistryRunningConverter(settings, use, format);
 }
 
 class RegistryRunningConverter implements RunningConverter {
@@ -62,8 +62,9 @@ class RegistryRunningConverter implements RunningConverter {
   readonly #readers: RecentMap<SchemaKey, Reader>;
   readonly #waiting = new Map<unknown, Promise<void>>();
 
-  constructor(settings: RegistryConverterSettings, part: "key" | "value", format: LazyFormat) {
-    this.#client = registryClient(settings);
+  constructor(settings: RegistryConverterSettings, use: ConverterUse, format: LazyFormat) {
+    const part = use.part === "key" ? "key" : "value";
+    this.#client = registryClient(settings, use.registryAuthorization);
     this.#settings = settings;
     this.#subjectOf = subjectNamer(settings, part);
     this.#part = part;
@@ -227,9 +228,9 @@ class RegistryRunningConverter implements RunningConverter {
   }
 }
 
-/** Whether a request has failed for a reason that says nothing about the record: an outage, a certificate or a login. */
+/** Whether a request has failed for a reason that says nothing about the record: an outage, a certificate, a login or a right. */
 const isAboutConnection = (error: unknown): boolean =>
-  error instanceof RegistryCallError && (error.isOutage || error.isForeign || [0, 401].includes(error.status));
+  error instanceof RegistryCallError && (error.isOutage || error.isForeign || [0, 401, 403].includes(error.status));
 
 const isChangeEvent = ({ fields = [], name = "" }: Schema): boolean =>
   name.endsWith("Envelope") && ["before", "after", "op"].every((each) => fields.some((field) => field.name === each));

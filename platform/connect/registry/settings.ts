@@ -154,7 +154,10 @@ const cloudHeaders = {
   "bearer.auth.identity.pool.id": "Confluent-Identity-Pool-Id",
 };
 
-export function registryClient(settings: RegistryConverterSettings): RegistryClient {
+export function registryClient(
+  settings: RegistryConverterSettings,
+  authorization?: () => Promise<string>,
+): RegistryClient {
   const after = (prefix: string): [string, string][] =>
     [...settings.unknown].flatMap(([name, value]) =>
       name.startsWith(prefix) ? [[name.slice(prefix.length), value]] : [],
@@ -169,6 +172,7 @@ export function registryClient(settings: RegistryConverterSettings): RegistryCli
     tls: registryFromProperties(new Map(tls.map(([name, value]) => [`schema.registry.ssl.${name}`, value]))).tls,
     login: loginOf(settings),
     token: token === "" ? undefined : token,
+    authorization,
     proxy: proxyOf(settings),
     headers: Object.fromEntries([
       ...ofCloud.map(([name, header]) => [header, settings.unknown.get(name)!]),

@@ -1,9 +1,12 @@
 // The routes that describe the worker itself, its plug-ins and its loggers, and those that workers use among themselves.
-import { answer, HttpError } from "@blumfeld/service";
+
+import { answer, HttpError, type User } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import { configIn } from "./bodies.ts";
-import { type Declare, done, jsonBody, onLeader, type RestParts, type RestRequest } from "./route.ts";
-import { checkSignature } from "./session-signature.ts";
+import { configOffsetParameter } from "./forwarding.ts";
+import { type Declare, done, isVisible, jsonBody, onLeader, type RestParts, type RestRequest } from "./route.ts";
+import { checkSignature, isSigned } from "./session-signature.ts";
+import { shownTo } from "./shown-secrets.ts";
 
 /** A worker counts as healthy if it is in its group and can read the config topic to its end within this time. */
 const healthMsMax = 10_000;
@@ -26,26 +29,26 @@ const healthAnswers = {
 
 export function declareAbout(declare: Declare, parts: RestParts): void {
   const { clusterId, plugins, version } = parts;
-  declare("GET", "/", () => ({ version, commit: "", kafka_cluster_id: clusterId }));
-  declare("GET", "/health", async () => {
+  declare("GET", "/", "reading", () => ({ version, commit: "", kafka_cluster_id: clusterId }));
+  declare("GET", "/health", "reading", async ({ user }) => {
     const health = await parts.worker.health(healthMsMax);
     const { body, status } = healthAnswers[health];
     // A worker is healthy even while one of its tasks waits for another system, such as a database. But whoever asks for the worker's health wants to know
     // about that too. So the answer also contains what the tasks report.
-    const notices = health === "healthy" ? parts.worker.statuses.notices() : [];
+    const notices = health === "healthy" ? await noticesFor(parts, user) : [];
     return answer({ status, body: { ...body, message: [body.message, ...notices].join(" ") } });
   });
-  declare("GET", "/connector-plugins", ({ query }) =>
+  declare("GET", "/connector-plugins", "reading", ({ query }) =>
     plugins.plugins.filter(
       ({ type }) => query.get("connectorsOnly") === "false" || type === "source" || type === "sink",
     ),
   );
-  declare("GET", "/connector-plugins/:plugin/config", ({ params }) => {
+  declare("GET", "/connector-plugins/:plugin/config", "reading", ({ params }) => {
     const settings = plugins.settingsOf(params.plugin!);
     if (settings === null) throw new HttpError(404, `Unknown plugin ${params.plugin}.`);
     return settings;
   });
-  declare("PUT", "/connector-plugins/:plugin/config/validate", (request) => {
+  declare("PUT", "/connector-plugins/:plugin/config/validate", "reading", async (request) => {
     const config = configIn(jsonBody(request));
     const kind = config["connector.class"];
     if (kind === undefined)
@@ -55,19 +58,39 @@ export function declareAbout(declare: Declare, parts: RestParts): void {
     const { plugin } = request.params;
     if (plugins.connector(plugin!)?.class !== connector.class)
       throw new HttpError(400, `Included connector type ${kind} does not match request type ${plugin}`);
-    return plugins.validate(config);
+    const refusals = await parts.connectorRights.refusals(request.user, config);
+    // A form begins with an empty configuration. What only the defaults would need is therefore an error of the setting.
+    if (refusals.some(({ setting }) => config[setting])) parts.connectorRights.refuse(request.user, refusals);
+    const { configs, error_count, ...validation } = await plugins.validate(config);
+    const all = configs.map(({ definition, value }) => {
+      const lacking = refusals.flatMap(({ message, setting }) => (setting === value.name ? message : []));
+      return { definition, value: { ...value, errors: [...value.errors, ...lacking] } };
+    });
+    return { ...validation, error_count: error_count + refusals.length, configs: all };
   });
+}
+
+/** What the tasks report, of the connectors that the user may see. */
+async function noticesFor(parts: RestParts, user: User): Promise<readonly string[]> {
+  const { config, statuses } = parts.worker;
+  const notices = statuses.notices();
+  // `authentication.skip.paths` may have opened the route to everybody.
+  if (notices.length === 0 || (parts.asksForLogin && user.name === null)) return [];
+  const rights = await parts.rights.of(user);
+  return notices
+    .filter(({ connector }) => isVisible(parts, rights, connector))
+    .map(({ connector, text }) => shownTo(rights, parts.plugins, config.connectors.get(connector)).text(text));
 }
 
 export function declareLoggers(declare: Declare, parts: RestParts): void {
   const { loggers, worker } = parts;
-  declare("GET", "/admin/loggers", () => loggers.all());
-  declare("GET", "/admin/loggers/:logger", ({ params }) => {
+  declare("GET", "/admin/loggers", "administrator", () => loggers.all());
+  declare("GET", "/admin/loggers/:logger", "administrator", ({ params }) => {
     const level = loggers.of(params.logger!);
     if (level === null) throw new HttpError(404, `Logger ${params.logger} not found.`);
     return level;
   });
-  declare("PUT", "/admin/loggers/:logger", (request) => {
+  declare("PUT", "/admin/loggers/:logger", "administrator", (request) => {
     const namespace = request.params.logger!;
     const { level } = configIn(jsonBody(request));
     if (level === undefined) throw new HttpError(400, "Desired 'level' parameter was not specified in request.");
@@ -85,20 +108,24 @@ export function declareLoggers(declare: Declare, parts: RestParts): void {
 export function declareInternal(declare: Declare, parts: RestParts): void {
   const { signatureAlgorithms, worker } = parts;
   const check = ({ body, headers }: RestRequest): void => {
+    if (parts.asksForLogin && !isSigned(headers))
+      throw new HttpError(403, "Only the other workers may use this route", { code: 40301 });
     checkSignature(headers, body ?? Buffer.alloc(0), worker.config.sessionKey, signatureAlgorithms);
     if (!worker.isLeader) throw new HttpError(409, "This worker does not lead. Send the request to the leader.");
   };
-  declare("POST", "/connectors/:connector/tasks", async (request) => {
+  declare("POST", "/connectors/:connector/tasks", "worker", async (request) => {
     check(request);
     const taskConfigs = jsonBody(request);
     if (!Array.isArray(taskConfigs)) throw new HttpError(400, "The body has to be a list of configurations");
+    const configOffset = request.query.get(configOffsetParameter);
     await worker.setTaskConfigs(
       request.params.connector!,
       taskConfigs.map((config): Config => configIn(config)),
+      configOffset === null ? null : Number(configOffset),
     );
     return done(204);
   });
-  declare("PUT", "/connectors/:connector/fence", async (request) => {
+  declare("PUT", "/connectors/:connector/fence", "worker", async (request) => {
     check(request);
     await worker.fence(request.params.connector!);
     return answer({ status: 204 });

@@ -1,55 +1,55 @@
 // Routes that change connectors. The leader writes the changes; other workers send it the requests that they get.
+
 import { answer, HttpError } from "@blumfeld/service";
-import type { Config } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
 import { partsToRestart } from "../herder/plan.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
+import { isUsedInDryRun } from "../rights/places-of.ts";
 import { OffsetsRefused } from "../runtime/runtime.ts";
 import { checkName, configIn, named, newConnectorIn, offsetsIn, settingsIn } from "./bodies.ts";
+import { checkConfig, configure } from "./configuring.ts";
 import { exactJson } from "./exact-json.ts";
 import { checkExists, infoOf, statusOf, taskNumber } from "./reading.ts";
 import { type Declare, done, isTrue, jsonBody, onLeader, type RestParts, type RestRequest } from "./route.ts";
+import { refuseHidden } from "./shown-secrets.ts";
 
 export function declareChanging(declare: Declare, parts: RestParts): void {
   const { worker } = parts;
-  const info = (name: string) => infoOf(parts, changes.existing(worker.config, name));
-  const created = (request: RestRequest, name: string) =>
+  const info = async (request: RestRequest, name: string) =>
+    infoOf(parts, changes.existing(worker.config, name), await parts.rights.of(request.user));
+  const created = async (request: RestRequest, name: string) =>
     answer({
       status: 201,
       headers: { location: `${request.origin}/connectors/${encodeURIComponent(name)}` },
-      body: info(name),
+      body: await info(request, name),
     });
-  declare("POST", "/connectors", (request) =>
+  declare("POST", "/connectors", "configuring", (request) =>
     onLeader(parts, request, async () => {
       const { config: given, name, target } = newConnectorIn(jsonBody(request));
-      const config = named(given, name);
+      const sent = named(given, name);
       checkName(name);
-      await checkConfig(parts, config);
-      await worker.change((state) => changes.createConnector(state, name, config, target));
+      await configure(parts, request, { name, sent, configOf: () => sent, creation: { target } });
       return created(request, name);
     }),
   );
-  declare("PUT", "/connectors/:connector/config", (request) =>
+  declare("PUT", "/connectors/:connector/config", "configuring", (request) =>
     onLeader(parts, request, async () => {
       const name = request.params.connector!;
-      const config = named(configIn(jsonBody(request)), name);
+      const sent = named(configIn(jsonBody(request)), name);
       checkName(name);
-      await checkConfig(parts, config);
-      const isNew = !worker.config.connectors.has(name);
-      await worker.change(() => changes.changeConnector(name, config));
-      return isNew ? created(request, name) : info(name);
+      const isNew = await configure(parts, request, { name, sent, configOf: () => sent });
+      return isNew ? created(request, name) : info(request, name);
     }),
   );
-  declare("PATCH", "/connectors/:connector/config", (request) =>
+  declare("PATCH", "/connectors/:connector/config", "write", (request) =>
     onLeader(parts, request, async () => {
       const name = request.params.connector!;
-      const patch = settingsIn(jsonBody(request));
-      await checkConfig(parts, changes.patched(worker.config, name, patch));
-      await worker.change((state) => changes.changeConnector(name, changes.patched(state, name, patch)));
-      return info(name);
+      const sent = settingsIn(jsonBody(request));
+      await configure(parts, request, { name, sent, configOf: (state) => changes.patched(state, name, sent) });
+      return info(request, name);
     }),
   );
-  declare("DELETE", "/connectors/:connector", (request) =>
+  declare("DELETE", "/connectors/:connector", "delete", (request) =>
     onLeader(parts, request, async () => {
       await worker.change((state) => changes.deleteConnector(state, request.params.connector!));
       return done(204);
@@ -57,21 +57,25 @@ export function declareChanging(declare: Declare, parts: RestParts): void {
   );
   const targets = { pause: ["PAUSED", 202], resume: ["STARTED", 202], stop: ["STOPPED", 204] } as const;
   for (const [verb, [target, status]] of Object.entries(targets))
-    declare("PUT", `/connectors/:connector/${verb}`, (request) =>
+    declare("PUT", `/connectors/:connector/${verb}`, "alter", (request) =>
       onLeader(parts, request, async () => {
         await worker.setTarget(request.params.connector!, target);
         return done(status);
       }),
     );
   // This route is an addition to Kafka Connect's REST API. Java's workers do not have it.
-  declare("PUT", "/connector-plugins/:plugin/config/dry-run", async (request) => {
+  declare("PUT", "/connector-plugins/:plugin/config/dry-run", "reading", async (request) => {
     const config = configIn(jsonBody(request));
+    const { connectorRights, owners, plugins } = parts;
+    const { user } = request;
+    if (user.name !== null) refuseHidden(plugins, config);
+    connectorRights.refuse(user, await connectorRights.refusals(user, config, isUsedInDryRun));
     await checkConfig(parts, config);
-    return parts.dryRun(config);
+    return parts.dryRun(config, await owners.of(user));
   });
   declareRestarts(declare, parts);
   declareOffsets(declare, parts);
-  declare("PUT", "/connectors/:connector/topics/reset", ({ params }) => {
+  declare("PUT", "/connectors/:connector/topics/reset", "alter", ({ params }) => {
     const { isOn, mayReset } = parts.topicTracking;
     if (!isOn || !mayReset)
       throw new HttpError(403, "The worker's topic.tracking.enable or topic.tracking.allow.reset is false");
@@ -82,13 +86,13 @@ export function declareChanging(declare: Declare, parts: RestParts): void {
 
 function declareRestarts(declare: Declare, parts: RestParts): void {
   const { worker } = parts;
-  declare("POST", "/connectors/:connector/restart", async (request) => {
+  declare("POST", "/connectors/:connector/restart", "alter", async (request) => {
     const name = request.params.connector!;
     const wish = { includeTasks: isTrue(request, "includeTasks"), onlyFailed: isTrue(request, "onlyFailed") };
     if (!wish.includeTasks && !wish.onlyFailed) return restartPart(parts, request, connectorItem(name));
     return onLeader(parts, request, async () => {
       checkExists(worker, name);
-      const { connector, tasks, ...rest } = statusOf(parts, name);
+      const { connector, tasks, ...rest } = statusOf(parts, name, await parts.rights.of(request.user));
       const isFailed = (item: string): boolean => worker.statuses.of(item)?.state === "FAILED";
       const concerned = partsToRestart(changes.existing(worker.config, name), wish, isFailed);
       await worker.change((state) => changes.restartConnector(state, name, wish));
@@ -102,7 +106,7 @@ function declareRestarts(declare: Declare, parts: RestParts): void {
       return answer({ status: 202, body });
     });
   });
-  declare("POST", "/connectors/:connector/tasks/:task/restart", (request) => {
+  declare("POST", "/connectors/:connector/tasks/:task/restart", "alter", (request) => {
     const id = { connector: request.params.connector!, task: taskNumber(request.params.task!) };
     return restartPart(parts, request, taskItem(id));
   });
@@ -147,36 +151,13 @@ function declareOffsets(declare: Declare, parts: RestParts): void {
       }
       return { message: `The offsets for this connector have been ${verb} successfully` };
     });
-  declare("PATCH", "/connectors/:connector/offsets", (request) =>
+  declare("PATCH", "/connectors/:connector/offsets", "write", (request) =>
     change(request, "altered", async (name) => {
       jsonBody(request);
       await worker.changeOffsets(name, offsetsIn(exactJson(request.body!)));
     }),
   );
-  declare("DELETE", "/connectors/:connector/offsets", (request) =>
+  declare("DELETE", "/connectors/:connector/offsets", "write", (request) =>
     change(request, "reset", (name) => worker.changeOffsets(name, null)),
-  );
-}
-
-/** Refuses a wrong configuration with an error that lists everything that is wrong with it. */
-export async function checkConfig({ plugins }: RestParts, config: Config): Promise<void> {
-  const kind = config["connector.class"];
-  if (kind === undefined || kind === "")
-    throw new HttpError(400, "Connector config contains no connector type: set connector.class");
-  if (plugins.connector(kind) === null) {
-    const known = plugins.plugins.flatMap((one) => (one.type === "source" || one.type === "sink" ? [one.class] : []));
-    throw new HttpError(
-      400,
-      `Failed to find any class that implements Connector and which name matches ${kind}, available connectors are: ${known.join(", ")}`,
-    );
-  }
-  const { configs } = await plugins.validate(config);
-  const errors = configs.flatMap(({ value }) => value.errors);
-  if (errors.length === 0) return;
-  const hint =
-    "You can also find the above list of errors at the endpoint `/connector-plugins/{connectorType}/config/validate`";
-  throw new HttpError(
-    400,
-    `Connector configuration is invalid and contains the following ${errors.length} error(s):\n${errors.join("\n")}\n${hint}`,
   );
 }

@@ -22,14 +22,21 @@ interface LineFields {
 
 export class ConnectorLogs {
   readonly #clock: Clock;
+  readonly #ownerOf: (connector: string) => string | null;
   readonly #lines = new Map<string, LoggedLine[]>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, ownerOf: (connector: string) => string | null = () => null) {
     this.#clock = clock;
+    this.#ownerOf = ownerOf;
   }
 
   of(connector: string): readonly LoggedLine[] {
-    return this.#lines.get(connector) ?? [];
+    return this.#lines.get(this.#keyOf(connector)) ?? [];
+  }
+
+  /** Whoever gets the name of another user's connector does not get its lines. */
+  #keyOf(connector: string): string {
+    return JSON.stringify([connector, this.#ownerOf(connector)]);
   }
 
   /** Returns a logger that passes all lines on to `target`, and also keeps those with the field `connector` here, for the connector's log in the REST API. */
@@ -52,10 +59,11 @@ export class ConnectorLogs {
   #keep(level: LoggedLine["level"], fields: LineFields, message: string): void {
     const { connector, task } = fields;
     if (typeof connector !== "string" || level === "debug") return;
-    const lines = this.#lines.get(connector) ?? [];
+    const key = this.#keyOf(connector);
+    const lines = this.#lines.get(key) ?? [];
     if (lines.length === 0) {
       if (this.#lines.size >= connectorsMax) this.#lines.delete(this.#lines.keys().next().value!);
-      this.#lines.set(connector, lines);
+      this.#lines.set(key, lines);
     }
     const part = typeof task === "number" ? `task ${task}: ` : "";
     const err = fields.err ?? fields.error ?? fields.reason;

@@ -21,6 +21,9 @@ const headersPassedOn = ["accept", "authorization", "content-type"] as const;
  */
 const forwardParameter = "forward";
 
+/** The query parameter that says from which of a connector's configurations its tasks were made. Java's workers ignore it. */
+export const configOffsetParameter = "blumfeld.config.offset";
+
 export interface Place {
   /** The address of the worker that has to handle the request. Null: this worker handles it. */
   readonly url: string | null;
@@ -77,6 +80,9 @@ export class Forwarding {
       const value = request.headers[name];
       if (value !== undefined) headers[name] = value;
     }
+    // The other worker cannot see a client's certificate.
+    const authorization = await request.user.authorization();
+    if (authorization !== null) headers.authorization = authorization;
     const response = await this.#send(
       `${withoutSlash(url)}${request.path}?${query}`,
       request.method,
@@ -102,13 +108,18 @@ export class Forwarding {
    */
   get leaderCalls(): LeaderCalls {
     return {
-      setTaskConfigs: (connector: string, taskConfigs: readonly Config[]) =>
-        this.#ask("POST", `/connectors/${encodeURIComponent(connector)}/tasks`, JSON.stringify(taskConfigs)),
+      setTaskConfigs: (connector: string, taskConfigs: readonly Config[], configOffset: number) =>
+        this.#ask(
+          "POST",
+          `/connectors/${encodeURIComponent(connector)}/tasks`,
+          JSON.stringify(taskConfigs),
+          `&${configOffsetParameter}=${configOffset}`,
+        ),
       fence: (connector: string) => this.#ask("PUT", `/connectors/${encodeURIComponent(connector)}/fence`, ""),
     };
   }
 
-  async #ask(method: string, path: string, text: string): Promise<void> {
+  async #ask(method: string, path: string, text: string, moreQuery = ""): Promise<void> {
     const { signatureAlgorithm, worker } = this.#parts;
     const { url } = await this.leader();
     const { sessionKey } = worker.config;
@@ -116,7 +127,12 @@ export class Forwarding {
     const body = Buffer.from(text);
     const signed = sessionKey === null ? {} : signedHeaders(body, sessionKey, signatureAlgorithm);
     const headers = { "content-type": "application/json", ...signed };
-    const response = await this.#send(`${withoutSlash(url)}${path}?${forwardParameter}=false`, method, headers, body);
+    const response = await this.#send(
+      `${withoutSlash(url)}${path}?${forwardParameter}=false${moreQuery}`,
+      method,
+      headers,
+      body,
+    );
     const answered = await response.text();
     if (response.status >= 300)
       throw new Error(`${method} ${path}: the leader answered ${response.status} ${answered}`);

@@ -5,14 +5,14 @@ import { declareChanging } from "./changing.ts";
 import { declareReading } from "./reading.ts";
 import { declarer, type RestParts } from "./route.ts";
 
-export { checkConfig } from "./changing.ts";
+export { checkConfig } from "./configuring.ts";
 export { ConnectorLogs } from "./connector-logs.ts";
 export { Forwarding } from "./forwarding.ts";
 export { LoggerLevels, workerLoggers } from "./logger-levels.ts";
 export type { RestParts } from "./route.ts";
 
 export function declareRoutes(http: ServiceContext["http"], parts: RestParts): void {
-  const declare = declarer(http);
+  const declare = declarer(http, parts);
   declareAbout(declare, parts);
   declareReading(declare, parts);
   declareChanging(declare, parts);

@@ -1,58 +1,70 @@
 // Routes that show connectors and tasks. Every worker answers them itself.
-import { HttpError } from "@blumfeld/service";
+import { HttpError, type UserRights } from "@blumfeld/service";
 import { existing } from "../herder/changes.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
 import type { Worker } from "../service/worker.ts";
 import type { Status } from "../topics/status-records.ts";
 import { jsonAnswer } from "./exact-json.ts";
-import type { Declare, RestParts } from "./route.ts";
+import { type Declare, isVisible, type RestParts, type RestRequest } from "./route.ts";
+import { type Shown, shownTo } from "./shown-secrets.ts";
 
 export function declareReading(declare: Declare, parts: RestParts): void {
   const { worker } = parts;
   const named = (params: Readonly<Record<string, string>>): ConnectorEntry =>
     existing(worker.config, params.connector!);
-  declare("GET", "/connectors", ({ query }) => {
-    const { connectors } = worker.config;
+  declare("GET", "/connectors", "reading", async ({ query, user }) => {
+    const rights = await parts.rights.of(user, 0);
+    const visible = [...worker.config.connectors.values()].filter(({ name }) => isVisible(parts, rights, name));
     const expansions = query.getAll("expand");
-    if (expansions.length === 0) return [...connectors.keys()];
+    if (expansions.length === 0) return visible.map(({ name }) => name);
     const hasStatus = expansions.includes("status");
     // For a moment, a new connector has no status yet. As in Java's worker, the list leaves it out until it has one.
-    const shown = [...connectors.values()].filter(
-      ({ name }) => !hasStatus || worker.statuses.of(connectorItem(name)) !== null,
-    );
+    const shown = visible.filter(({ name }) => !hasStatus || worker.statuses.of(connectorItem(name)) !== null);
     return Object.fromEntries(
       shown.map((entry) => [
         entry.name,
         {
-          ...(hasStatus ? { status: statusOf(parts, entry.name) } : {}),
-          ...(expansions.includes("info") ? { info: infoOf(parts, entry) } : {}),
+          ...(hasStatus ? { status: statusOf(parts, entry.name, rights) } : {}),
+          ...(expansions.includes("info") ? { info: infoOf(parts, entry, rights) } : {}),
         },
       ]),
     );
   });
-  declare("GET", "/connectors/:connector", ({ params }) => infoOf(parts, named(params)));
-  declare("GET", "/connectors/:connector/config", ({ params }) => named(params).config);
-  declare("GET", "/connectors/:connector/tasks", ({ params }) => {
+  /** Declares a route below a connector for the users who may describe it. */
+  const show = (path: string, handle: (params: RestRequest["params"], rights: UserRights) => unknown): void =>
+    declare("GET", `/connectors/:connector${path}`, "describe", async ({ params, user }) =>
+      handle(params, await parts.rights.of(user)),
+    );
+  const shown = ({ connector }: RestRequest["params"], rights: UserRights): Shown =>
+    shownTo(rights, parts.plugins, worker.config.connectors.get(connector!));
+  show("", (params, rights) => infoOf(parts, named(params), rights));
+  show("/config", (params, rights) => shown(params, rights).config(named(params).config));
+  show("/tasks", (params, rights) => {
     const { name, taskConfigs } = named(params);
-    return taskConfigs.map((config, task) => ({ id: { connector: name, task }, config }));
+    return taskConfigs
+      .map(shown(params, rights).config)
+      .map((config, task) => ({ id: { connector: name, task }, config }));
   });
-  declare("GET", "/connectors/:connector/status", ({ params }) => statusOf(parts, params.connector!));
-  declare("GET", "/connectors/:connector/tasks/:task/status", ({ params }) => {
+  show("/status", (params, rights) => statusOf(parts, params.connector!, rights));
+  show("/tasks/:task/status", (params, rights) => {
     const id = { connector: params.connector!, task: taskNumber(params.task!) };
     const status = worker.statuses.of(taskItem(id));
     if (status === null) throw new HttpError(404, `No status found for task ${id.connector}-${id.task}`);
-    return taskStatus(id.task, status);
+    return taskStatus(id.task, status, shown(params, rights));
   });
-  declare("GET", "/connectors/:connector/topics", ({ params }) => {
+  show("/topics", (params) => {
     if (!parts.topicTracking.isOn)
       throw new HttpError(403, "Topic tracking is off: set topic.tracking.enable=true in the worker's properties");
     return { [params.connector!]: { topics: worker.statuses.topicsOf(params.connector!) } };
   });
-  declare("GET", "/connectors/:connector/logs", ({ params }) => parts.logs.of(params.connector!));
-  declare("GET", "/connectors/:connector/offsets", async ({ params }) => {
-    const { config, name } = named(params);
-    return jsonAnswer({ offsets: await worker.runtime.offsets(name, config) });
+  show("/logs", (params, rights) => {
+    const { text } = shown(params, rights);
+    return parts.logs.of(params.connector!).map((line) => ({ ...line, message: text(line.message) }));
+  });
+  show("/offsets", async (params) => {
+    const { config, name, owner } = named(params);
+    return jsonAnswer({ offsets: await worker.runtime.offsets(name, config, owner) });
   });
 }
 
@@ -65,9 +77,11 @@ export function taskNumber(text: string): number {
  * Returns what the REST API shows of a connector, also in answers to requests that create or change one. A new connector has no tasks in the answer, because
  * they are created later.
  */
-export function infoOf({ plugins }: RestParts, { config, name, taskConfigs }: ConnectorEntry) {
+export function infoOf({ plugins }: RestParts, entry: ConnectorEntry, rights: UserRights) {
+  const { config, name, owner, taskConfigs } = entry;
   const tasks = taskConfigs.map((_, task) => ({ connector: name, task }));
-  return { name, config, tasks, type: typeOf(plugins, config) };
+  const shown = shownTo(rights, plugins, entry).config(config);
+  return { name, config: shown, tasks, type: typeOf(plugins, config), ...(owner && { owner: `User:${owner.name}` }) };
 }
 
 const typeOf = (plugins: RestParts["plugins"], config: ConnectorEntry["config"]): string =>
@@ -80,27 +94,28 @@ export interface ShownStatus {
   readonly type: string;
 }
 
-export function statusOf({ plugins, worker }: RestParts, name: string): ShownStatus {
+export function statusOf({ plugins, worker }: RestParts, name: string, rights: UserRights): ShownStatus {
   const status = worker.statuses.of(connectorItem(name));
   const entry = worker.config.connectors.get(name);
   if (status === null || entry === undefined) throw new HttpError(404, `No status found for connector ${name}`);
   const tasks = worker.statuses.tasksOf(name).filter((task) => task < entry.taskConfigs.length);
+  const shown = shownTo(rights, plugins, entry);
   return {
     name,
-    connector: partStatus(status),
-    tasks: tasks.map((task) => taskStatus(task, worker.statuses.of(taskItem({ connector: name, task }))!)),
+    connector: partStatus(status, shown),
+    tasks: tasks.map((task) => taskStatus(task, worker.statuses.of(taskItem({ connector: name, task }))!, shown)),
     type: typeOf(plugins, entry.config),
   };
 }
 
-const partStatus = ({ state, trace, version, workerId }: Status) => ({
+const partStatus = ({ state, trace, version, workerId }: Status, shown: Shown) => ({
   state,
   worker_id: workerId,
   version,
-  ...(trace === null ? {} : { trace }),
+  ...(trace === null ? {} : { trace: shown.text(trace) }),
 });
 
-const taskStatus = (id: number, status: Status) => ({ id, ...partStatus(status) });
+const taskStatus = (id: number, status: Status, shown: Shown) => ({ id, ...partStatus(status, shown) });
 
 /** Throws an error with status 404 if the worker knows no connector of this name. */
 export function checkExists(worker: Worker, name: string): void {

@@ -1,26 +1,33 @@
-// What the routes of Connect's REST API have in common: media types, bodies, and errors with the right status.
+// What the routes of Connect's REST API have in common: the check of rights, media types, bodies, and errors with the right status.
+
 import {
   answer,
   HttpError,
   type HttpMethod,
   type HttpRequest,
   httpErrorOf,
+  type Owner,
   parseJson,
   type ServiceContext,
+  type UserRights,
 } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import { HerderError } from "../herder/changes.ts";
+import type { ConnectorRights } from "../rights/connector-rights.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import type { Worker } from "../service/worker.ts";
 import type { ConnectorLogs } from "./connector-logs.ts";
 import type { Forwarding } from "./forwarding.ts";
 import type { LoggerLevels } from "./logger-levels.ts";
 
-export interface RestParts {
+export interface RestParts extends Pick<ServiceContext, "rights" | "owners" | "audit"> {
+  readonly connectorRights: ConnectorRights;
+  /** Whether requests need a login (`authentication.method`). */
+  readonly asksForLogin: boolean;
   readonly worker: Worker;
   readonly plugins: PluginLibrary;
   /** Applies the transforms of a configuration to a few records, and returns the results. Writes nothing. */
-  readonly dryRun: (config: Config) => Promise<unknown>;
+  readonly dryRun: (config: Config, owner: Owner | null) => Promise<unknown>;
   /** Forwards requests to the other workers of the cluster. Null in standalone mode, where there are none. */
   readonly forwarding: Forwarding | null;
   readonly loggers: LoggerLevels;
@@ -42,16 +49,31 @@ export interface RestParts {
  */
 export type RestRequest = Omit<HttpRequest<string, Buffer | undefined>, "params"> & {
   readonly params: Readonly<Record<string, string>>;
+  /** Checks the route's rule again. */
+  authorize(): Promise<void>;
 };
 export type RestHandler = (request: RestRequest) => unknown;
 
-export type Declare = (method: HttpMethod, path: string, handle: RestHandler) => void;
+/**
+ * Who may use a route.
+ * - `describe`, `alter`, `write`, `delete`: users with this right on the connector that the path names.
+ * - `administrator`: administrators only.
+ * - `reading`: every user. The route changes nothing, and shows or tries only what the user may.
+ * - `configuring`: every user. The route checks the rights itself, because they depend on the body.
+ * - `worker`: other workers, which sign their requests instead of logging in.
+ */
+export type Rule = "describe" | "alter" | "write" | "delete" | "administrator" | "reading" | "configuring" | "worker";
 
-export function declarer(http: ServiceContext["http"]): Declare {
-  return (method, path, handle) => {
-    const hasBody = method !== "GET" && method !== "DELETE";
-    http.route(method, path, { body: hasBody ? "bytes" : "none" }, async (request) => {
+export type Declare = (method: HttpMethod, path: string, rule: Rule, handle: RestHandler) => void;
+
+export function declarer(http: ServiceContext["http"], parts: RestParts): Declare {
+  return (method, path, rule, handle) => {
+    const body = method === "GET" || method === "DELETE" ? "none" : "bytes";
+    const isChange = method !== "GET" && rule !== "reading" && rule !== "worker";
+    http.route(method, path, { body, isChange, isOpen: rule === "worker" }, async (request) => {
       const asked = request as unknown as RestRequest;
+      asked.authorize = () => authorize(parts, asked, rule);
+      await asked.authorize();
       checkMediaTypes(asked);
       try {
         return await handle(asked);
@@ -62,6 +84,23 @@ export function declarer(http: ServiceContext["http"]): Declare {
     });
   };
 }
+
+async function authorize({ rights, worker }: RestParts, request: RestRequest, rule: Rule): Promise<void> {
+  if (rule === "worker" || rule === "reading" || rule === "configuring" || request.user.name === null) return;
+  const { params, user } = request;
+  if (rule === "administrator") return rights.requireAdministrator(user, "see or change the worker's log levels");
+  const name = params.connector!;
+  if (!worker.config.connectors.has(name)) {
+    if ((await rights.of(user)).isAdministrator) return;
+    await worker.readToEnd();
+    if (!worker.config.connectors.has(name)) throw new HttpError(404, `Connector ${name} not found`);
+  }
+  await rights.require(user, { operation: rule, type: "connector", name }, { owner: worker.ownerOf(name) });
+}
+
+/** Whether the user may see a connector in lists. */
+export const isVisible = ({ worker }: RestParts, rights: UserRights, name: string): boolean =>
+  rights.allows({ operation: "describe", type: "connector", name }, { owner: worker.ownerOf(name) });
 
 /** Refuses bodies other than JSON, and clients that do not accept JSON, as Java's worker does. */
 function checkMediaTypes({ body, headers }: RestRequest): void {
@@ -88,7 +127,8 @@ export function onLeader(
   request: RestRequest,
   handle: () => Promise<unknown>,
 ): Promise<unknown> {
-  return forwarding === null ? handle() : forwarding.onLeader(request, handle);
+  // The connector may have got another owner while the request has waited for a leader.
+  return forwarding === null ? handle() : forwarding.onLeader(request, () => request.authorize().then(handle));
 }
 
 /** Whether the query parameter has the value `true`. Any other value, or none, means false. */

@@ -26,6 +26,8 @@ export function signedHeaders(body: Buffer, { key }: SessionKey, algorithm: stri
   };
 }
 
+export const isSigned = (headers: IncomingHttpHeaders): boolean => signatureHeader in headers;
+
 /** Checks that another worker of the group has signed the request with the session key. If not, throws an HttpError, which is the answer to the request. */
 export function checkSignature(
   headers: IncomingHttpHeaders,

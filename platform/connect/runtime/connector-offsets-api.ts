@@ -1,17 +1,22 @@
 // The offsets of connectors that users read, change and remove. A source's are in the offsets topic, a sink's are those of its consumer group.
+
 import { Admin, type NewGroupOffset } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
+import { HttpError, type Owner } from "@blumfeld/service";
 import type { Config, SinkConnector, SourceConnector, SourceOffset } from "../api/connector.ts";
 import type { TopicPartition } from "../api/partition.ts";
+import type { Place } from "../api/place.ts";
 import type { Position } from "../api/record.ts";
-import { connectorOf, taskClient, type WorkerParts } from "./base/worker-parts.ts";
+import { actingAs, connectorOf, taskClient, type WorkerParts } from "./base/worker-parts.ts";
 import { adminOptions, sinkGroupId } from "./clients/client-settings.ts";
-import { resolveConfig } from "./config/resolved-config.ts";
 import { OffsetsRefused } from "./runtime.ts";
 import { type ConnectorOffsets, openConnectorOffsets } from "./source/connector-offsets.ts";
 import { dividedOffset } from "./source/position-text.ts";
 
-export type OffsetsParts = Pick<WorkerParts, "worker" | "settings" | "offsets" | "plugins" | "cluster">;
+export type OffsetsParts = Pick<
+  WorkerParts,
+  "worker" | "settings" | "offsets" | "plugins" | "cluster" | "connectorRights"
+>;
 
 export class ConnectorOffsetsApi {
   readonly #parts: OffsetsParts;
@@ -22,8 +27,9 @@ export class ConnectorOffsetsApi {
     this.#logger = logger;
   }
 
-  read(name: string, written: Config): Promise<readonly SourceOffset[]> {
-    return this.#use(name, written, {
+  read(name: string, written: Config, owner: Owner | null): Promise<readonly SourceOffset[]> {
+    return this.#use(name, written, owner, {
+      isUsed: ({ setting }) => setting.startsWith("admin.override."),
       source: async (offsets) => {
         await offsets.readToEnd();
         return offsets.all().map(({ offset, partition }) => ({
@@ -40,8 +46,14 @@ export class ConnectorOffsetsApi {
   }
 
   /** Writes the offsets in `wanted` for a connector. If `wanted` is null, removes all its offsets. */
-  async change(name: string, written: Config, wanted: readonly SourceOffset[] | null): Promise<void> {
-    await this.#use(name, written, {
+  async change(
+    name: string,
+    written: Config,
+    wanted: readonly SourceOffset[] | null,
+    owner: Owner | null,
+  ): Promise<void> {
+    await this.#use(name, written, owner, {
+      isUsed: ({ kind }) => kind !== "kafka",
       source: async (offsets, connector, config) => {
         await offsets.readToEnd();
         const changes = wanted ?? offsets.all().map(({ partition }) => ({ partition, offset: null }));
@@ -65,21 +77,35 @@ export class ConnectorOffsetsApi {
   async #use<Result>(
     name: string,
     written: Config,
+    owner: Owner | null,
     work: {
+      isUsed(place: Place): boolean;
       source(offsets: ConnectorOffsets, connector: SourceConnector, config: Config): Promise<Result>;
       sink(admin: Admin, groupId: string, connector: SinkConnector, config: Config): Promise<Result>;
     },
   ): Promise<Result> {
     const connector = connectorOf(this.#parts.plugins, written);
-    const { config, secrets } = resolveConfig(written, this.#parts.worker, connector.settings);
+    const acting = await actingAs(this.#parts, owner, written, connector.settings);
+    const { actor, config, secrets } = acting;
     const logger = secrets.logger(this.#logger);
-    if (connector.kind === "source") {
-      const offsets = await openConnectorOffsets(this.#parts, name, config, logger);
-      return work.source(offsets, connector, config).finally(() => offsets.close());
+    try {
+      await actor?.require(config, work.isUsed);
+      if (connector.kind === "source") {
+        const offsets = await openConnectorOffsets(this.#parts, name, acting, logger);
+        return await work.source(offsets, connector, config).finally(() => offsets.close());
+      }
+      const client = taskClient(this.#parts, acting, "adminclient", { connector: name, task: 0 }, logger);
+      await using admin = new Admin(adminOptions(client));
+      return await work.sink(admin, sinkGroupId(name, config), connector, config);
+    } catch (error) {
+      if (!(error instanceof Error) || secrets.hide(error.message) === error.message) throw error;
+      // The error goes to the log, and to a user who need not be the owner.
+      const message = secrets.hide(error.message);
+      if (error instanceof HttpError) throw new HttpError(error.status, message);
+      throw error instanceof OffsetsRefused
+        ? new OffsetsRefused(message, { isRequestWrong: error.isRequestWrong })
+        : new Error(message);
     }
-    const client = taskClient(this.#parts, config, "adminclient", { connector: name, task: 0 }, logger);
-    await using admin = new Admin(adminOptions(client));
-    return await work.sink(admin, sinkGroupId(name, config), connector, config);
   }
 }
 

@@ -1,5 +1,6 @@
 // What the herder needs from the runtime. Both are parts of a Connect worker: the herder decides which connectors and tasks run on which worker, the runtime
 // runs them and reports their state.
+import type { Owner } from "@blumfeld/service";
 import type { Config, SourceOffset } from "../api/connector.ts";
 
 export interface TaskId {
@@ -30,6 +31,7 @@ export interface TaskStart {
   /** The connector's configuration, with placeholders as the user wrote them. */
   readonly connectorConfig: Config;
   readonly taskConfig: Config;
+  readonly owner?: Owner | null;
   readonly target: "STARTED" | "PAUSED";
   /**
    * For an exactly-once source: called when the task's transactional producer has fenced its predecessors, before the first record. Rejects with
@@ -49,9 +51,12 @@ export class OffsetsRefused extends Error {
   }
 }
 
-/** Runs connectors and tasks. Each promise resolves when the change is done; errors of connectors and tasks go to the listener and reject nothing. */
+/**
+ * Runs connectors and tasks. Each promise resolves when the change is done; errors of connectors and tasks go to the
+ * listener and reject nothing. `owner` is the user as whom a connector acts; without one, it acts as the worker.
+ */
 export interface ConnectRuntime {
-  startConnector(name: string, config: Config, target: TargetState): Promise<void>;
+  startConnector(name: string, config: Config, target: TargetState, owner?: Owner | null): Promise<void>;
   setConnectorTarget(name: string, target: TargetState): Promise<void>;
   /**
    * The configurations of the connector's tasks, with `task.class`, ready for the config topic: values that came from a config provider are placeholders again.
@@ -67,14 +72,14 @@ export interface ConnectRuntime {
    * Fences the transactional producers of an exactly-once source's tasks 0 to `taskCount` - 1, wherever they run. The leader calls this before it starts new
    * tasks and before it changes offsets.
    */
-  fenceTasks(name: string, config: Config, taskCount: number): Promise<void>;
+  fenceTasks(name: string, config: Config, taskCount: number, owner?: Owner | null): Promise<void>;
   /**
    * The stored offsets of a connector, whether it runs here or not. A sink's are `{ kafka_topic, kafka_partition }` and `{ kafka_offset }`, as in the REST API.
    */
-  offsets(name: string, config: Config): Promise<readonly SourceOffset[]>;
+  offsets(name: string, config: Config, owner?: Owner | null): Promise<readonly SourceOffset[]>;
   /** Replaces stored offsets; an offset of null removes the stored one. The connector must be stopped. Rejects with OffsetsRefused. */
-  alterOffsets(name: string, config: Config, offsets: readonly SourceOffset[]): Promise<void>;
+  alterOffsets(name: string, config: Config, offsets: readonly SourceOffset[], owner?: Owner | null): Promise<void>;
   /** Removes all offsets of a stopped connector. Rejects with OffsetsRefused. */
-  resetOffsets(name: string, config: Config): Promise<void>;
+  resetOffsets(name: string, config: Config, owner?: Owner | null): Promise<void>;
   close(): Promise<void>;
 }

@@ -1,9 +1,11 @@
 // Runs a worker's connectors and tasks. The herder, which decides what runs on which worker, uses it through the interface in runtime.ts. All tasks share this
 // process, but each has its own clients, and starts, fails and stops by itself.
+
 import { Producer } from "@blumfeld/client";
 import type { Meter } from "@blumfeld/core/base";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { FileDisk } from "@blumfeld/host/disk";
+import type { Owner } from "@blumfeld/service";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import { createPipelines } from "../pipeline/index.ts";
 import type { PluginTable } from "../plugins/index.ts";
@@ -11,6 +13,7 @@ import { runtimeSettings } from "../settings/runtime-settings.ts";
 import { pause, type TaskControl } from "./base/task-control.ts";
 import { TaskCounts } from "./base/task-counts.ts";
 import {
+  actingAs,
   checkPlaces,
   connectorOf,
   readSettings,
@@ -18,8 +21,8 @@ import {
   taskClient,
   type WorkerParts,
 } from "./base/worker-parts.ts";
-import { refusedOverrides, sourceProducerOptions } from "./clients/client-settings.ts";
-import { resolveConfig } from "./config/resolved-config.ts";
+import { refusedOverrides, sourceProducerOptions, transactionalIdOf } from "./clients/client-settings.ts";
+import { secretsOf } from "./config/secrets.ts";
 import { ConnectorOffsetsApi } from "./connector-offsets-api.ts";
 import { Restarts } from "./errors/restarts.ts";
 import { registerConnectMetrics } from "./metrics.ts";
@@ -27,11 +30,12 @@ import type { ConnectRuntime, RuntimeListener, TargetState, TaskId, TaskStart } 
 import { runSinkTask } from "./sink/start-sink-task.ts";
 import { openOffsetFile } from "./source/offset-file-table.ts";
 import { OffsetStore, offsetTopic } from "./source/offset-store.ts";
-import { runSourceTask, transactionalIdOf } from "./source/start-source-task.ts";
+import { runSourceTask } from "./source/start-source-task.ts";
 import { ManagedConnector } from "./tasks/managed-connector.ts";
 import { ManagedTask } from "./tasks/managed-task.ts";
 
-export interface RuntimeOptions extends Pick<WorkerParts, "cluster" | "logger" | "clock" | "timers"> {
+export interface RuntimeOptions
+  extends Pick<WorkerParts, "cluster" | "connectorRights" | "logger" | "clock" | "timers"> {
   /** The worker's properties, with placeholders replaced. */
   readonly workerConfig: Config;
   readonly plugins: PluginTable;
@@ -61,6 +65,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
     settings,
     groupId: worker["group.id"] ?? "connect-cluster",
     cluster,
+    connectorRights: options.connectorRights,
     plugins,
     pipelines: options.pipelines ?? createPipelines(worker, plugins),
     offsets,
@@ -92,12 +97,13 @@ class WorkerRuntime implements ConnectRuntime {
     this.#offsets = new ConnectorOffsetsApi(parts, parts.logger);
   }
 
-  async startConnector(name: string, config: Config, target: TargetState): Promise<void> {
+  async startConnector(name: string, config: Config, target: TargetState, owner: Owner | null = null): Promise<void> {
     await this.stopConnector(name);
     const { clock, logger, timers } = this.#parts;
     const connector = new ManagedConnector({
       name,
       config,
+      owner,
       parts: this.#parts,
       listener: this.#listener,
       logger,
@@ -135,8 +141,9 @@ class WorkerRuntime implements ConnectRuntime {
       running.task.start();
     } catch (error) {
       // The configuration is wrong. The task is not started again, because another attempt would fail in the same way.
-      this.#parts.logger.error({ ...id, err: error }, "the task cannot be started");
-      this.#listener.onTaskState(id, "FAILED", error instanceof Error ? (error.stack ?? error.message) : String(error));
+      const trace = secretsOf(start.connectorConfig).trace(error);
+      this.#parts.logger.error({ ...id, err: trace }, "the task cannot be started");
+      this.#listener.onTaskState(id, "FAILED", trace);
     }
   }
 
@@ -156,29 +163,35 @@ class WorkerRuntime implements ConnectRuntime {
     );
   }
 
-  async fenceTasks(name: string, written: Config, taskCount: number): Promise<void> {
-    const { groupId, logger, plugins, worker } = this.#parts;
-    const { config, secrets } = resolveConfig(written, worker, connectorOf(plugins, written).settings);
+  async fenceTasks(name: string, written: Config, taskCount: number, owner: Owner | null = null): Promise<void> {
+    const { groupId, logger, plugins } = this.#parts;
+    const acting = await actingAs(this.#parts, owner, written, connectorOf(plugins, written).settings);
+    await acting.actor?.require(acting.config, ({ setting }) => setting.startsWith("producer.override."));
     const tasks = Array.from({ length: taskCount }, (_, task) => ({ connector: name, task }));
     await Promise.all(
       tasks.map(async (id) => {
-        const client = taskClient(this.#parts, config, "producer", id, secrets.logger(logger));
+        const client = taskClient(this.#parts, acting, "producer", id, acting.secrets.logger(logger));
         await using producer = new Producer(sourceProducerOptions(client, transactionalIdOf(groupId, name, id.task)));
         await producer.initTransactions();
       }),
     );
   }
 
-  offsets(name: string, config: Config): Promise<readonly SourceOffset[]> {
-    return this.#offsets.read(name, config);
+  offsets(name: string, config: Config, owner: Owner | null = null): Promise<readonly SourceOffset[]> {
+    return this.#offsets.read(name, config, owner);
   }
 
-  alterOffsets(name: string, config: Config, offsets: readonly SourceOffset[]): Promise<void> {
-    return this.#offsets.change(name, config, offsets);
+  alterOffsets(
+    name: string,
+    config: Config,
+    offsets: readonly SourceOffset[],
+    owner: Owner | null = null,
+  ): Promise<void> {
+    return this.#offsets.change(name, config, offsets, owner);
   }
 
-  resetOffsets(name: string, config: Config): Promise<void> {
-    return this.#offsets.change(name, config, null);
+  resetOffsets(name: string, config: Config, owner: Owner | null = null): Promise<void> {
+    return this.#offsets.change(name, config, null, owner);
   }
 
   /** Returns the facts about connectors and tasks from which the worker's metrics are made. */
@@ -214,7 +227,7 @@ class WorkerRuntime implements ConnectRuntime {
   }
 
   #taskOf(
-    { checkIsNewest = async () => {}, connectorConfig, id, target, taskConfig }: TaskStart,
+    { checkIsNewest = async () => {}, connectorConfig, id, owner = null, target, taskConfig }: TaskStart,
     counts: TaskCounts,
   ): RunningTask {
     const parts = this.#parts;
@@ -224,14 +237,15 @@ class WorkerRuntime implements ConnectRuntime {
     refuseOverrides(parts.settings.get("connector.client.config.override.policy"), written);
     const options = {
       id,
-      resolve: () => resolveConfig(written, parts.worker, connector.settings),
+      resolve: () => actingAs(parts, owner, written, connector.settings),
+      stopMsMax: parts.settings.get("task.shutdown.graceful.timeout.ms"),
       restarts: new Restarts(limits),
       listener: this.#listener,
       logger: parts.logger,
       clock: parts.clock,
       timers: parts.timers,
       run: async (control: TaskControl) => {
-        await checkPlaces(connector.settings, control.config, parts.worker);
+        await checkPlaces(connector.settings, control, parts.worker);
         return connector.kind === "source"
           ? runSourceTask({ parts, connector, counts, checkIsNewest }, control)
           : runSinkTask({ parts, connector, counts }, control);

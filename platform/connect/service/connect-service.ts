@@ -1,8 +1,17 @@
 // Kafka Connect's worker as a service: its settings and REST API on any Kafka cluster. Several workers share the connectors, also with workers written in Java.
+
 import type { ClientOptions } from "@blumfeld/client";
 import { defineService, type Service, type ServiceContext, type StartedService } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
-import { ConnectorLogs, declareRoutes, Forwarding, LoggerLevels, workerLoggers } from "../rest/index.ts";
+import {
+  ConnectorLogs,
+  declareRoutes,
+  Forwarding,
+  LoggerLevels,
+  type RestParts,
+  workerLoggers,
+} from "../rest/index.ts";
+import { ConnectorRights } from "../rights/connector-rights.ts";
 import { type ConfigLog, ConfigMemory, openConfigTopic } from "./config-log.ts";
 import { createConnectors } from "./connector-files.ts";
 import type { CreateRuntime, DryRun, PluginLibrary } from "./parts.ts";
@@ -57,9 +66,11 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
   const url = addressOf(context);
   const workerConfig = textsOf(context);
   const plugins = parts.plugins(workerConfig);
+  const { admin, audit, cluster, owners, rights } = context;
+  const connectorRights = new ConnectorRights({ admin, cluster, owners, rights, plugins, worker: workerConfig });
   const isAlone = settings.get("offset.storage.file.filename") !== null;
   const loggers = new LoggerLevels(clock, context.loggers);
-  const logs = new ConnectorLogs(clock);
+  const logs = new ConnectorLogs(clock, (name) => worker.ownerOf(name));
   const lines = logs.keeping(context.logger);
   const logger = loggers.logger(workerLoggers.herder, lines);
   const worker: Worker = new Worker({
@@ -69,7 +80,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     logger,
     facts: factsOf(context, url),
     leader: {
-      setTaskConfigs: (connector, taskConfigs) => forwarding.leaderCalls.setTaskConfigs(connector, taskConfigs),
+      setTaskConfigs: (...all) => forwarding.leaderCalls.setTaskConfigs(...all),
       fence: (connector) => forwarding.leaderCalls.fence(connector),
     },
     connectorOf: (config: Config) => plugins.connector(config["connector.class"] ?? ""),
@@ -92,8 +103,9 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
         closers,
         parts.createRuntime({
           workerConfig,
-          cluster: context.cluster,
-          admin: context.admin,
+          cluster,
+          admin,
+          connectorRights,
           listener: worker.listener,
           clock,
           random,
@@ -102,7 +114,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
           meter: context.meter,
         }),
       ),
-      context.admin.describeCluster(),
+      admin.describeCluster(),
     ] as const;
     await Promise.allSettled(opening);
     const [configLog, statusLog, runtime, { clusterId }] = await Promise.all(opening);
@@ -112,10 +124,15 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     // The closers run in reverse order, so the worker stops its tasks before it leaves the group. Otherwise other workers would start these tasks while they
     // still run here.
     closers.push(() => worker.close());
-    const rest = {
+    const rest: RestParts = {
       worker,
       plugins,
-      dryRun: (config: Config) => parts.dryRun(config, workerConfig),
+      audit,
+      connectorRights,
+      owners,
+      rights,
+      asksForLogin: settings.get("authentication.method") !== "NONE",
+      dryRun: (config, owner) => parts.dryRun(config, owner, { workerConfig, connectorRights }),
       loggers,
       logs,
       forwarding: isAlone ? null : forwarding,

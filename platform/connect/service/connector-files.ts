@@ -1,5 +1,6 @@
 // Creates the connectors that the worker's properties name by files, as `connect-standalone` does. A connector that exists already gets the file's
-// configuration.
+// configuration. These connectors have no owner.
+
 import type { Logger } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import { FileDisk } from "@blumfeld/host/disk";
@@ -8,6 +9,7 @@ import { connectorIn } from "../client/connector-file.ts";
 import * as changes from "../herder/changes.ts";
 import { type NewConnector, named, newConnectorIn } from "../rest/bodies.ts";
 import { checkConfig, type RestParts } from "../rest/index.ts";
+import { secretsOf } from "../runtime/config/secrets.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
 
@@ -19,13 +21,16 @@ export async function createConnectors(paths: readonly string[], parts: RestPart
       await checkConfig(parts, config);
     } catch (error) {
       if (!(error instanceof HttpError)) throw error;
-      throw new ServiceRefused(`${path}: ${error.message}`, "correct the file, and start again", error);
+      throw new ServiceRefused(
+        `${path}: ${secretsOf(config).hide(error.message)}`,
+        "correct the file, and start again",
+      );
     }
     // Another worker leads the group. It applies its own connector files, not this worker's.
     if (!worker.isLeader) return logger.info({ path }, "the connectors' files are left to the leader");
     await worker.change((state) =>
       state.connectors.has(name)
-        ? changes.changeConnector(name, config)
+        ? changes.changeConnector(name, config, null, state.connectors.get(name))
         : changes.createConnector(state, name, config, target),
     );
     logger.info({ path, connector: name }, "the file's connector was created");

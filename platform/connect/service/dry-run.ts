@@ -1,8 +1,9 @@
 // Applies the converters and transforms of a connector's configuration to a few sample records, and shows each record after each step. Writes nothing to Kafka
 // or to another system, and shows no secret of the configuration.
-import type { ClientOptions, Message } from "@blumfeld/client";
+
+import { type ClientOptions, KafkaError, type Message } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
-import { HttpError } from "@blumfeld/service";
+import { HttpError, type Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { SourceRecord } from "../api/record.ts";
 import {
@@ -17,8 +18,9 @@ import { type SinkPipeline, StageError } from "../pipeline/pipeline.ts";
 import type { PipelineOptions } from "../pipeline/record-converters.ts";
 import { createSinkPipeline } from "../pipeline/sink-pipeline.ts";
 import type { PluginTable } from "../plugins/index.ts";
-import { checkPlaces } from "../runtime/base/worker-parts.ts";
-import { resolveConfig } from "../runtime/config/resolved-config.ts";
+import type { ConnectorRights } from "../rights/connector-rights.ts";
+import { isUsedInDryRun } from "../rights/places-of.ts";
+import { actingAs, checkPlaces } from "../runtime/base/worker-parts.ts";
 import { Secrets } from "../runtime/config/secrets.ts";
 import { sinkSamples, sourceSamples } from "./sample-records.ts";
 
@@ -26,6 +28,7 @@ export interface DryRunParts {
   readonly plugins: PluginTable;
   readonly workerConfig: Config;
   readonly cluster: ClientOptions;
+  readonly connectorRights: ConnectorRights;
   readonly logger: Logger;
 }
 
@@ -37,27 +40,40 @@ export interface TriedRecord {
   readonly written?: WrittenRecord;
 }
 
-/** Tries a configuration. If it fails, for example because a database refuses the login, throws an HttpError with the reason. */
-export async function dryRun(written: Config, parts: DryRunParts): Promise<readonly TriedRecord[]> {
-  const { cluster, logger, plugins, workerConfig: worker } = parts;
+/** Tries a configuration as `owner`. If it fails, for example because a database refuses the login, throws an HttpError with the reason. */
+export async function dryRun(
+  written: Config,
+  owner: Owner | null,
+  parts: DryRunParts,
+): Promise<readonly TriedRecord[]> {
+  const { cluster, connectorRights, logger, plugins, workerConfig: worker } = parts;
   const connector = plugins.get("connector", written["connector.class"] ?? "");
   let secrets = new Secrets([]);
   try {
-    const resolved = resolveConfig({ name: "sample", ...written }, worker, connector.settings);
-    secrets = resolved.secrets;
-    const { config } = resolved;
-    await checkPlaces(connector.settings, config, worker);
-    const options = { config, worker, plugins };
+    const acting = await actingAs(
+      { worker, connectorRights },
+      owner,
+      { name: "sample", ...written },
+      connector.settings,
+    );
+    secrets = acting.secrets;
+    const { actor, config } = acting;
+    await checkPlaces(connector.settings, acting, worker, isUsedInDryRun);
+    const options = { config, worker, plugins, registryUser: actor?.registryUser };
     const tried =
       connector.kind === "source"
-        ? await trySource(options, await sourceSamples(connector, config, secrets.logger(logger)))
-        : await trySink(options, await sinkSamples(config, cluster));
+        ? await trySource(options, await sourceSamples(connector, config, secrets.logger(logger), actor?.ownerLogin))
+        : await trySink(options, await sinkSamples(config, actor?.cluster ?? cluster));
     return JSON.parse(JSON.stringify(tried), (_, part: unknown) =>
       typeof part === "string" ? secrets.hide(part) : part,
     );
   } catch (error) {
     const reason = secrets.hide(error instanceof Error ? error.message : String(error));
-    throw new HttpError(400, `The configuration could not be tried: ${reason}`);
+    const isRefusal =
+      error instanceof HttpError
+        ? error.status === 403
+        : error instanceof KafkaError && /AUTHORIZATION/.test(error.code);
+    throw new HttpError(isRefusal && owner !== null ? 403 : 400, `The configuration could not be tried: ${reason}`);
   }
 }
 

@@ -19,7 +19,7 @@ export function connectServiceOf(plugins: readonly ConnectPlugin[]): Service<Con
     return {
       plugins: (workerConfig) => pluginLibrary(table, workerConfig),
       createRuntime: (parts) => openRuntime({ ...parts, plugins: table }),
-      dryRun: (config, workerConfig) => dryRun(config, { plugins: table, workerConfig, cluster, logger }),
+      dryRun: (config, owner, parts) => dryRun(config, owner, { ...parts, plugins: table, cluster, logger }),
     };
   });
 }

@@ -1,8 +1,12 @@
 // What the REST API of a Connect worker needs to know about the plug-ins: connectors, converters, transforms and predicates. The results have the form in which
 // the API sends them.
+
 import type { Admin, ClientOptions } from "@blumfeld/client";
 import type { Clock, Logger, Meter, Random, Timers } from "@blumfeld/core/base";
+import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
+import type { Place } from "../api/place.ts";
+import type { ConnectorRights } from "../rights/connector-rights.ts";
 import type { ConnectRuntime, RuntimeListener } from "../runtime/runtime.ts";
 
 /** A plug-in, as GET /connector-plugins lists it. */
@@ -53,6 +57,8 @@ export interface PluginLibrary {
   settingsOf(name: string): readonly SettingFacts[] | null;
   /** Checks the configuration of a connector whose `connector.class` exists, including its converters, transforms and predicates. */
   validate(config: Config): Promise<ConfigValidation>;
+  /** Everything that a configuration leads to. Its placeholders must have been replaced. */
+  placesOf(config: Config): readonly Place[];
 }
 
 /** What the runtime gets from the worker's service. */
@@ -62,6 +68,7 @@ export interface RuntimeParts {
   /** The options with which the worker itself connects to its Kafka cluster. */
   readonly cluster: ClientOptions;
   readonly admin: Admin;
+  readonly connectorRights: ConnectorRights;
   readonly listener: RuntimeListener;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -72,4 +79,8 @@ export interface RuntimeParts {
 export type CreateRuntime = (parts: RuntimeParts) => Promise<ConnectRuntime> | ConnectRuntime;
 
 /** Tries a connector's configuration on a few records, without creating the connector. The result is for `blum connector create --dry-run`. */
-export type DryRun = (config: Config, workerConfig: Config) => Promise<unknown>;
+export type DryRun = (
+  config: Config,
+  owner: Owner | null,
+  parts: Pick<RuntimeParts, "workerConfig" | "connectorRights">,
+) => Promise<unknown>;

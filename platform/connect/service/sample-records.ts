@@ -3,7 +3,7 @@
 import { Admin, type ClientOptions, Consumer, type Message } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import type { Config, SourceConnector, SourceTask } from "../api/connector.ts";
+import type { Config, OwnerLogin, SourceConnector, SourceTask } from "../api/connector.ts";
 import type { SourceRecord } from "../api/record.ts";
 import { javaRegExp } from "../java/regular-expression.ts";
 import { pause } from "../runtime/base/task-control.ts";
@@ -23,9 +23,10 @@ export async function sourceSamples(
   connector: SourceConnector,
   given: Config,
   logger: Logger,
+  ownerLogin?: OwnerLogin,
 ): Promise<readonly SourceRecord[]> {
   const config = { ...given, ...connector.dryRunSettings };
-  const common = { connector: config.name ?? "sample", logger, isDryRun: true };
+  const common = { connector: config.name ?? "sample", logger, ownerLogin, isDryRun: true };
   const failures: unknown[] = [];
   const ending = new AbortController();
   const started = await connector.start({

@@ -27,10 +27,11 @@ export class Statuses {
   }
 
   /** Returns what running tasks report about themselves, for example that they wait for another system. Each text begins with the task's name. */
-  notices(): readonly string[] {
+  notices(): readonly { readonly connector: string; readonly text: string }[] {
     return [...this.#statuses].flatMap(([item, { state, trace }]) => {
       const task = taskOf(item);
-      return task === null || state !== "RUNNING" || !trace ? [] : [`${task.connector}-${task.task}: ${trace}`];
+      if (task === null || state !== "RUNNING" || !trace) return [];
+      return [{ connector: task.connector, text: `${task.connector}-${task.task}: ${trace}` }];
     });
   }
 

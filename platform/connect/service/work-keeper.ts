@@ -12,7 +12,8 @@ import type { ConnectRuntime, TaskId, TaskStart } from "../runtime/runtime.ts";
 
 /** Operations that only the leader of the workers' group can carry out. */
 export interface LeaderCalls {
-  setTaskConfigs(connector: string, taskConfigs: readonly Config[]): Promise<void>;
+  /** `configOffset`: the offset of the connector's configuration from which the tasks were made. */
+  setTaskConfigs(connector: string, taskConfigs: readonly Config[], configOffset: number): Promise<void>;
   /** Fences the producers of the connector's previous tasks, so that its newest tasks can start. */
   fence(connector: string): Promise<void>;
 }
@@ -121,7 +122,10 @@ export class WorkKeeper {
       publication.isOutdated = false;
       publication.waiting = new AbortController();
       try {
-        await leader.setTaskConfigs(connector, await runtime.taskConfigs(connector));
+        // The runtime may still have the connector's previous configuration, whose tasks must not pass for the new one's.
+        if (this.#options.config.connectors.get(connector)?.owner)
+          await this.#changes.settled(connectorItem(connector));
+        await leader.setTaskConfigs(connector, await runtime.taskConfigs(connector), publication.running.offset);
         waitMs = retryMsMin;
       } catch (error) {
         logger.warn({ connector, err: error, retryMs: waitMs }, "the connector's tasks could not be made");
@@ -165,7 +169,7 @@ export class WorkKeeper {
     const entry = config.connectors.get(id?.connector ?? item)!;
     this.#enqueue(item, async () => {
       if (id !== null) return this.#startTask(id, entry, running);
-      await runtime.startConnector(item, entry.config, entry.target);
+      await runtime.startConnector(item, entry.config, entry.target, entry.owner);
       this.#publishIfStarted(item, running);
     });
   }
@@ -175,12 +179,21 @@ export class WorkKeeper {
     const start: TaskStart = {
       id,
       connectorConfig: entry.config,
+      owner: entry.owner,
       taskConfig: entry.taskConfigs[id.task]!,
       target: target === "PAUSED" ? "PAUSED" : "STARTED",
     };
     if (!isExactlyOnce(entry)) return runtime.startTask(start);
-    await leader.fence(entry.name);
-    await runtime.startTask({ ...start, checkIsNewest: () => this.#checkIsNewest(id, entry) });
+    let isFenced = false;
+    const fence = async (): Promise<void> => {
+      if (!isFenced) await leader.fence(entry.name);
+      isFenced = true;
+    };
+    // An owner may lack the right to fence. The task then tries it again when it starts, so that its status shows the error.
+    await fence().catch((error: unknown) => {
+      if (entry.owner === null) throw error;
+    });
+    await runtime.startTask({ ...start, checkIsNewest: () => fence().then(() => this.#checkIsNewest(id, entry)) });
   }
 
   async #checkIsNewest(id: TaskId, { name, tasksOffset }: ConnectorEntry): Promise<void> {

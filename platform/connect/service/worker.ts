@@ -84,6 +84,11 @@ export class Worker {
     return this.#configLog.state;
   }
 
+  /** The name of a connector's owner. Null if it has none, or while the worker starts. */
+  ownerOf(connector: string): string | null {
+    return this.#isLive ? (this.config.connectors.get(connector)?.owner?.name ?? null) : null;
+  }
+
   get statuses(): StatusLog["statuses"] {
     return this.#statusLog.statuses;
   }
@@ -128,8 +133,8 @@ export class Worker {
       timers,
       logger,
       leader: {
-        setTaskConfigs: (connector, configs) =>
-          this.#isLeader ? this.setTaskConfigs(connector, configs) : leader.setTaskConfigs(connector, configs),
+        setTaskConfigs: (connector, configs, configOffset) =>
+          (this.#isLeader ? this : leader).setTaskConfigs(connector, configs, configOffset),
         fence: (connector) => (this.#isLeader ? this.fence(connector) : leader.fence(connector)),
       },
       isExactlyOnce: (entry) => facts.isExactlyOnce && this.#parts.connectorOf(entry.config)?.type === "source",
@@ -225,8 +230,8 @@ export class Worker {
     return this.change((state) => changes.setTarget(state, connector, target));
   }
 
-  setTaskConfigs(connector: string, taskConfigs: readonly Config[]): Promise<void> {
-    return this.change((state) => changes.setTaskConfigs(state, connector, taskConfigs));
+  setTaskConfigs(connector: string, taskConfigs: readonly Config[], configOffset: number | null): Promise<void> {
+    return this.change((state) => changes.setTaskConfigs(state, connector, taskConfigs, configOffset));
   }
 
   /** Fences the producers of former tasks of an exactly-once source, before its newest tasks start. */
@@ -247,11 +252,11 @@ export class Worker {
   }
 
   async changeOffsets(connector: string, offsets: readonly SourceOffset[] | null): Promise<void> {
-    const { config } = changes.existing(this.config, connector);
+    const { config, owner } = changes.existing(this.config, connector);
     if (this.#parts.facts.isExactlyOnce && this.#parts.connectorOf(config)?.type === "source")
       await this.#fencings.run(connector, () => this.#fence(connector, () => 0));
-    if (offsets === null) await this.#runtime.resetOffsets(connector, config);
-    else await this.#runtime.alterOffsets(connector, config, offsets);
+    if (offsets === null) await this.#runtime.resetOffsets(connector, config, owner);
+    else await this.#runtime.alterOffsets(connector, config, offsets, owner);
   }
 
   forgetTopics(connector: string): void {
@@ -265,7 +270,7 @@ export class Worker {
     const taskCount = countOf(entry);
     if (taskCount === null) return;
     const before = this.config.fencedTaskCount(connector) ?? 0;
-    if (before > 0) await this.#runtime.fenceTasks(connector, entry.config, before);
+    if (before > 0) await this.#runtime.fenceTasks(connector, entry.config, before, entry.owner);
     await this.change(() => [{ kind: "fencing", connector, taskCount }]);
   }
 

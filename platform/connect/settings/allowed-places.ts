@@ -1,7 +1,11 @@
-// Finds the files and hosts that a connector's settings lead to, and checks that it may use them.
-import { hostsIn, Places } from "@blumfeld/service";
+// Finds the files and hosts that a plug-in's settings declare, and checks them against the operator's lists and a user's rights.
+
+import { hostsIn, type PlaceRefusal, Places, type UserRights } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
+import type { Place } from "../api/place.ts";
 import type { ConfigProblem, PluginSettings } from "../api/settings.ts";
+import { percentDecoded } from "../runtime/config/secrets.ts";
+import { listIn } from "./connector-parts.ts";
 
 const foldersSetting = "blumfeld.connector.folders";
 const hostsSetting = "blumfeld.connector.hosts";
@@ -14,12 +18,18 @@ export interface PlaceCheck {
   readonly asksNames: boolean;
 }
 
+/** A placeholder such as `${env:HOST}` is replaced when the connector starts, and the whole value is checked then. */
+export const hasPlaceholder = (text: string): boolean => /\$\{[^}]*:/.test(text);
+
 export class AllowedPlaces {
   readonly #places: Places;
 
   /** Reads from the worker's configuration which files and hosts its connectors may use. */
   constructor(worker: Config) {
-    const listOf = (setting: string) => ({ setting, list: listIn(worker[setting]) });
+    const listOf = (setting: string) => {
+      const list = listIn(worker[setting]);
+      return { setting, list: list.length === 0 ? null : list };
+    };
     this.#places = new Places({
       users: "this worker's connectors",
       folders: listOf(foldersSetting),
@@ -27,66 +37,54 @@ export class AllowedPlaces {
     });
   }
 
-  /** Finds the settings that lead to a file or a host which connectors may not use. */
-  async problems(settings: PluginSettings, config: Config, check: PlaceCheck): Promise<ConfigProblem[]> {
+  /** Finds the settings that lead to a file or a host which no connector may use, whoever owns it. */
+  async problems(settings: PluginSettings, config: Config, { asksNames }: PlaceCheck): Promise<ConfigProblem[]> {
+    const places = [
+      ...declaredPlaces(settings, config, "read").filter(
+        ({ setting }) => asksNames || !hasPlaceholder(config[setting]!),
+      ),
+      ...clientKeysIn(config)
+        .filter(([, path]) => asksNames || !hasPlaceholder(path))
+        .flatMap(([setting, path]) => filePlaces(setting, path, "read")),
+    ];
     const problems: ConfigProblem[] = [];
-    for (const [name, { leadsTo, type }] of Object.entries(settings)) {
-      const text = config[name]?.trim() ?? "";
-      if (leadsTo === undefined || text === "") continue;
-      // A placeholder such as `${env:HOST}` is replaced when the connector starts, and the whole value is checked then.
-      if (!check.asksNames && /\$\{[^}]*:/.test(text)) continue;
-      for (const value of type === "LIST" ? text.split(",") : [text]) {
-        const complaint = await this.#complaint(leadsTo, value.trim(), check);
-        if (complaint !== null) problems.push({ name, message: `${name} ${complaint}` });
-      }
-    }
-    for (const [name, path] of clientKeysIn(config)) {
-      const complaint = !check.asksNames && /\$\{[^}]*:/.test(path) ? null : await this.#fileComplaint(path);
-      if (complaint !== null) problems.push({ name, message: `${name} ${complaint}` });
+    for (const place of places) {
+      const refusal = await this.refusal(place, null, asksNames);
+      if (refusal !== null) problems.push({ name: place.setting, message: `${place.setting} ${refusal.complaint}` });
     }
     return problems;
   }
 
-  #complaint(leadsTo: "file" | "address", value: string, check: PlaceCheck): Promise<string | null> {
-    if (leadsTo === "file") return this.#fileComplaint(value);
-    const [, database] = /^jdbc:sqlite:(?:file:)?([^?]*)/.exec(value) ?? [];
-    return database === undefined ? this.#hostsComplaint(value, check) : this.#fileComplaint(decoded(database));
-  }
-
-  async #fileComplaint(path: string): Promise<string | null> {
-    if (path === "" || path === ":memory:") return null;
-    return (await this.#places.fileRefusal(path, "read", null))?.complaint ?? null;
-  }
-
-  async #hostsComplaint(url: string, { asksNames }: PlaceCheck): Promise<string | null> {
-    for (const host of hostsIn(url)) {
-      const refusal = await this.#places.hostRefusal(host, null, asksNames);
-      if (refusal !== null) return refusal.complaint;
-    }
-    return null;
+  /** Null if the place may be used, or is neither a file nor a host. `rights`: null to check only the operator's lists. */
+  async refusal(place: Place, rights: UserRights | null, asksNames: boolean): Promise<PlaceRefusal | null> {
+    if (place.kind === "file") return this.#places.fileRefusal(place.path, place.operation, rights);
+    return place.kind === "host" ? this.#places.hostRefusal(place, rights, asksNames) : null;
   }
 }
 
-function listIn(text: string | undefined): readonly string[] | null {
-  const entries = (text ?? "").split(",").map((entry) => entry.trim());
-  const given = entries.filter((entry) => entry !== "");
-  return given.length === 0 ? null : given;
+/** The places of the settings that have `leadsTo`. `operation`: what the plug-in does with their files. */
+export function declaredPlaces(settings: PluginSettings, config: Config, operation: "read" | "write"): Place[] {
+  return Object.entries(settings).flatMap(([setting, { leadsTo, type }]) => {
+    const text = config[setting]?.trim() ?? "";
+    if (leadsTo === undefined || leadsTo === "topic" || text === "") return [];
+    return (type === "LIST" ? listIn(text) : [text]).flatMap((value): Place[] => {
+      if (leadsTo === "file") return filePlaces(setting, value, operation);
+      if (leadsTo === "module") return [{ setting, kind: "function", name: value }];
+      const [, database] = /^jdbc:sqlite:(?:file:)?([^?]*)/.exec(value) ?? [];
+      if (database !== undefined) return filePlaces(setting, percentDecoded(database), operation);
+      return hostsIn(value).map((host) => ({ setting, kind: "host", ...host }));
+    });
+  });
 }
 
-/** Paths in URLs may be percent-encoded. If a percent sign encodes nothing, the text stays as it is. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
+const filePlaces = (setting: string, path: string, operation: "read" | "write"): Place[] =>
+  path === "" || path === ":memory:" ? [] : [{ setting, kind: "file", path, operation }];
 
 /** Finds the files with a client's key and certificate among the parameters of a JDBC driver, with their settings. */
 function clientKeysIn(config: Config): [name: string, path: string][] {
   const [, query = ""] = /^\s*jdbc:[^?]*\?(.*?)\s*$/s.exec(config["connection.url"] ?? "") ?? [];
   const inUrl = query.split("&").flatMap((pair): [string, string][] => {
-    const [name = "", path = ""] = pair.split(/=(.*)/s).map(decoded);
+    const [name = "", path = ""] = pair.split(/=(.*)/s).map(percentDecoded);
     return /^ssl(key|cert)$/i.test(name) ? [["connection.url", path]] : [];
   });
   return [...inUrl, ...Object.entries(config).filter(([name]) => /^connection\.ssl(key|cert)$/i.test(name))];

@@ -78,6 +78,7 @@ export const pretendedPlugins: PluginLibrary = {
     return found === undefined || name === "" ? null : { ...found, type: found.type as "source" | "sink" };
   },
   settingsOf: (name) => (name.includes("FileStream") ? [] : null),
+  placesOf: () => [],
   validate: async (config): Promise<ConfigValidation> => {
     const value = config["tasks.max"] ?? null;
     const errors = value === null || /^\d+$/.test(value) ? [] : [`Invalid value ${value} for configuration tasks.max`];

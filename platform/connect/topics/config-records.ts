@@ -1,11 +1,12 @@
 // The records of the config topic (`config.storage.topic`), in Kafka Connect's format: workers written in Java read ours, and we read theirs.
+import { type Owner, ownerIn } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState, TaskId } from "../runtime/runtime.ts";
 import { type JsonFields, jsonFields, type TopicRecord } from "./json-records.ts";
 
 export type ConfigRecord =
-  /** The configuration of a connector. Null: the connector was deleted. */
-  | { readonly kind: "connector"; readonly connector: string; readonly config: Config | null }
+  /** The configuration of a connector. Null: the connector was deleted. Without an owner, it runs as the worker. */
+  | { readonly kind: "connector"; readonly connector: string; readonly config: Config | null; readonly owner?: Owner }
   /** The configuration of a task. It takes effect only with the connector's next `commit` record. */
   | { readonly kind: "task"; readonly id: TaskId; readonly config: Config }
   | { readonly kind: "commit"; readonly connector: string; readonly taskCount: number }
@@ -39,11 +40,16 @@ const prefixes = {
   logger: "logger-cluster-",
 } as const;
 const sessionKeyKey = "session-key";
+/** The field beside `properties` that has a connector's owner. No setting can reach it, and other workers ignore it. */
+const ownerField = "blumfeld.owner";
 
 export function encodeConfigRecord(record: ConfigRecord): TopicRecord {
   switch (record.kind) {
     case "connector":
-      return row(prefixes.connector + record.connector, record.config && { properties: record.config });
+      return row(
+        prefixes.connector + record.connector,
+        record.config && { properties: record.config, [ownerField]: record.owner },
+      );
     case "task":
       return row(`${prefixes.task}${record.id.connector}-${record.id.task}`, { properties: record.config });
     case "commit":
@@ -69,8 +75,11 @@ export function encodeConfigRecord(record: ConfigRecord): TopicRecord {
 export function decodeConfigRecord(key: string, value: string | null): ConfigRecord | null {
   const fields = value === null ? null : jsonFields(value);
   const rest = (prefix: string): string => key.slice(prefix.length);
-  if (key.startsWith(prefixes.connector))
-    return { kind: "connector", connector: rest(prefixes.connector), config: fields && configIn(fields) };
+  if (key.startsWith(prefixes.connector)) {
+    const owner = fields?.has(ownerField) === true ? ownerIn(fields.object(ownerField)) : null;
+    const config = fields && configIn(fields);
+    return { kind: "connector", connector: rest(prefixes.connector), config, ...(owner && { owner }) };
+  }
   if (key.startsWith(prefixes.target))
     return { kind: "target", connector: rest(prefixes.target), target: fields && targetIn(fields) };
   if (fields === null) return null;

@@ -1,7 +1,9 @@
 // What the REST API tells about a worker's plug-ins, and how it checks configurations.
+
 import type { Config } from "../api/connector.ts";
 import type { PluginSettings } from "../api/settings.ts";
 import { type ConnectPlugin, classNameOf, type PluginTable } from "../plugins/plugin-table.ts";
+import { placesOf } from "../rights/places-of.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../settings/connector-settings.ts";
 import { factsOf } from "./setting-facts.ts";
@@ -23,6 +25,7 @@ export function pluginLibrary(table: PluginTable, worker: Config = {}): PluginLi
       return plugin && [...factsOf(plugin.settings), ...factsOf(commonSettings(plugin), { firstPlace: 1 })];
     },
     validate: (config) => validateConfig(table, worker, config),
+    placesOf: (config) => placesOf(table, worker, config),
   };
 }
 

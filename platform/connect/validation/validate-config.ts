@@ -1,5 +1,6 @@
 // Checks the whole configuration of a connector: its own settings, those that every connector has, and those of its converters, transforms and predicates. All
 // problems are reported together. Nothing is started, and no other system is asked, except by a connector's own `validate`.
+import { withoutUrlSecrets } from "@blumfeld/core/base";
 import {
   className,
   high,
@@ -19,6 +20,7 @@ import type { Connector, PluginRole, PluginTable } from "../plugins/plugin-table
 import { withWorkerRegistry } from "../registry/worker-registry.ts";
 import type { ConfigValidation } from "../service/parts.ts";
 import { AllowedPlaces } from "../settings/allowed-places.ts";
+import { listIn } from "../settings/connector-parts.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../settings/connector-settings.ts";
 import { ConfigCheck } from "./config-check.ts";
 import { checkDelivery } from "./delivery-rules.ts";
@@ -165,7 +167,7 @@ function checkConverter(check: ConfigCheck, table: PluginTable, worker: Config, 
     return;
   }
   const prefix = `${setting}.`;
-  const defaults = { "schema.registry.url": worker["schema.registry.url"] || undefined };
+  const defaults = { "schema.registry.url": withoutUrlSecrets(worker["schema.registry.url"] ?? "") || undefined };
   const isValid = check.add(plugin.settings, { prefix, given: { "converter.type": part }, defaults });
   if (!isValid) return;
   tryToCreate(check, setting, () => {
@@ -191,11 +193,4 @@ function tryToCreate(check: ConfigCheck, fallback: string, create: () => unknown
     for (const { message, name, nextStep } of error.problems)
       check.complain(nextStep === "" ? fallback : name, message);
   }
-}
-
-function listIn(text: string | undefined): readonly string[] {
-  return (text ?? "")
-    .split(",")
-    .map((item) => item.trim())
-    .filter((item) => item !== "");
 }

@@ -15,6 +15,7 @@ export * from "./records/source-block.ts";
 export * from "./records/table-format.ts";
 export * from "./records/transaction-metadata.ts";
 export * from "./settings/common.ts";
+export { capturePlaces } from "./settings/places.ts";
 export * from "./settings/rules.ts";
 export * from "./settings/unused-settings.ts";
 export * from "./signals/channels.ts";

@@ -17,6 +17,10 @@ export const fileStreamSink = defineSink({
   otherNames: ["org.apache.kafka.connect.file.FileStreamSinkConnector"],
   version: "4.3.1",
   settings,
+  places: ({ file = "" }) =>
+    file.trim() === ""
+      ? [{ setting: "file", kind: "worker", use: "is not set, so the worker's standard output is written" }]
+      : [],
   start: () => sameTasks,
   async startTask({ settings: own }) {
     const file = own.get("file") ?? "";

@@ -18,7 +18,7 @@ const settings = {
   file: pluginSetting(string(null, high), "The file to read. Default: the worker's standard input.", {
     leadsTo: "file",
   }),
-  topic: pluginSetting(string(required, high), "The topic for the lines."),
+  topic: pluginSetting(string(required, high), "The topic for the lines.", { leadsTo: "topic" }),
   "batch.size": pluginSetting(int(2000, low, atLeast(1)), "The most lines that are read at once."),
 };
 
@@ -28,6 +28,10 @@ export const fileStreamSource = defineSource({
   otherNames: ["org.apache.kafka.connect.file.FileStreamSourceConnector"],
   version: "4.3.1",
   settings,
+  places: ({ file = "" }) =>
+    file.trim() === ""
+      ? [{ setting: "file", kind: "worker", use: "is not set, so the worker's standard input is read" }]
+      : [],
   // Only one task can read the file, so there is one configuration. It is empty, because the worker adds the connector's own settings.
   start: () => ({ taskConfigs: () => [{}] }),
   startTask: (context) => new FileSourceTask(context),

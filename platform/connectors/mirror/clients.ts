@@ -15,7 +15,7 @@ import {
   producerOptionsFromProperties,
   settingsFor,
 } from "@blumfeld/client";
-import type { Config, ConfigProblem } from "@blumfeld/connect";
+import type { Config, ConfigProblem, OwnerLogin } from "@blumfeld/connect";
 
 export type Cluster = "source" | "target";
 type Kind = Extract<ClientKind, "admin" | "consumer" | "producer">;
@@ -26,22 +26,27 @@ export interface ClientSource {
   /** The connector's name. */
   readonly connector: string;
   readonly logger: NonNullable<ClientOptions["logger"]>;
+  readonly ownerLogin?: OwnerLogin | undefined;
 }
 
 export function adminOf(from: ClientSource, cluster: Cluster): Admin {
   const timeoutMs = Number(from.config["admin.timeout.ms"] ?? 60_000);
   const { options } = adminOptionsFromProperties(clientSettings(from.config, cluster, "admin"));
-  return new Admin({ ...common(from), apiTimeoutMs: timeoutMs, ...options });
+  return new Admin({ ...common(from), apiTimeoutMs: timeoutMs, ...options, ...loginOf(from, cluster, "admin") });
 }
 
 /** A consumer that belongs to no group: the mirror stores its offsets itself. */
 export function consumerOf(from: ClientSource, cluster: Cluster): Consumer {
-  return new Consumer({ ...common(from), ...consumerOptions(from.config, cluster) });
+  return new Consumer({
+    ...common(from),
+    ...consumerOptions(from.config, cluster),
+    ...loginOf(from, cluster, "consumer"),
+  });
 }
 
 export function producerOf(from: ClientSource, cluster: Cluster): Producer {
   const { options } = producerOptionsFromProperties(clientSettings(from.config, cluster, "producer"));
-  return new Producer({ ...common(from), ...options });
+  return new Producer({ ...common(from), ...options, ...loginOf(from, cluster, "producer") });
 }
 
 /** Whether the records of aborted transactions are left out. By default they are mirrored too. */
@@ -70,6 +75,9 @@ export function clientProblems(config: Config): ConfigProblem[] {
 function common({ connector, logger }: ClientSource): Pick<ClientOptions, "clientId" | "logger"> {
   return { clientId: connector, logger };
 }
+
+const loginOf = ({ config, ownerLogin }: ClientSource, cluster: Cluster, kind: Kind) =>
+  ownerLogin?.(clientSettings(config, cluster, kind));
 
 function consumerOptions(config: Config, cluster: Cluster): ConsumerOptions {
   const settings = clientSettings(config, cluster, "consumer");

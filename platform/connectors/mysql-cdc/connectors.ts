@@ -1,6 +1,6 @@
 // The connectors for MySQL and MariaDB. Both read the binlog with the same code. As in Debezium, their records name different connectors.
 import { defineSource, type SourceConnector } from "@blumfeld/connect";
-import { unusedSettings } from "../cdc/index.ts";
+import { capturePlaces, unusedSettings } from "../cdc/index.ts";
 import type { HistoryTopic } from "./history/history-topic.ts";
 import { loginFrom } from "./reader/login-settings.ts";
 import { unusedMysqlSettings } from "./reader/other-options.ts";
@@ -25,6 +25,7 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
       settingProblems(values, config).filter(
         (problem) => history === undefined || !problem.name.startsWith("schema.history.internal.kafka."),
       ),
+    places: (config) => capturePlaces(config, 3306),
     start: () => ({ taskConfigs: () => [{}] }),
     exactlyOnceSupport: () => true,
     // A dry run reads rows without locks. It does not follow the binlog, because its `database.server.id` would end the connection of a running connector.
@@ -34,7 +35,7 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
       "snapshot.delay.ms": "0",
       "include.schema.changes": "false",
     },
-    async startTask({ config, isDryRun = false, logger, offsets, settings: values, signal, task }) {
+    async startTask({ config, isDryRun = false, logger, offsets, ownerLogin, settings: values, signal, task }) {
       const [{ startChangeTask }, { MysqlReader }] = await Promise.all([
         import("../cdc/task/change-task.ts"),
         import("./reader/change-reader.ts"),
@@ -51,6 +52,7 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
         task,
         isDryRun,
         history,
+        ownerLogin,
         logger,
         nowMs: Date.now,
         nowNs: () => startNs + process.hrtime.bigint(),

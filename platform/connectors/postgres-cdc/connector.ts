@@ -1,6 +1,8 @@
 // The connector for changes in a PostgreSQL database. It always has one task.
+
 import { defineSource } from "@blumfeld/connect";
-import { unusedSettings } from "../cdc/index.ts";
+import { capturePlaces, unusedSettings } from "../cdc/index.ts";
+import { passwordPlaces } from "../jdbc/base/machine-password.ts";
 import { readPosition } from "./base/position.ts";
 import { postgresProblems, postgresSettings, unusedPostgresSettings } from "./base/settings.ts";
 
@@ -11,8 +13,12 @@ export const postgresCdc = defineSource({
   version: "1.0.0",
   settings: postgresSettings,
   validate: (_, config) => postgresProblems(config),
+  places: (config) => [
+    ...capturePlaces(config, 5432),
+    ...(config["database.password"]?.trim() ? [] : passwordPlaces("database.password")),
+  ],
   start: () => ({ taskConfigs: () => [{}] }),
-  async startTask({ config, isDryRun = false, logger, offsets, signal, task }) {
+  async startTask({ config, isDryRun = false, logger, offsets, ownerLogin, signal, task }) {
     const [{ startChangeTask }, { PostgresReader }] = await Promise.all([
       import("../cdc/task/change-task.ts"),
       import("./reader.ts"),
@@ -20,7 +26,7 @@ export const postgresCdc = defineSource({
     const [from = null] = await offsets([{ server: config["topic.prefix"] }]);
     const unused = unusedSettings(config, unusedPostgresSettings);
     if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
-    const reader = new PostgresReader({ config, logger, task, isDryRun });
+    const reader = new PostgresReader({ config, logger, ownerLogin, task, isDryRun });
     return startChangeTask({ reader, config, logger, from, signal });
   },
   exactlyOnceSupport: () => true,

@@ -1,6 +1,6 @@
 // Reads the changes of a PostgreSQL database for the Connect task. Each call of `run` connects to the database, prepares the replication slot and the
 // publication, takes a snapshot if one is due, and then follows the write-ahead log.
-import { type Config, type Position, RetriableError, type TaskReport } from "@blumfeld/connect";
+import { type Config, type OwnerLogin, type Position, RetriableError, type TaskReport } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import type { Client } from "pg";
 import { pause } from "../base/pause.ts";
@@ -42,6 +42,7 @@ import { Upkeep } from "./reading/upkeep.ts";
 
 export interface PostgresReaderOptions {
   readonly config: Config;
+  readonly ownerLogin?: OwnerLogin | undefined;
   readonly task: number;
   readonly logger: Logger;
   /** If true, the reader only reads the tables' rows. It neither creates, uses nor drops a replication slot or a publication. */
@@ -163,6 +164,7 @@ export class PostgresReader implements ChangeReader {
       ...run,
       config,
       logger,
+      ownerLogin: this.#options.ownerLogin,
       database: this.#database,
       session,
       source,

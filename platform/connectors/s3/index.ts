@@ -1,7 +1,7 @@
 // The S3 sink, which writes topics to objects, and the S3 source, which reads them back.
 import { defineSink } from "@blumfeld/connect";
 import { sameTasks } from "../base/same-tasks.ts";
-import { placeFrom } from "./place.ts";
+import { bucketPlaces, placeFrom } from "./place.ts";
 import { planFrom, sinkProblems } from "./sink/plan-from-settings.ts";
 import { sinkSettings } from "./sink/settings.ts";
 
@@ -12,6 +12,7 @@ export const s3Sink = defineSink({
   version: "0.1.0",
   settings: sinkSettings,
   validate: (settings, config) => sinkProblems(settings, config),
+  places: bucketPlaces,
   takesUnparsedJson: true,
   start: () => sameTasks,
   async startTask(context) {

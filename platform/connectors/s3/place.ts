@@ -6,6 +6,8 @@ import {
   type Config,
   type ConfigProblem,
   definePluginSettings,
+  hostPlace,
+  type Place,
   pluginSetting,
   type SettingsOf,
 } from "@blumfeld/connect";
@@ -114,6 +116,24 @@ const environmentClass = /(^|\.)EnvironmentVariableCredentialsProvider$/;
 
 function isLookupWanted(own: PlaceSettings): boolean {
   return lookupClass.test(own.get("s3.credentials.provider.class") ?? "");
+}
+
+/** The server of the bucket, and the machine's credentials if the connector has none, for the check of its owner's rights. */
+export function bucketPlaces(config: Config): Place[] {
+  const text = (name: string): string => config[name]?.trim() ?? "";
+  const [bucket, url] = [text("s3.bucket.name"), text("store.url")];
+  const places: Place[] = [];
+  if (text("aws.access.key.id") === "" || text("aws.secret.access.key") === "")
+    places.push({ setting: "aws.access.key.id", kind: "config-provider", name: "aws:credentials" });
+  const start = text("s3.path.style.access.enabled").toLowerCase() === "false" ? `${bucket}.` : "";
+  if (url === "")
+    places.push(hostPlace("store.url", `${start}s3.${text("s3.region") || "us-west-2"}.amazonaws.com`, 443));
+  else if (URL.canParse(url)) {
+    const { hostname, port, protocol } = new URL(url);
+    const host = /^\[|^[\d.]+$/.test(hostname) ? hostname.replace(/^\[|\]$/g, "") : start + hostname;
+    places.push(hostPlace("store.url", host, Number(port) || (protocol === "https:" ? 443 : 80)));
+  }
+  return places;
 }
 
 export function placeProblems(own: PlaceSettings, config: Config): ConfigProblem[] {

@@ -25,6 +25,8 @@ export interface RegistryConnection {
   readonly login?: RegistryLogin | undefined;
   /** A bearer token, or a function that returns one for each request. If it is set, `login` is not used. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
+  /** Returns the whole header `Authorization` for each request. If it is set, `login` and `token` are not used. */
+  readonly authorization?: (() => Promise<string>) | undefined;
   /** For https: a private certificate authority (`ca`), a client certificate (`cert`, `key`), or the `ssl.…` settings of Java's clients. */
   readonly tls?: TlsOptions | undefined;
   /** An HTTP proxy through which the registry is reached. */
@@ -123,7 +125,8 @@ export class RegistryHttp {
   }
 
   async #authorization(): Promise<string | null> {
-    const { token } = this.#connection;
+    const { authorization, token } = this.#connection;
+    if (authorization !== undefined) return (await authorization()) || null;
     if (token !== undefined) return `Bearer ${typeof token === "string" ? token : await token()}`;
     if (this.#login === undefined) return null;
     const { password, user } = this.#login;

@@ -1,6 +1,8 @@
 // The interface through which a running task talks to the worker that has started it. Also functions for waiting, which the worker and its tasks use.
+
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
 import type { Config } from "../../api/connector.ts";
+import type { Actor } from "../../rights/actor.ts";
 import type { Secrets } from "../config/secrets.ts";
 import type { TaskId } from "../runtime.ts";
 
@@ -9,6 +11,8 @@ export interface TaskControl {
   /** The connector's configuration, with the settings of this task added. Placeholders are replaced anew for each run, because a secret may have changed. */
   readonly config: Config;
   readonly secrets: Secrets;
+  /** The connector's owner. Null if the task runs as the worker. */
+  readonly actor: Actor | null;
   readonly logger: Logger;
   readonly clock: Clock;
   readonly timers: Timers;

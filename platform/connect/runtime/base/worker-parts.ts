@@ -1,11 +1,16 @@
 // What all connectors and tasks of a Kafka Connect worker use together, such as its settings, plug-ins, clock and timers.
+
 import type { ClientOptions } from "@blumfeld/client";
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
 import { parseSettings, type Settings, SettingsRefused } from "@blumfeld/core/settings";
+import type { Owner } from "@blumfeld/service";
 import type { Config, SinkConnector, SourceConnector } from "../../api/connector.ts";
+import type { Place } from "../../api/place.ts";
 import type { PluginSettings, SettingsOf } from "../../api/settings.ts";
 import type { Pipelines } from "../../pipeline/pipeline.ts";
 import type { PluginTable } from "../../plugins/plugin-table.ts";
+import type { Actor } from "../../rights/actor.ts";
+import type { ConnectorRights } from "../../rights/connector-rights.ts";
 import { AllowedPlaces } from "../../settings/allowed-places.ts";
 import {
   restartSettings,
@@ -14,7 +19,7 @@ import {
 } from "../../settings/connector-settings.ts";
 import type { RuntimeSettings } from "../../settings/runtime-settings.ts";
 import type { ClientExtras, TaskClient } from "../clients/client-settings.ts";
-import { resolveConfig } from "../config/resolved-config.ts";
+import { type ResolvedConfig, resolveConfig } from "../config/resolved-config.ts";
 import type { LoggedRecordErrors } from "../errors/record-errors.ts";
 import type { RestartLimits } from "../errors/restarts.ts";
 import type { TaskId } from "../runtime.ts";
@@ -28,6 +33,8 @@ export interface WorkerParts {
   readonly groupId: string;
   /** How the worker itself connects to its cluster. */
   readonly cluster: ClientOptions;
+  /** Without this, only connectors that have no owner can run. */
+  readonly connectorRights?: ConnectorRights | undefined;
   readonly plugins: PluginTable;
   readonly pipelines: Pipelines;
   readonly offsets: OffsetStore;
@@ -60,8 +67,33 @@ export function readSettings<S extends PluginSettings>(
   throw new SettingsRefused(outcome.problems);
 }
 
-/** Throws SettingsRefused if the connector would use a file or a host that this worker does not allow. Looks up the names of hosts. */
-export async function checkPlaces(definitions: PluginSettings, config: Config, worker: Config): Promise<void> {
+/** A configuration with its placeholders replaced, and the owner as whom it runs. `actor` is null if it runs as the worker. */
+export interface Acting extends ResolvedConfig {
+  readonly actor: Actor | null;
+}
+
+/** Replaces the placeholders of a configuration. Rejects if its owner has been deleted, or may not read one of them. */
+export async function actingAs(
+  { connectorRights, worker }: Pick<WorkerParts, "worker" | "connectorRights">,
+  owner: Owner | null,
+  written: Config,
+  definitions: PluginSettings,
+): Promise<Acting> {
+  const actor = owner === null ? null : await connectorRights!.actorOf(owner, written);
+  return { ...resolveConfig(written, worker, definitions), actor };
+}
+
+/**
+ * Rejects if the connector would use a place that its owner may not use (an HttpError 403), or that this worker does not
+ * allow (SettingsRefused). Looks up the names of hosts. `isUsed` selects the places for which the owner needs a right.
+ */
+export async function checkPlaces(
+  definitions: PluginSettings,
+  { actor, config }: Pick<Acting, "actor" | "config">,
+  worker: Config,
+  isUsed?: (place: Place) => boolean,
+): Promise<void> {
+  await actor?.require(config, isUsed);
   const problems = await new AllowedPlaces(worker).problems(definitions, config, { asksNames: true });
   if (problems.length === 0) return;
   throw new SettingsRefused(
@@ -99,13 +131,13 @@ export function recordErrorSettings(
 /** The settings for a client of a task. `use` is part of its client id, as in Kafka Connect: `connector-producer-orders-0`. */
 export function taskClient(
   parts: Pick<WorkerParts, "worker" | "cluster">,
-  config: Config,
+  { actor, config }: Pick<Acting, "actor" | "config">,
   use: "producer" | "consumer" | "adminclient" | "dlq-producer",
   id: TaskId,
   logger: Logger,
 ): TaskClient {
   const clientId = `connector-${use}-${id.connector}-${id.task}`;
-  return { worker: parts.worker, config, clientId, extras: clientExtras(parts, logger) };
+  return { worker: parts.worker, config, ownerLogin: actor?.ownerLogin, clientId, extras: clientExtras(parts, logger) };
 }
 
 export function clientExtras({ cluster: { ports } }: Pick<WorkerParts, "cluster">, logger: Logger): ClientExtras {

@@ -6,6 +6,9 @@
 //
 // Each line overrides those above it. In Kafka Connect, the tasks' clients do not get the worker's login. In this project they do, because they usually connect
 // to the same cluster. A client whose own settings name a cluster or a security protocol does not get the worker's login.
+//
+// A connector that has an owner never gets the worker's login or keystore. Its clients log in as the owner, unless the
+// connector names another cluster or a login of its own.
 import {
   adminOptionsFromProperties,
   type ClientOptions,
@@ -15,7 +18,7 @@ import {
   producerOptionsFromProperties,
   settingsFor,
 } from "@blumfeld/client";
-import type { Config } from "../../api/connector.ts";
+import type { Config, OwnerLogin } from "../../api/connector.ts";
 
 type Kind = "producer" | "consumer" | "admin";
 type Pairs = Readonly<Record<string, string>>;
@@ -40,6 +43,8 @@ const transactionalProducer: Pairs = { ...sourceProducer, "enable.idempotence": 
 export interface TaskClient {
   readonly worker: Config;
   readonly config: Config;
+  /** Set if the connector has an owner. */
+  readonly ownerLogin?: OwnerLogin | undefined;
   readonly extras: ClientExtras;
   readonly clientId: string;
 }
@@ -47,7 +52,7 @@ export interface TaskClient {
 export function sourceProducerOptions(client: TaskClient, transactionalId: string | null): ProducerOptions {
   const defaults =
     transactionalId === null ? sourceProducer : { ...transactionalProducer, "transactional.id": transactionalId };
-  const { options } = producerOptionsFromProperties(clientSettings("producer", client, defaults));
+  const options = optionsOf("producer", client, defaults, producerOptionsFromProperties);
   // The transactional id decides which producer fences which. An id from the user's settings would break exactly-once delivery, so it is replaced by
   // `transactionalId`, which the worker has chosen.
   return { ...options, ...(transactionalId === null ? {} : { transactionalId }), ...client.extras };
@@ -56,17 +61,22 @@ export function sourceProducerOptions(client: TaskClient, transactionalId: strin
 /** The producer of dead letters: like that of a source, but it gives up after a while, so that the task fails with a reason. */
 export function deadLetterProducerOptions(client: TaskClient): ProducerOptions {
   const defaults = { acks: "all", "enable.idempotence": "true" };
-  return { ...producerOptionsFromProperties(clientSettings("producer", client, defaults)).options, ...client.extras };
+  return { ...optionsOf("producer", client, defaults, producerOptionsFromProperties), ...client.extras };
 }
 
 export function sinkConsumerOptions(client: TaskClient, groupId: string): ConsumerOptions {
   const defaults = { "group.id": groupId, "auto.offset.reset": "earliest" };
-  const { options } = consumerOptionsFromProperties(clientSettings("consumer", client, defaults));
+  const options = optionsOf("consumer", client, defaults, consumerOptionsFromProperties);
   return { groupProtocol: "classic", ...options, autoCommit: false, ...client.extras };
 }
 
 export function adminOptions(client: TaskClient): ClientOptions {
-  return { ...adminOptionsFromProperties(clientSettings("admin", client, {})).options, ...client.extras };
+  return { ...optionsOf("admin", client, {}, adminOptionsFromProperties), ...client.extras };
+}
+
+/** The transactional id of an exactly-once task. A new task fences the one before it by this id. */
+export function transactionalIdOf(groupId: string, connector: string, task: number): string {
+  return `${groupId}-${connector}-${task}`;
 }
 
 /** Returns the id of a sink connector's consumer group: the one that the user has set, or else `connect-` and the connector's name. */
@@ -83,19 +93,30 @@ export function refusedOverrides(policy: string, config: Config): string[] {
   return overrides.filter((name) => !/\.override\.(security\.protocol|sasl\.(jaas\.config|mechanism))$/.test(name));
 }
 
-const securityName = /^(security|sasl|ssl)\./;
+export const isSecurityName = (name: string): boolean => /^(security|sasl|ssl)\./.test(name);
+/** The security settings that say how to reach the brokers, and not who the client is. */
+const aboutBrokers = /^(security\.protocol|sasl\.mechanism|ssl\.(truststore\..*|endpoint\..*|enabled\..*|cipher\..*))$/;
 
-function clientSettings(kind: Kind, { clientId, config, worker }: TaskClient, defaults: Pairs): Map<string, string> {
-  const own = { ...withPrefix(worker, `${kind}.`), ...withPrefix(config, `${kind}.override.`) };
+function optionsOf<Options>(
+  kind: Kind,
+  { clientId, config, ownerLogin, worker }: TaskClient,
+  defaults: Pairs,
+  convert: (settings: ReadonlyMap<string, string>) => { readonly options: Options },
+): Options {
+  const overrides = withPrefix(config, `${kind}.override.`);
+  const login = ownerLogin?.(new Map(Object.entries(overrides))) ?? null;
+  const isShared = ([name]: [string, string]): boolean =>
+    ownerLogin === undefined || !isSecurityName(name) || (login === null && aboutBrokers.test(name));
+  const own = { ...Object.fromEntries(Object.entries(withPrefix(worker, `${kind}.`)).filter(isShared)), ...overrides };
   const isElsewhere = "bootstrap.servers" in own || "security.protocol" in own;
-  const inherited = Object.entries(worker).filter(
-    ([name]) => name === "bootstrap.servers" || (!isElsewhere && securityName.test(name)),
-  );
+  const inherited = Object.entries(worker)
+    .filter(([name]) => name === "bootstrap.servers" || (!isElsewhere && isSecurityName(name)))
+    .filter(isShared);
   const all = new Map([...inherited, ["client.id", clientId], ...Object.entries(defaults), ...Object.entries(own)] as [
     string,
     string,
   ][]);
-  return new Map(settingsFor(kind, all).settings);
+  return { ...convert(settingsFor(kind, all).settings).options, ...login };
 }
 
 function withPrefix(config: Config, prefix: string): Record<string, string> {

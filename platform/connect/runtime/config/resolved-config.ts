@@ -4,7 +4,7 @@ import { looksSecret, SettingsRefused, withPresentNames } from "@blumfeld/core/s
 import { resolvePlaceholders } from "@blumfeld/host/security";
 import type { Config } from "../../api/connector.ts";
 import type { PluginSettings } from "../../api/settings.ts";
-import { Secrets } from "./secrets.ts";
+import { type Secrets, secretsOf } from "./secrets.ts";
 
 export interface ResolvedConfig {
   readonly config: Config;
@@ -29,8 +29,8 @@ export function resolveConfig(given: Config, worker: Config, settings: PluginSet
   // Refuses a configuration with a placeholder that cannot be replaced. Otherwise another system would get the placeholder's text as a value, and its error
   // would be hard to understand.
   if (problems.length + warnings.length > 0) throw new SettingsRefused([...problems, ...warnings]);
-  const secret = [...pairs].filter(([name, value]) => isSecret(name) || value !== written[name]);
-  return { config: Object.fromEntries(pairs), secrets: new Secrets(secret.map(([, value]) => value)) };
+  const config = Object.fromEntries(pairs);
+  return { config, secrets: secretsOf(config, (name) => isSecret(name) || config[name] !== written[name]) };
 }
 
 /**

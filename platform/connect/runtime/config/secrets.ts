@@ -1,9 +1,44 @@
 // Keeps a connector's secrets out of logs, status and dead letters, also if another program's error message repeats them.
-import type { Logger } from "@blumfeld/core/base";
+import { isSecretName, type Logger } from "@blumfeld/core/base";
+import type { Config } from "../../api/connector.ts";
 import { inConnectTerms } from "./client-terms.ts";
 
 /** The length of the shortest secret that is hidden in texts. To hide shorter ones would also hide parts of ordinary words. */
 const secretCharactersMin = 4;
+
+/** Whether a setting holds a secret, whatever its type: by its name, or because it lists HTTP headers that have one. */
+export function isSecretSetting(name: string, value: string): boolean {
+  return (
+    isSecretName(name) || (name.endsWith("headers") && (value.match(/[\w-]{1,100}(?=\s*:)/g) ?? []).some(isSecretName))
+  );
+}
+
+/** The secrets of a configuration. `isSecret` selects further settings whose whole value is secret. */
+export function secretsOf(config: Config, isSecret: (name: string) => boolean = () => false): Secrets {
+  return new Secrets(
+    Object.entries(config).flatMap(([name, value]) => [
+      ...(isSecretSetting(name, value) || isSecret(name) ? [value] : []),
+      ...(/user[._-]?info$/.test(name) ? [value.slice(value.indexOf(":") + 1)] : []),
+      ...passwordsIn(value).flatMap((password) => [password, percentDecoded(password)]),
+    ]),
+  );
+}
+
+/** The passwords inside a value: before a URL's host, among its parameters, and among the options of a login module. */
+function passwordsIn(value: string): string[] {
+  const ofUsers = Array.from(value.matchAll(/:\/\/[^\s:/?#]*:([^\s/?#]*)@/g), ([, password]) => password!);
+  const pairs = [...value.matchAll(/[?&;\s]([\w.-]{1,100})=(?:"([^"]*)"|([^\s&;]*))/g)];
+  return [...ofUsers, ...pairs.flatMap(([, name, quoted, bare]) => (isSecretName(name!) ? (quoted ?? bare!) : []))];
+}
+
+/** If a percent sign encodes nothing, the text stays as it is. */
+export function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
 
 export class Secrets {
   readonly #secrets: readonly string[];

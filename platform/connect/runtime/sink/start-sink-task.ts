@@ -37,14 +37,14 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
   const settings = readSettings(sinkConnectorSettings, { name: id.connector, ...config }, parts.worker);
   const closers = new Closers(control);
   try {
-    const pipeline = await parts.pipelines.sink(config, connector);
+    const pipeline = await parts.pipelines.sink(config, connector, control.actor?.registryUser);
     closers.add(() => pipeline.close?.());
     const deadLetters = await deadLettersOf(settings, start, control, closers);
-    const client = taskClient(parts, config, "consumer", id, logger);
+    const client = taskClient(parts, control, "consumer", id, logger);
     const groupId = sinkGroupId(id.connector, config);
     if (isBesideBroker(parts.cluster)) {
       // A task runs only once. So a member with its client id is from a killed worker, and would keep its partitions.
-      await using admin = new Admin(parts.cluster);
+      await using admin = new Admin(control.actor?.cluster ?? parts.cluster);
       await removePredecessors(admin, groupId, (clientId) => clientId === client.clientId).catch((err: unknown) =>
         logger.info({ ...id, err }, "a member that a killed worker has left in the group stays until its session ends"),
       );
@@ -71,6 +71,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       settings: readSettings(connector.settings, config),
       config,
       logger: logger.child(id),
+      ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
       assignment: () => run.assignment(),
       seek: (partition, offset) => run.seek(partition, offset),
@@ -104,15 +105,16 @@ function subscriptionOf(settings: SinkSettings): Subscription {
 async function deadLettersOf(
   settings: SinkSettings,
   { counts, parts }: SinkTaskStart,
-  { config, id, logger, secrets }: TaskControl,
+  control: TaskControl,
   closers: Closers,
 ): Promise<DeadLetters | null> {
+  const { config, id, logger, secrets } = control;
   const topic = settings.get("errors.deadletterqueue.topic.name");
   if (topic === "") return null;
-  await using admin = new Admin(adminOptions(taskClient(parts, config, "adminclient", id, logger)));
+  await using admin = new Admin(adminOptions(taskClient(parts, control, "adminclient", id, logger)));
   const factor = "errors.deadletterqueue.topic.replication.factor";
   await ensureDeadLetterTopic(admin, topic, settings.get(factor), config[factor] !== undefined);
-  const producer = new Producer(deadLetterProducerOptions(taskClient(parts, config, "dlq-producer", id, logger)));
+  const producer = new Producer(deadLetterProducerOptions(taskClient(parts, control, "dlq-producer", id, logger)));
   closers.add(() => producer.close({ timeoutMs: 0 }));
   const hasContextHeaders = settings.get("errors.deadletterqueue.context.headers.enable");
   return new DeadLetters({ id, topic, hasContextHeaders, producer, hide: secrets.hide }, counts.errors);

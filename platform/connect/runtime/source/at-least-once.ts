@@ -1,6 +1,6 @@
 // Delivers a source's records at least once: offsets are stored every `offset.flush.interval.ms`, and only those whose records Kafka has. After a crash the
 // records since the last flush come again.
-import { type Producer, SendListError } from "@blumfeld/client";
+import { KafkaError, type Producer, SendListError } from "@blumfeld/client";
 import type { TimerHandle } from "@blumfeld/core/base";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { WrittenPlace } from "../../api/record.ts";
@@ -27,7 +27,7 @@ export interface AtLeastOnceOptions {
   readonly flushIntervalMs: number;
   /** `offset.flush.timeout.ms`: how long it may take to store the offsets of a flush. After that they are stored with the next flush. */
   readonly flushTimeoutMs: number;
-  /** `errors.tolerance=all`: a record that Kafka refuses is skipped, as in Kafka Connect. */
+  /** `errors.tolerance=all`: a record that Kafka refuses is skipped, as in Kafka Connect, unless a right is missing. */
   readonly isTolerant: boolean;
 }
 
@@ -141,7 +141,7 @@ export class AtLeastOnce implements SourceDelivery {
   #onRefused(sending: Sending, error: unknown): void {
     if (this.#isClosed) return;
     const { control, isTolerant } = this.#options;
-    if (isTolerant && error instanceof SendListError) {
+    if (isTolerant && error instanceof SendListError && !error.results.some(isAboutRights)) {
       const refused = error.results.filter((result) => result instanceof Error).length;
       const fields = { ...control.id, records: refused, err: error };
       control.logger.error(fields, "Kafka has refused records, which are skipped (errors.tolerance=all)");
@@ -211,3 +211,7 @@ export class AtLeastOnce implements SourceDelivery {
     }
   }
 }
+
+/** A missing right or a refused login says nothing about the record. */
+const isAboutRights = (result: unknown): boolean =>
+  result instanceof KafkaError && /_(AUTHORIZATION|AUTHENTICATION)_FAILED$/.test(result.code);

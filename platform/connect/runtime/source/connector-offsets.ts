@@ -1,9 +1,9 @@
 // The stored offsets of one source connector. They are in the worker's offsets topic. If the connector has an offsets topic of its own
 // (`offsets.storage.topic`), an offset in that topic takes precedence.
 import type { Logger } from "@blumfeld/core/base";
-import type { Config, SourceOffset } from "../../api/connector.ts";
+import type { SourceOffset } from "../../api/connector.ts";
 import type { Position } from "../../api/record.ts";
-import { clientExtras, type WorkerParts } from "../base/worker-parts.ts";
+import { type Acting, clientExtras, type WorkerParts } from "../base/worker-parts.ts";
 import { adminOptions } from "../clients/client-settings.ts";
 import { OffsetStore, offsetTopic } from "./offset-store.ts";
 import { positionKey } from "./position-text.ts";
@@ -12,14 +12,20 @@ import { positionKey } from "./position-text.ts";
 export async function openConnectorOffsets(
   parts: Pick<WorkerParts, "worker" | "settings" | "offsets" | "cluster">,
   connector: string,
-  config: Config,
+  { actor, config }: Pick<Acting, "actor" | "config">,
   logger: Logger,
 ): Promise<ConnectorOffsets> {
   const topic = config["offsets.storage.topic"] ?? "";
   if (topic === "") return new ConnectorOffsets(connector, parts.offsets, null, logger);
   const clientId = `${connector}-offsets`;
   const own = await OffsetStore.open({
-    client: adminOptions({ worker: parts.worker, config, clientId, extras: clientExtras(parts, logger) }),
+    client: adminOptions({
+      worker: parts.worker,
+      config,
+      ownerLogin: actor?.ownerLogin,
+      clientId,
+      extras: clientExtras(parts, logger),
+    }),
     ...offsetTopic(topic, parts.settings),
     onError: (error) => logger.error({ connector, topic, err: error }, "the offsets topic is no longer read"),
   });

@@ -13,7 +13,7 @@ import {
   taskClient,
   type WorkerParts,
 } from "../base/worker-parts.ts";
-import { adminOptions, sourceProducerOptions } from "../clients/client-settings.ts";
+import { adminOptions, sourceProducerOptions, transactionalIdOf } from "../clients/client-settings.ts";
 import { Patience } from "../errors/patience.ts";
 import { RecordErrorPolicy } from "../errors/record-error-policy.ts";
 import { RecordErrors } from "../errors/record-errors.ts";
@@ -36,11 +36,6 @@ export interface SourceTaskStart {
   readonly checkIsNewest: () => Promise<void>;
 }
 
-/** The transactional id of an exactly-once task. A new task fences the one before it by this id. */
-export function transactionalIdOf(groupId: string, connector: string, task: number): string {
-  return `${groupId}-${connector}-${task}`;
-}
-
 /** Runs a source task until it is told to end. Rejects if the task fails; the caller may then run it again. */
 export async function runSourceTask(start: SourceTaskStart, control: TaskControl): Promise<void> {
   const { connector, counts, parts } = start;
@@ -50,12 +45,12 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
   try {
     const transactionalId = isExactlyOnce(parts) ? transactionalIdOf(parts.groupId, id.connector, id.task) : null;
     const producer = new Producer(
-      sourceProducerOptions(taskClient(parts, config, "producer", id, logger), transactionalId),
+      sourceProducerOptions(taskClient(parts, control, "producer", id, logger), transactionalId),
     );
     closers.add(() => producer.close({ timeoutMs: 0 }));
-    const offsets = await openConnectorOffsets(parts, id.connector, config, logger);
+    const offsets = await openConnectorOffsets(parts, id.connector, control, logger);
     closers.add(() => offsets.close());
-    const pipeline = await parts.pipelines.source(config);
+    const pipeline = await parts.pipelines.source(config, control.actor?.registryUser);
     closers.add(() => pipeline.close?.());
     const boundary = boundaryOf(settings, parts);
     // Committed records are reported only to a task that has the method `committed`. Whether it has one is known after its start.
@@ -74,6 +69,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       settings: readSettings(connector.settings, config),
       config,
       logger: logger.child(id),
+      ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
       offsets: (partitions) => offsets.newest(partitions, control.signal),
       ...(transactionalId !== null && boundary.kind === "connector"
@@ -143,7 +139,7 @@ function topicsOf(
   return new SourceTopics({
     creation: parts.settings.get("topic.creation.enable") ? TopicCreation.read(config) : null,
     admin: () => {
-      admin ??= new Admin(adminOptions(taskClient(parts, config, "adminclient", id, logger)));
+      admin ??= new Admin(adminOptions(taskClient(parts, control, "adminclient", id, logger)));
       return admin;
     },
     producer,

@@ -1,6 +1,8 @@
 // The life of a connector on the one worker that has it: started while its target is STARTED, closed while it is PAUSED or STOPPED, and started again after a
 // failure. Changes happen one after another, in the order of the calls.
+
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
+import type { Owner } from "@blumfeld/service";
 import type {
   Config,
   ConnectorContext,
@@ -10,8 +12,15 @@ import type {
 } from "../../api/connector.ts";
 import { OneAtATime } from "../base/one-at-a-time.ts";
 import { pause } from "../base/task-control.ts";
-import { checkPlaces, connectorOf, readSettings, restartLimits, type WorkerParts } from "../base/worker-parts.ts";
-import { resolveConfig, withPlaceholders } from "../config/resolved-config.ts";
+import {
+  actingAs,
+  checkPlaces,
+  connectorOf,
+  readSettings,
+  restartLimits,
+  type WorkerParts,
+} from "../base/worker-parts.ts";
+import { withPlaceholders } from "../config/resolved-config.ts";
 import { Secrets } from "../config/secrets.ts";
 import { Restarts } from "../errors/restarts.ts";
 import type { ConnectorState, RuntimeListener, TargetState } from "../runtime.ts";
@@ -20,7 +29,8 @@ export interface ManagedConnectorOptions {
   readonly name: string;
   /** The connector's configuration as the user wrote it: its placeholders are not replaced. */
   readonly config: Config;
-  readonly parts: Pick<WorkerParts, "worker" | "plugins">;
+  readonly owner: Owner | null;
+  readonly parts: Pick<WorkerParts, "worker" | "plugins" | "connectorRights">;
   readonly listener: RuntimeListener;
   readonly logger: Logger;
   readonly clock: Clock;
@@ -33,6 +43,7 @@ interface Started {
   readonly config: Config;
   readonly secrets: Secrets;
   readonly beganMs: number;
+  readonly endWatch: (() => void) | undefined;
 }
 
 export class ManagedConnector {
@@ -83,27 +94,29 @@ export class ManagedConnector {
 
   async #start(): Promise<void> {
     if (this.#started !== null || this.#isClosed) return;
-    const { clock, config: written, logger, name, parts } = this.#options;
+    const { clock, config: written, logger, name, owner, parts } = this.#options;
     let secrets = new Secrets([]);
     try {
       this.#restarts ??= new Restarts(restartLimits(written, parts.worker));
       const plugin = connectorOf(parts.plugins, written);
-      const resolved = resolveConfig(written, parts.worker, plugin.settings);
-      secrets = resolved.secrets;
-      const { config } = resolved;
-      await checkPlaces(plugin.settings, config, parts.worker);
+      const acting = await actingAs(parts, owner, written, plugin.settings);
+      secrets = acting.secrets;
+      const { actor, config } = acting;
+      await checkPlaces(plugin.settings, acting, parts.worker);
       const context: ConnectorContext<typeof plugin.settings> = {
         connector: name,
         settings: readSettings(plugin.settings, config),
         config,
         logger: secrets.logger(logger.child({ connector: name })),
+        ownerLogin: actor?.ownerLogin,
         requestTaskReconfiguration: () => {
           if (!this.#isClosed) this.#options.listener.onTaskReconfiguration(name);
         },
         fail: (error) => void this.#changes.run(() => this.#fail(error, secrets)),
       };
       const connector = await plugin.start(context);
-      this.#started = { connector, plugin, config, secrets, beganMs: clock.monotonicMs() };
+      const endWatch = actor?.watch(config, context.fail);
+      this.#started = { connector, plugin, config, secrets, endWatch, beganMs: clock.monotonicMs() };
       logger.info({ connector: name }, "the connector has started");
       this.#tell("RUNNING", null);
     } catch (error) {
@@ -140,6 +153,7 @@ export class ManagedConnector {
   async #stop(): Promise<void> {
     const started = this.#started;
     this.#started = null;
+    started?.endWatch?.();
     try {
       await started?.connector.close?.();
     } catch (error) {

@@ -4,11 +4,13 @@
 //   FAILED   it has thrown. The trace says whether and when the worker starts it again
 //
 // A task that has just been restarted may be about to fail again, so its trace keeps the failure for a while.
+
 import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
 import { type Config, RecordFailure } from "../../api/connector.ts";
+import type { Actor } from "../../rights/actor.ts";
 import { pause, type TaskControl, TaskSuperseded } from "../base/task-control.ts";
+import type { Acting } from "../base/worker-parts.ts";
 import { inConnectTerms } from "../config/client-terms.ts";
-import type { ResolvedConfig } from "../config/resolved-config.ts";
 import { Secrets } from "../config/secrets.ts";
 import type { Restarts } from "../errors/restarts.ts";
 import type { RuntimeListener, TaskId } from "../runtime.ts";
@@ -16,7 +18,9 @@ import type { RuntimeListener, TaskId } from "../runtime.ts";
 export interface ManagedTaskOptions {
   readonly id: TaskId;
   /** Replaces the placeholders of the task's configuration. Called before each run. */
-  resolve(): ResolvedConfig;
+  resolve(): Promise<Acting>;
+  /** How long a run may take to end after its owner has lost a right. Its clients are closed then. */
+  readonly stopMsMax: number;
   readonly restarts: Restarts;
   readonly listener: RuntimeListener;
   readonly logger: Logger;
@@ -33,7 +37,9 @@ export class ManagedTask implements TaskControl {
   readonly #options: ManagedTaskOptions;
   readonly #stop = new AbortController();
   #life: Promise<void> | null = null;
-  #resolved: ResolvedConfig = { config: {}, secrets: new Secrets([]) };
+  #resolved: Acting = { config: {}, secrets: new Secrets([]), actor: null };
+  /** The signals of the current run. They abort with those of the task, and also when the owner has lost a right. */
+  #run = { stop: new AbortController(), giveUp: new AbortController() };
   #logger: Logger;
   #isPaused: boolean;
   #isStarted = false;
@@ -67,6 +73,7 @@ export class ManagedTask implements TaskControl {
    */
   async stop(timeoutMs: number): Promise<void> {
     this.#stop.abort(new Error("the task has to end"));
+    this.#run.stop.abort(this.#stop.signal.reason);
     this.#forgetFailure?.cancel();
     this.#wakeAll();
     const { id, logger, timers } = this;
@@ -74,6 +81,7 @@ export class ManagedTask implements TaskControl {
     const ended = (this.#life ?? Promise.resolve()).then(() => late.abort());
     await pause(timers, timeoutMs, late.signal);
     this.#giveUp.abort();
+    this.#run.giveUp.abort();
     if (!late.signal.aborted) logger.warn({ ...id, timeoutMs }, "the task has not ended in time and is given up");
     else await ended;
   }
@@ -94,6 +102,9 @@ export class ManagedTask implements TaskControl {
   get secrets(): Secrets {
     return this.#resolved.secrets;
   }
+  get actor(): Actor | null {
+    return this.#resolved.actor;
+  }
   get logger(): Logger {
     return this.#logger;
   }
@@ -104,10 +115,10 @@ export class ManagedTask implements TaskControl {
     return this.#options.timers;
   }
   get signal(): AbortSignal {
-    return this.#stop.signal;
+    return this.#run.stop.signal;
   }
   get givenUp(): AbortSignal {
-    return this.#giveUp.signal;
+    return this.#run.giveUp.signal;
   }
   get isPaused(): boolean {
     return this.#isPaused;
@@ -143,13 +154,14 @@ export class ManagedTask implements TaskControl {
   // --- inside -------------------------------------------------------------------------------------
 
   async #live(): Promise<void> {
-    const { clock, logger, resolve, restarts, run, timers } = this.#options;
-    while (!this.signal.aborted) {
+    const { clock, logger, resolve, restarts, timers } = this.#options;
+    while (!this.#stop.signal.aborted) {
+      if (this.signal.aborted) this.#run = { stop: new AbortController(), giveUp: new AbortController() };
       const beganMs = clock.monotonicMs();
       try {
-        this.#resolved = resolve();
+        this.#resolved = await resolve();
         this.#logger = this.secrets.logger(logger);
-        await run(this);
+        await this.#runWatched();
         this.logger.info(this.id, "the task has ended");
         return;
       } catch (error) {
@@ -162,9 +174,32 @@ export class ManagedTask implements TaskControl {
         this.#tell("FAILED", [this.secrets.trace(error), next].filter((text) => text !== "").join("\n"));
         if (restart === null) return;
         this.#lastFailure = `The task was restarted after this failure: ${this.secrets.trace(error)}`;
-        await pause(timers, restart.delayMs, this.signal);
+        await pause(timers, restart.delayMs, this.#stop.signal);
       }
     }
+  }
+
+  /** Runs the task once. If its owner loses a right meanwhile, ends it as in a stop, and rejects with the refusal. */
+  async #runWatched(): Promise<void> {
+    const { run, stopMsMax, timers } = this.#options;
+    const { giveUp, stop } = this.#run;
+    let ending = null as { readonly error: unknown; readonly timer: TimerHandle } | null;
+    const endWatch = this.actor?.watch(this.config, (error) => {
+      this.#isStarted = false;
+      this.#tell("FAILED", this.secrets.trace(error));
+      ending = { error, timer: timers.after(stopMsMax, () => giveUp.abort()) };
+      stop.abort(error);
+      this.#wakeAll();
+    });
+    try {
+      await run(this);
+    } catch (error) {
+      if (ending === null) throw error;
+    } finally {
+      endWatch?.();
+      ending?.timer.cancel();
+    }
+    if (ending !== null) throw ending.error;
   }
 
   /** Whether this error needs no further handling because the task ends anyway: a newer task has taken over, or the task was told to end. */
@@ -174,7 +209,7 @@ export class ManagedTask implements TaskControl {
       logger.info(this.id, "a newer task has taken over; this one ends");
       return true;
     }
-    if (!this.signal.aborted) return false;
+    if (!this.#stop.signal.aborted) return false;
     logger.warn(
       { ...this.id, err: error },
       "the task has failed while it was ending; what it had not stored comes again",
@@ -183,7 +218,8 @@ export class ManagedTask implements TaskControl {
   }
 
   #tell(state: "RUNNING" | "PAUSED" | "FAILED", trace: string | null): void {
-    if (!this.givenUp.aborted) this.#options.listener.onTaskState(this.id, state, trace && inConnectTerms(trace));
+    if (!this.#giveUp.signal.aborted)
+      this.#options.listener.onTaskState(this.id, state, trace && inConnectTerms(trace));
   }
 
   #wakeAll(): void {

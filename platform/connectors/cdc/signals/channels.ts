@@ -1,7 +1,7 @@
 // Receives signals from a Kafka topic and from a file, which `signal.enabled.channels` can name besides the signal table.
 import { readFile, writeFile } from "node:fs/promises";
 import { Consumer, consumerOptionsFromProperties, settingsFor } from "@blumfeld/client";
-import { type Config, RetriableError } from "@blumfeld/connect";
+import { type Config, type OwnerLogin, RetriableError } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import { pause } from "../../base/pause.ts";
 
@@ -15,6 +15,7 @@ export interface SignalRow {
 export interface SignalChannelsOptions {
   readonly config: Config;
   readonly logger: Logger;
+  readonly ownerLogin?: OwnerLogin | undefined;
   /** Called for each signal. The next one waits until the promise resolves. */
   readonly onSignal: (row: SignalRow) => Promise<void>;
   /** Called if the topic or the file can no longer be read. */
@@ -56,11 +57,15 @@ function consumerSettings(config: Config): Map<string, string> {
   return new Map(settingsFor("consumer", settings).settings);
 }
 
-async function followTopic({ config, logger, onSignal }: SignalChannelsOptions, signal: AbortSignal): Promise<void> {
+async function followTopic(
+  { config, logger, onSignal, ownerLogin }: SignalChannelsOptions,
+  signal: AbortSignal,
+): Promise<void> {
   const prefix = config["topic.prefix"] ?? "";
   const topic = config["signal.kafka.topic"] ?? `${prefix}-signal`;
-  const { options } = consumerOptionsFromProperties(consumerSettings(config));
-  await using consumer = new Consumer({ clientId: `${prefix}-signals`, logger, ...options });
+  const settings = consumerSettings(config);
+  const { options } = consumerOptionsFromProperties(settings);
+  await using consumer = new Consumer({ clientId: `${prefix}-signals`, logger, ...options, ...ownerLogin?.(settings) });
   consumer.assign([{ topic, partition: 0 }]);
   try {
     for await (const message of consumer.messages({ signal })) {

@@ -1,7 +1,9 @@
 // Debezium's JDBC sink: the JDBC sink with Debezium's settings, which also takes change events as they are. Its tasks
 // start in plan.ts, which is loaded only then.
+
 import { defineSink } from "@blumfeld/connect";
 import { sameTasks } from "../../base/same-tasks.ts";
+import { databasePlaces } from "../places.ts";
 import { debeziumProblems, debeziumSettings } from "./settings.ts";
 
 export const debeziumJdbcSink = defineSink({
@@ -11,6 +13,7 @@ export const debeziumJdbcSink = defineSink({
   version: "1.0.0",
   settings: debeziumSettings,
   validate: debeziumProblems,
+  places: (config) => databasePlaces(config, "write"),
   start: () => sameTasks,
   startTask: async (context) => (await import("./plan.ts")).startDebeziumTask(context),
 });

@@ -1,6 +1,8 @@
 // The JDBC sink connector. Its tasks start in plan.ts, which is loaded only when one starts.
+
 import { defineSink } from "@blumfeld/connect";
 import { sameTasks } from "../../base/same-tasks.ts";
+import { databasePlaces } from "../places.ts";
 import { sinkProblems, sinkSettings } from "./settings.ts";
 
 export const jdbcSink = defineSink({
@@ -10,6 +12,7 @@ export const jdbcSink = defineSink({
   version: "1.0.0",
   settings: sinkSettings,
   validate: sinkProblems,
+  places: (config) => databasePlaces(config, "write"),
   start: () => sameTasks,
   startTask: async (context) => (await import("./plan.ts")).startSinkTask(context),
 });

@@ -1,9 +1,11 @@
 // The JDBC source connector: finds the tables, spreads them over the tasks, and looks for new and removed ones from time to time.
+
 import { type Config, type ConnectorContext, defineSource, type StartedConnector } from "@blumfeld/connect";
 import { pause } from "../../base/pause.ts";
 import { plainTable, quoteTable, type TableName } from "../base/table-name.ts";
 import { DatabaseError, type Dialect, messageOf } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
+import { databasePlaces } from "../places.ts";
 import { readOffset } from "./offsets.ts";
 import { queryOf, sourceProblems, sourceSettings } from "./settings.ts";
 import { isListed } from "./table-patterns.ts";
@@ -18,6 +20,7 @@ export const jdbcSource = defineSource({
   version: "1.0.0",
   settings: sourceSettings,
   validate: sourceProblems,
+  places: (config) => databasePlaces(config, "read"),
   start: (context) => (queryOf(context.settings) === "" ? TableWatch.start(context) : { taskConfigs: () => [{}] }),
   startTask: async (context) => (await import("./task.ts")).startSourceTask(context),
   // Exactly-once delivery needs a mode with an incrementing column. In the modes `timestamp` and `bulk`, a task that starts again reads some rows a second

@@ -10,7 +10,7 @@ import {
   producerOptionsFromProperties,
   settingsFor,
 } from "@blumfeld/client";
-import type { Config } from "@blumfeld/connect";
+import type { Config, OwnerLogin } from "@blumfeld/connect";
 
 const prefix = "schema.history.internal.";
 
@@ -25,8 +25,12 @@ export interface HistoryTopic {
   close(): Promise<void>;
 }
 
-export function historyTopic(config: Config, logger: NonNullable<ClientOptions["logger"]>): HistoryTopic {
-  return new KafkaHistoryTopic(config, logger);
+export function historyTopic(
+  config: Config,
+  logger: NonNullable<ClientOptions["logger"]>,
+  ownerLogin?: OwnerLogin,
+): HistoryTopic {
+  return new KafkaHistoryTopic(config, logger, ownerLogin);
 }
 
 /** The schema history of a dry run, which never continues from an offset: it is empty, and it keeps nothing. */
@@ -56,17 +60,23 @@ class KafkaHistoryTopic implements HistoryTopic {
   readonly #topic: string;
   readonly #config: Config;
   readonly #common: Pick<ClientOptions, "clientId" | "logger">;
+  readonly #ownerLogin: OwnerLogin | undefined;
   #producer: Producer | null = null;
 
-  constructor(config: Config, logger: NonNullable<ClientOptions["logger"]>) {
+  constructor(config: Config, logger: NonNullable<ClientOptions["logger"]>, ownerLogin?: OwnerLogin) {
+    this.#ownerLogin = ownerLogin;
     this.#topic = config[`${prefix}kafka.topic`] ?? "";
     this.#config = config;
     this.#common = { clientId: `${config["topic.prefix"]}-schemahistory`, logger };
   }
 
+  #loginOf(kind: "admin" | "consumer" | "producer") {
+    return this.#ownerLogin?.(historyClientSettings(this.#config, kind));
+  }
+
   #admin(): Admin {
     const { options } = adminOptionsFromProperties(historyClientSettings(this.#config, "admin"));
-    return new Admin({ ...this.#common, ...options });
+    return new Admin({ ...this.#common, ...options, ...this.#loginOf("admin") });
   }
 
   async exists(): Promise<boolean> {
@@ -87,7 +97,7 @@ class KafkaHistoryTopic implements HistoryTopic {
 
   async *read(): AsyncIterable<string> {
     const { options } = consumerOptionsFromProperties(historyClientSettings(this.#config, "consumer"));
-    await using consumer = new Consumer({ ...this.#common, ...options });
+    await using consumer = new Consumer({ ...this.#common, ...options, ...this.#loginOf("consumer") });
     consumer.assign([{ topic: this.#topic, partition: 0, startAt: "beginning" }]);
     for await (const message of consumer.messages({ until: "end" })) {
       const text = message.valueText();
@@ -98,7 +108,7 @@ class KafkaHistoryTopic implements HistoryTopic {
   async append(values: readonly string[]): Promise<void> {
     if (this.#producer === null) {
       const { options } = producerOptionsFromProperties(historyClientSettings(this.#config, "producer"));
-      this.#producer = new Producer({ ...this.#common, ...options });
+      this.#producer = new Producer({ ...this.#common, ...options, ...this.#loginOf("producer") });
     }
     const producer = this.#producer;
     // All records go to one partition, so they stay in the order in which they are sent.

@@ -46,8 +46,8 @@ export class MysqlReader implements ChangeReader {
   }
 
   #history(): HistoryTopic {
-    const { config, history, isDryRun, logger } = this.#options;
-    this.#topic ??= isDryRun === true ? noHistory : (history ?? historyTopic(config, logger));
+    const { config, history, isDryRun, logger, ownerLogin } = this.#options;
+    this.#topic ??= isDryRun === true ? noHistory : (history ?? historyTopic(config, logger, ownerLogin));
     return this.#topic;
   }
 

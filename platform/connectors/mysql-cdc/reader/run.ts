@@ -1,5 +1,5 @@
 // One run of the connector, which lasts as long as its connections: finds out where to begin, takes a snapshot if one is needed, and then follows the binlog.
-import { type Config, javaRegExp, type Position } from "@blumfeld/connect";
+import { type Config, javaRegExp, type OwnerLogin, type Position } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import { pause } from "../../base/pause.ts";
 import {
@@ -48,6 +48,7 @@ import { streamLog } from "./stream.ts";
 export interface MysqlReaderOptions {
   readonly connector: "mysql" | "mariadb";
   readonly config: Config;
+  readonly ownerLogin?: OwnerLogin | undefined;
   readonly settings: MysqlSettings;
   readonly login: Login;
   readonly task: number;
@@ -318,6 +319,7 @@ export class Run {
     );
     this.#records.startAt(offset ?? reader.position.offset(Math.floor(this.#options.nowMs() / 1000)));
     const channels = openSignalChannels({
+      ownerLogin: this.#options.ownerLogin,
       config,
       logger,
       fail,

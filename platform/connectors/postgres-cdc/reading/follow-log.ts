@@ -70,6 +70,7 @@ export async function followLog({ from, offset, onStream, replication, running }
   const work = onStream(stream, changes);
   if (offset !== null) snapshot.restore(offset);
   const channels = openSignalChannels({
+    ownerLogin: running.ownerLogin,
     config,
     logger,
     onSignal: (row) => stream.alone(async () => void (await answerSignal(running, snapshot, commits, row))),

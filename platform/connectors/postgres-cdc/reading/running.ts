@@ -1,5 +1,5 @@
 // What all parts of one run of the PostgreSQL connector need: connections, catalog, queue and the like.
-import type { Config } from "@blumfeld/connect";
+import type { Config, OwnerLogin } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import type { ChangeRecords, ReaderRun, TableChoice } from "../../cdc/index.ts";
 import type { Database, Session } from "../base/database.ts";
@@ -11,6 +11,7 @@ import type { PostgresSource } from "./source.ts";
 
 export interface Running extends ReaderRun {
   readonly config: Config;
+  readonly ownerLogin?: OwnerLogin | undefined;
   readonly logger: Logger;
   readonly database: Database;
   readonly session: Session;

@@ -1,6 +1,6 @@
 // The S3 source: its settings, and how the objects are divided among its tasks.
 import { type Config, type ConfigProblem, defineSource, javaRegExp, type SettingsOf } from "@blumfeld/connect";
-import { placeFrom as bucketFrom, placeProblems } from "../place.ts";
+import { placeFrom as bucketFrom, bucketPlaces, placeProblems } from "../place.ts";
 import { readerFor, type SourceFormat, sourceFormats } from "./formats.ts";
 import { backupNames, genericNames, type ObjectNames } from "./object-names.ts";
 import { sourceSettings, taskSettings } from "./settings.ts";
@@ -15,6 +15,7 @@ export const s3Source = defineSource({
   version: "0.1.0",
   settings: sourceSettings,
   validate: (settings, config) => problemsOf(settings, config),
+  places: bucketPlaces,
   start: () => ({
     taskConfigs: (tasksMax) =>
       Array.from({ length: tasksMax }, (_, number) => ({

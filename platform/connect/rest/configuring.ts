@@ -1,0 +1,86 @@
+// Creates a connector or changes its configuration: decides who owns it then, and checks the configuration for that owner.
+import { HttpError, type Owner } from "@blumfeld/service";
+import type { Config } from "../api/connector.ts";
+import * as changes from "../herder/changes.ts";
+import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
+import type { TargetState } from "../runtime/runtime.ts";
+import type { RestParts, RestRequest } from "./route.ts";
+import { refuseHidden, type SecretChange, withStoredSecrets } from "./shown-secrets.ts";
+
+export interface Configuring {
+  readonly name: string;
+  readonly sent: SecretChange["sent"];
+  /** The whole new configuration. */
+  configOf(state: ClusterConfig): Config;
+  /** Set if the connector must not exist yet. */
+  readonly creation?: { readonly target: TargetState | null };
+}
+
+/** Only the leader may call this. Resolves with whether the connector is new. */
+export async function configure(parts: RestParts, request: RestRequest, wish: Configuring): Promise<boolean> {
+  const { audit, worker } = parts;
+  const { creation, name } = wish;
+  for (;;) {
+    const stored = creation === undefined ? worker.config.connectors.get(name) : undefined;
+    const { config, owner } = await checked(parts, request, wish, stored);
+    let isOutdated = false;
+    await worker.change((state) => {
+      if (creation !== undefined) return changes.createConnector(state, name, config, creation.target, owner);
+      // Another request may have changed the connector, and even its owner, during the checks.
+      isOutdated = state.connectors.get(name)?.configOffset !== stored?.configOffset;
+      return isOutdated ? [] : changes.changeConnector(name, config, owner, stored);
+    });
+    if (isOutdated) continue;
+    audit.access(request.user.name, { operation: "write", type: "connector", name }, true);
+    return stored === undefined;
+  }
+}
+
+async function checked(
+  parts: RestParts,
+  { user }: RestRequest,
+  { configOf, name, sent }: Configuring,
+  stored: ConnectorEntry | undefined,
+): Promise<{ readonly config: Config; readonly owner: Owner | null }> {
+  const { connectorRights, owners, plugins, rights, worker } = parts;
+  let config = configOf(worker.config);
+  let owner = stored?.owner ?? null;
+  if (user.name !== null) {
+    const ownerName = stored === undefined ? user.name : (owner?.name ?? null);
+    await rights.require(user, { operation: "write", type: "connector", name }, { owner: ownerName });
+    const { isAdministrator } = await rights.of(user);
+    const by = (ownerName ?? user.name) === user.name ? "owner" : isAdministrator ? "administrator" : "other";
+    if (stored !== undefined) config = withStoredSecrets(plugins, config, { stored: stored.config, sent, by });
+    refuseHidden(plugins, config);
+    if (stored === undefined || by === "other") owner = await owners.of(user);
+  }
+  if (owner !== null) {
+    const runsAs = await connectorRights.userOf(owner);
+    connectorRights.refuse(runsAs, await connectorRights.refusals(runsAs, { ...config, name }));
+  }
+  await checkConfig(parts, config);
+  return { config, owner };
+}
+
+/** Refuses a wrong configuration with an error that lists everything that is wrong with it. */
+export async function checkConfig({ plugins }: RestParts, config: Config): Promise<void> {
+  const kind = config["connector.class"];
+  if (kind === undefined || kind === "")
+    throw new HttpError(400, "Connector config contains no connector type: set connector.class");
+  if (plugins.connector(kind) === null) {
+    const known = plugins.plugins.flatMap((one) => (one.type === "source" || one.type === "sink" ? [one.class] : []));
+    throw new HttpError(
+      400,
+      `Failed to find any class that implements Connector and which name matches ${kind}, available connectors are: ${known.join(", ")}`,
+    );
+  }
+  const { configs } = await plugins.validate(config);
+  const errors = configs.flatMap(({ value }) => value.errors);
+  if (errors.length === 0) return;
+  const hint =
+    "You can also find the above list of errors at the endpoint `/connector-plugins/{connectorType}/config/validate`";
+  throw new HttpError(
+    400,
+    `Connector configuration is invalid and contains the following ${errors.length} error(s):\n${errors.join("\n")}\n${hint}`,
+  );
+}
