@@ -123,6 +123,8 @@ export interface StartedService {
   close(): Promise<void> | void;
   /** The reason why the service cannot work now, for /health; null if it can. */
   trouble?(): string | null;
+  /** Takes the text of /metrics, and returns the part that this user may see. Default: all of it. */
+  metricsFor?(user: User, text: string): Promise<string>;
 }
 
 /** Returns the service unchanged, with the exact types of its settings. */

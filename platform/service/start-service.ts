@@ -213,7 +213,7 @@ export async function startService<D extends ServiceDefinitions>(
       fail,
       end,
     });
-    declareOwnRoutes(routes, metrics, () => state.started?.trouble?.() ?? null);
+    declareOwnRoutes(routes, metrics, () => state.started);
     await routes.open();
     logger.info({ urls }, `${service.title} is ready`);
     const takenPort = otherPorts.length > 0 && !urls[0]!.endsWith(`:${place.port}`) ? place.port : undefined;
@@ -361,17 +361,19 @@ function peerFetchFrom(
 }
 
 /** Declares the routes that every service has, unless the service has declared them itself. */
-function declareOwnRoutes(routes: HttpService, metrics: MetricRegistry, trouble: () => string | null): void {
+function declareOwnRoutes(routes: HttpService, metrics: MetricRegistry, started: () => StartedService | null): void {
   const plain = { "content-type": "text/plain" };
   if (!routes.has("/live"))
     routes.route("GET", "/live", { isOpen: true }, () => answer({ headers: plain, body: "ok\n" }));
   if (!routes.has("/health"))
     routes.route("GET", "/health", { isOpen: true }, () => {
-      const reason = trouble();
+      const reason = started()?.trouble?.() ?? null;
       return answer({ status: reason === null ? 200 : 503, headers: plain, body: `${reason ?? "ok"}\n` });
     });
   if (!routes.has("/metrics"))
-    routes.route("GET", "/metrics", async () =>
-      answer({ headers: { "content-type": metricsContentType }, body: await metrics.render() }),
-    );
+    routes.route("GET", "/metrics", async ({ user }) => {
+      const all = await metrics.render();
+      const body = (await started()?.metricsFor?.(user, all)) ?? all;
+      return answer({ headers: { "content-type": metricsContentType }, body });
+    });
 }

@@ -70,6 +70,16 @@ export function declareAbout(declare: Declare, parts: RestParts): void {
   });
 }
 
+/** Removes the lines about connectors that the user may not see from the worker's metrics. */
+export async function metricsFor(parts: RestParts, user: User, text: string): Promise<string> {
+  const rights = await parts.rights.of(user);
+  if (rights.isAdministrator) return text;
+  // A connector's name has no control characters, so only `\\` and `\"` are escaped in the label.
+  return text.replace(/^.*[{,]connector="((?:[^"\\]|\\.)*)".*\n?/gm, (line, name: string) =>
+    isVisible(parts, rights, name.replace(/\\(.)/g, "$1")) ? line : "",
+  );
+}
+
 /** What the tasks report, of the connectors that the user may see. */
 async function noticesFor(parts: RestParts, user: User): Promise<readonly string[]> {
   const { config, statuses } = parts.worker;

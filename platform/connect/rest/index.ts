@@ -5,6 +5,7 @@ import { declareChanging } from "./changing.ts";
 import { declareReading } from "./reading.ts";
 import { declarer, type RestParts } from "./route.ts";
 
+export { metricsFor } from "./about.ts";
 export { checkConfig } from "./configuring.ts";
 export { ConnectorLogs } from "./connector-logs.ts";
 export { Forwarding } from "./forwarding.ts";

@@ -56,11 +56,12 @@ function partPlaces(table: PluginTable, worker: Config, config: Config): Place[]
     const settings = table.find(role, name)?.settings ?? {};
     const own = withPresentNames(settings, withoutPrefix(config, prefix));
     const [url = "", proxy = ""] = [own["schema.registry.url"]?.trim(), own["proxy.host"]?.trim()];
+    const proxySetting = config[`${prefix}proxy.host`] ? "proxy.host" : "schema.registry.proxy.host";
     const isForeign = Object.hasOwn(settings, "schema.registry.url") && !ofWorker.includes(url);
     return [
       ...declaredPlaces(settings, own, "read"),
       ...listIn(isForeign ? url : "").flatMap((one) => addressPlaces("schema.registry.url", withProtocol(one))),
-      ...(proxy === "" ? [] : [hostPlace("proxy.host", proxy, Number(own["proxy.port"]) || null)]),
+      ...(proxy === "" ? [] : [hostPlace(proxySetting, proxy, Number(own["proxy.port"]) || null)]),
     ].map((place) => ({ ...place, setting: prefix + place.setting }));
   });
 }

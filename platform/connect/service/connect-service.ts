@@ -8,6 +8,7 @@ import {
   declareRoutes,
   Forwarding,
   LoggerLevels,
+  metricsFor,
   type RestParts,
   workerLoggers,
 } from "../rest/index.ts";
@@ -148,7 +149,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     const joined = group.join();
     const files = settings.get("blumfeld.connector.files");
     void joined.then(() => createConnectors(files, rest, logger)).catch(context.fail);
-    return { close, trouble: () => null };
+    return { close, trouble: () => null, metricsFor: (user, text) => metricsFor(rest, user, text) };
   } catch (error) {
     await close();
     throw error;
