@@ -5,7 +5,7 @@
 import type { Message, ProducerRecord } from "@blumfeld/client";
 import type { Config, SinkConnector } from "../api/connector.ts";
 import type { SinkRecord, SourceRecord } from "../api/record.ts";
-import type { RegistryUser } from "../registry/worker-registry.ts";
+import type { RegistryUser } from "./owner-registry.ts";
 
 /** The step that refused a record. Dead letters name it in the header `__connect.errors.stage`. */
 export type Stage = "TRANSFORMATION" | "KEY_CONVERTER" | "VALUE_CONVERTER" | "HEADER_CONVERTER";

@@ -4,7 +4,8 @@ import type { Config } from "../api/connector.ts";
 import type { RecordPart, RunningConverter } from "../api/conversion.ts";
 import { createPlugin, readConverterSettings, refused, withoutPrefix } from "../plugins/plugin-settings.ts";
 import { classNameOf, type PluginTable } from "../plugins/plugin-table.ts";
-import { type RegistryUser, withOwnerRegistry, withWorkerRegistry } from "../registry/worker-registry.ts";
+import { withWorkerRegistry } from "../registry/worker-registry.ts";
+import { type RegistryUser, withOwnerRegistry } from "./owner-registry.ts";
 import type { Stage } from "./pipeline.ts";
 
 export interface PipelineOptions {

@@ -1,14 +1,10 @@
 // The worker's Schema Registry, for converters that name none or the same one.
-
-import { fetchWith, RegistryCallError, registryFromProperties } from "@blumfeld/registry/client";
+import { registryFromProperties } from "@blumfeld/registry/client";
 import type { Config } from "../api/connector.ts";
-import type { Converter, ConverterUse } from "../api/conversion.ts";
-import { withoutPrefix } from "../plugins/plugin-settings.ts";
-import { percentDecoded } from "../runtime/config/secrets.ts";
-import { listIn } from "../settings/connector-parts.ts";
+import type { Converter } from "../api/conversion.ts";
 
-const urlSetting = "schema.registry.url";
-const loginSettings = ["basic.auth.user.info", "schema.registry.basic.auth.user.info", "bearer.auth.token"];
+export const urlSetting = "schema.registry.url";
+export const loginSettings = ["basic.auth.user.info", "schema.registry.basic.auth.user.info", "bearer.auth.token"];
 
 /**
  * Adds the address of the worker's registry, its certificates and the worker's login to the settings of a converter,
@@ -31,88 +27,4 @@ export function withWorkerRegistry(plugin: Converter, config: Config, prefix: st
     ...config,
     [prefix + urlSetting]: url,
   };
-}
-
-/** A connector's owner at the Schema Registry. */
-export interface RegistryUser {
-  readonly isAdministrator: boolean;
-  /** The header `Authorization` by which Blumfeld's registry recognises the owner. It changes from time to time. */
-  authorization(): Promise<string>;
-}
-
-/** The settings of a converter that say who it is. */
-const aboutLogin = /^(schema\.registry\.)?(basic\.auth\.|bearer\.auth\.|sasl\.|request\.header\.|ssl\.key)/;
-const loginInUrl = /(?<=^|,|\/\/)[^/,]*@/g;
-
-/**
- * Replaces the worker's login in a converter's settings by that of the connector's owner. `all` is the result of
- * `withWorkerRegistry`, and `own` is what the connector has set itself.
- */
-export function withOwnerRegistry(
-  all: Config,
-  own: Config,
-  prefix: string,
-  user: RegistryUser,
-): { readonly config: Config } & Pick<ConverterUse, "registryAuthorization"> {
-  const [settings, written] = [withoutPrefix(all, prefix), withoutPrefix(own, prefix)];
-  const url = settings[urlSetting] ?? "";
-  const logins = Object.keys(settings).filter((name) => aboutLogin.test(name) && written[name] === undefined);
-  const bareUrl = written[urlSetting]?.trim() === url ? url : url.replace(loginInUrl, "");
-  // The converter has nothing of the worker: it has another registry or its own login, or the registry asks for none.
-  if (url === "" || (logins.length === 0 && bareUrl === url)) return { config: all };
-  // The connector decides where its requests go, or with which login. Administrators may use the worker's there.
-  const isOwnWay = Object.keys(written).some((name) => written[name] && aboutWay.test(name));
-  if (isOwnWay && user.isAdministrator) return { config: all };
-  const isRemoved = (name: string): boolean =>
-    name.startsWith(prefix) &&
-    logins.includes(name.slice(prefix.length)) &&
-    !(user.isAdministrator && /ssl\./.test(name));
-  const config = {
-    ...Object.fromEntries(Object.entries(all).filter(([name]) => !isRemoved(name))),
-    [prefix + urlSetting]: bareUrl,
-  };
-  if (isOwnWay) return { config };
-  let isOurs: boolean | null = null;
-  const registryAuthorization = async (): Promise<string> => {
-    isOurs ??= await isBlumfeld(bareUrl, settings);
-    // The record is not at fault if the owner has been deleted, so the error must not let the task skip it.
-    if (isOurs)
-      return user.authorization().catch((error: Error) => Promise.reject(new RegistryCallError(error.message)));
-    if (user.isAdministrator) return workerAuthorization(settings);
-    throw new RegistryCallError(`the Schema Registry at ${bareUrl} cannot recognise the connector's owner`, {
-      nextStep: `give the converter a login of its own in ${prefix}basic.auth.user.info`,
-    });
-  };
-  return { config, registryAuthorization };
-}
-
-const aboutWay = /(user\.info|bearer\.auth\.token|jaas\.config|proxy\.host|header\.authorization)$|(^|\.)ssl\./i;
-const probeMsMax = 10_000;
-
-/** Only our services answer `GET /live` like this. An owner's token opens the cluster, so no other registry gets it. */
-async function isBlumfeld(urls: string, settings: Config): Promise<boolean> {
-  const ssl = Object.entries(settings).flatMap(([name, value]): [string, string][] =>
-    /^(schema\.registry\.)?ssl\./.test(name) ? [[name.replace(/^ssl\./, "schema.registry.ssl."), value]] : [],
-  );
-  const { tls } = registryFromProperties(new Map(ssl));
-  const get = tls === undefined ? fetch : fetchWith(tls);
-  const ask = async (url: string): Promise<boolean> => {
-    const base = (/^https?:/.test(url) ? url : `http://${url}`).replace(/(\/contexts\/[^/]*)?\/*$/, "");
-    const response = await get(`${base}/live`, { method: "GET", headers: {}, signal: AbortSignal.timeout(probeMsMax) });
-    const text = await response.text();
-    if (response.status >= 500) throw new Error(`HTTP status ${response.status}`);
-    return text === "ok\n";
-  };
-  return Promise.any(listIn(urls).map(ask)).catch(({ errors }: AggregateError) => {
-    throw new RegistryCallError(`no answer from the Schema Registry at ${urls}: ${errors[0].cause ?? errors[0]}`);
-  });
-}
-
-function workerAuthorization(settings: Config): string {
-  const [info = "", older = "", token = ""] = loginSettings.map((name) => settings[name]);
-  if (token !== "") return `Bearer ${token}`;
-  const inUrl = percentDecoded(settings[urlSetting]!.match(loginInUrl)?.[0].slice(0, -1) ?? "");
-  const { login } = info || older || inUrl ? {} : registryFromProperties(settings);
-  const text = login === undefined ? info || older || inUrl : `${login.user}:${login.password}`;
-  return text === "" ? "" : `Basic ${Buffer.from(text).toString("base64")}`;
 }

@@ -2,7 +2,7 @@
 import type { ClientOptions } from "@blumfeld/client";
 import type { Config, OwnerLogin } from "../api/connector.ts";
 import type { Place } from "../api/place.ts";
-import type { RegistryUser } from "../registry/worker-registry.ts";
+import type { RegistryUser } from "../pipeline/owner-registry.ts";
 
 export interface Actor {
   /** Options for a client that acts as the owner on the worker's cluster. */

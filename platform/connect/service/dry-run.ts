@@ -19,9 +19,9 @@ import type { PipelineOptions } from "../pipeline/record-converters.ts";
 import { createSinkPipeline } from "../pipeline/sink-pipeline.ts";
 import type { PluginTable } from "../plugins/index.ts";
 import type { ConnectorRights } from "../rights/connector-rights.ts";
-import { isUsedInDryRun } from "../rights/places-of.ts";
 import { actingAs, checkPlaces } from "../runtime/base/worker-parts.ts";
 import { Secrets } from "../runtime/config/secrets.ts";
+import { isUsedInDryRun } from "../validation/places-of.ts";
 import { sinkSamples, sourceSamples } from "./sample-records.ts";
 
 export interface DryRunParts {

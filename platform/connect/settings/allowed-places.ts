@@ -4,7 +4,7 @@ import { hostsIn, type PlaceRefusal, Places, type UserRights } from "@blumfeld/s
 import type { Config } from "../api/connector.ts";
 import type { Place } from "../api/place.ts";
 import type { ConfigProblem, PluginSettings } from "../api/settings.ts";
-import { percentDecoded } from "../runtime/config/secrets.ts";
+import { percentDecoded } from "../data/percent-decoded.ts";
 import { listIn } from "./connector-parts.ts";
 
 const foldersSetting = "blumfeld.connector.folders";

@@ -3,9 +3,9 @@
 import type { Config } from "../api/connector.ts";
 import type { PluginSettings } from "../api/settings.ts";
 import { type ConnectPlugin, classNameOf, type PluginTable } from "../plugins/plugin-table.ts";
-import { placesOf } from "../rights/places-of.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../settings/connector-settings.ts";
+import { placesOf } from "./places-of.ts";
 import { factsOf } from "./setting-facts.ts";
 import { validateConfig } from "./validate-config.ts";
 

@@ -1,6 +1,8 @@
 // Keeps a connector's secrets out of logs, status and dead letters, also if another program's error message repeats them.
+
 import { isSecretName, type Logger } from "@blumfeld/core/base";
 import type { Config } from "../../api/connector.ts";
+import { percentDecoded } from "../../data/percent-decoded.ts";
 import { inConnectTerms } from "./client-terms.ts";
 
 /** The length of the shortest secret that is hidden in texts. To hide shorter ones would also hide parts of ordinary words. */
@@ -29,15 +31,6 @@ function passwordsIn(value: string): string[] {
   const ofUsers = Array.from(value.matchAll(/:\/\/[^\s:/?#]*:([^\s/?#]*)@/g), ([, password]) => password!);
   const pairs = [...value.matchAll(/[?&;\s]([\w.-]{1,100})=(?:"([^"]*)"|([^\s&;]*))/g)];
   return [...ofUsers, ...pairs.flatMap(([, name, quoted, bare]) => (isSecretName(name!) ? (quoted ?? bare!) : []))];
-}
-
-/** If a percent sign encodes nothing, the text stays as it is. */
-export function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 export class Secrets {
