@@ -34,9 +34,10 @@ export function withOwnerRegistry(
   const bareUrl = written[urlSetting]?.trim() === url ? url : url.replace(loginInUrl, "");
   // The converter has nothing of the worker: it has another registry or its own login, or the registry asks for none.
   if (url === "" || (logins.length === 0 && bareUrl === url)) return { config: all };
-  // The connector decides where its requests go, or with which login. Administrators may use the worker's there.
-  const isOwnWay = Object.keys(written).some((name) => written[name] && aboutWay.test(name));
-  if (isOwnWay && user.isAdministrator) return { config: all };
+  // The connector has a login of its own, or could read the owner's on its way.
+  const isOwnWay = Object.keys(written).some(
+    (name) => written[name] && (aboutWay.test(name) || (/(^|\.)ssl\./.test(name) && !user.isAdministrator)),
+  );
   const isRemoved = (name: string): boolean =>
     name.startsWith(prefix) &&
     logins.includes(name.slice(prefix.length)) &&
@@ -60,7 +61,7 @@ export function withOwnerRegistry(
   return { config, registryAuthorization };
 }
 
-const aboutWay = /(user\.info|bearer\.auth\.token|jaas\.config|proxy\.host|header\.authorization)$|(^|\.)ssl\./i;
+const aboutWay = /(user\.info|bearer\.auth\.token|jaas\.config|proxy\.host|header\.authorization)$/i;
 const probeMsMax = 10_000;
 
 /** Only our services answer `GET /live` like this. An owner's token opens the cluster, so no other registry gets it. */

@@ -1,8 +1,10 @@
 // Creates a connector or changes its configuration: decides who owns it then, and checks the configuration for that owner.
+
 import { HttpError, type Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
 import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
+import { secretsOf } from "../runtime/config/secrets.ts";
 import type { TargetState } from "../runtime/runtime.ts";
 import type { RestParts, RestRequest } from "./route.ts";
 import { refuseHidden, type SecretChange, withStoredSecrets } from "./shown-secrets.ts";
@@ -58,7 +60,11 @@ async function checked(
     const runsAs = await connectorRights.userOf(owner);
     connectorRights.refuse(runsAs, await connectorRights.refusals(runsAs, { ...config, name }));
   }
-  await checkConfig(parts, config);
+  await checkConfig(parts, config).catch((error: unknown) => {
+    // The configuration may have stored secrets, which the user has not sent.
+    if (user.name === null || !(error instanceof HttpError)) throw error;
+    throw new HttpError(error.status, secretsOf(config).hide(error.message));
+  });
   return { config, owner };
 }
 

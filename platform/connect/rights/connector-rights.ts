@@ -1,7 +1,8 @@
 // Decides whether a user has the rights that a connector's configuration needs: config providers, files, hosts, topics and
 // groups. The same checks run when the connector is created or tried, at each start, and while it runs.
-import { posix } from "node:path";
+
 import { type Admin, aclOperations, KafkaError } from "@blumfeld/client";
+import type { PlatformRight } from "@blumfeld/core/security";
 import { replacePlaceholders } from "@blumfeld/core/settings";
 import {
   type Access,
@@ -17,6 +18,7 @@ import type { Place } from "../api/place.ts";
 import { secretsOf } from "../runtime/config/secrets.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import { AllowedPlaces, hasPlaceholder } from "../settings/allowed-places.ts";
+import { listIn } from "../settings/connector-parts.ts";
 import { Placeholders } from "../validation/placeholders.ts";
 import type { Actor } from "./actor.ts";
 import { WorkerCluster } from "./worker-cluster.ts";
@@ -127,13 +129,25 @@ export class ConnectorRights {
     const refusals: Refusal[] = [];
     for (const [setting, value] of Object.entries(written))
       replacePlaceholders(value, ({ key, path, provider }) => {
-        // Without `..`, a path cannot leave the prefix for which the user has the right.
-        const name = [provider, ...(path === "" ? [] : [posix.normalize(path.replaceAll("\\", "/"))]), key].join(":");
+        const name = [provider, ...(path === "" ? [] : [path]), key].join(":");
         const right = { operation: "read", type: "config-provider", name } as const;
-        if (declared.includes(provider) && !rights.allows(right)) refusals.push(lacking(setting, rights.name, right));
+        if (declared.includes(provider) && !this.#allows(rights, right))
+          refusals.push(lacking(setting, rights.name, right));
         return null;
       });
     return refusals;
+  }
+
+  #allows(rights: UserRights, right: PlatformRight): boolean {
+    if (rights.isAdministrator) return true;
+    // A path with `..` could leave the prefix that a right or the operator's list names.
+    if (right.name.split(/[:/\\]/).includes("..")) return false;
+    const list = right.type === "config-provider" ? listIn(this.#parts.worker["blumfeld.connector.placeholders"]) : [];
+    const isListed = list.some((one) =>
+      one.endsWith("*") ? right.name.startsWith(one.slice(0, -1)) : one === right.name,
+    );
+    const verdict = rights.verdict(right);
+    return verdict === "allow" || (verdict === "none" && isListed);
   }
 
   async #placeRefusals(check: Check, config: Config, places: readonly Place[]): Promise<Refusal[]> {
@@ -159,10 +173,13 @@ export class ConnectorRights {
     }
     if (place.kind === "config-provider" || place.kind === "function") {
       const right = { operation: "read", type: place.kind, name: place.name } as const;
-      return rights.allows(right) ? [] : [lacking(setting, user.name, right)];
+      return this.#allows(rights, right) ? [] : [lacking(setting, user.name, right)];
     }
     if (place.kind === "host" && place.isBroker === true && cluster.has(place)) return [];
     const refusal = await this.#places.refusal(place, rights, isStarting);
+    // After a link, `..` leads elsewhere than the path suggests.
+    if (refusal === null && place.kind === "file" && place.path.split(/[/\\]/).includes(".."))
+      return this.#refusalsOf({ setting, kind: "worker", use: "has .. in a path" }, check);
     return refusal === null ? [] : [{ setting, access: refusal.right, message: `${setting} ${refusal.complaint}` }];
   }
 }

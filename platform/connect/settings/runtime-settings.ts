@@ -47,6 +47,10 @@ export const runtimeSettings = defineServiceSettings({
     list(null, medium),
     "The folders whose files connectors may read and write, SQLite's databases too. Default: all that the worker's user may use.",
   ),
+  "blumfeld.connector.placeholders": setting(
+    list([], low),
+    "The placeholders that every user's connectors may read without a right, such as `env:REGION` or `file:/etc/shared/*`.",
+  ),
   "blumfeld.connector.hosts": setting(
     list(null, medium),
     "The hosts that connectors may connect to: names, `*.example.com`, addresses, or ranges such as `10.0.0.0/8`. Default: all but link-local addresses.",
