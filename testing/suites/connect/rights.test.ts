@@ -23,13 +23,12 @@ const cluster = await startSecuredCluster(users, {
 });
 const bootstrapServers = cluster.broker.bootstrap;
 for (const user of users) mkdirSync(join(folder, user));
-await cluster.add(
-  ...users
-    .filter((user) => user !== "guest")
-    .flatMap((user) =>
-      [`topic:${user}-*`, `group:connect-${user}-*`, `file:${folder}/${user}/*`].map((on) => `allow ${user} all ${on}`),
-    ),
-);
+for (const user of users.filter((user) => user !== "guest"))
+  await cluster.add(
+    ...["read", "write", "create"].map((operation) => `allow ${user} ${operation} topic:${user}-*`),
+    `allow ${user} read group:connect-${user}-*`,
+    `allow ${user} all file:${folder}/${user}/*`,
+  );
 await cluster.admin.createTopics([{ name: "payroll", partitions: 1 }]);
 const producer = new Producer(cluster.as("admin"));
 await producer.send({ topic: "payroll", value: "a secret row" });
@@ -70,6 +69,7 @@ const startWorker = (group: string, properties: Config = {}) =>
       "value.converter": text,
       "config.providers": "file",
       "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
+      "blumfeld.connector.placeholders": `file:${folder}/shared.*`,
       "schema.registry.url": registry.url,
       "schema.registry.basic.auth.credentials.source": "USER_INFO",
       "schema.registry.basic.auth.user.info": `service:${passwordOf("service")}`,
@@ -141,7 +141,11 @@ describe.concurrent("Connect with logins", { timeout: 180_000 }, () => {
       [{ "consumer.override.group.id": "others" }, "read permission on group others"],
       [{ "errors.deadletterqueue.topic.name": "workers-configs" }, "write permission on topic workers-configs"],
       [{ file: `${folder}/olga/../vera/x` }, `${folder}/vera/x, on which User:olga has no write permission`],
-      [{ note: `\${file:${folder}/olga/../worker.properties:password}` }, `config-provider file:${ofWorker}:password`],
+      [{ file: `${folder}/olga/link/../x` }, "has .. in a path"],
+      [
+        { note: `\${file:${folder}/olga/../worker.properties:password}` },
+        `config-provider file:${folder}/olga/../worker`,
+      ],
       [{ "consumer.override.config.providers": "own" }, "only an administrator's connector"],
       [{ "consumer.override.ssl.keystore.location": ofWorker }, "no read permission"],
       [{ "consumer.override.sasl.jaas.config": "Krb5LoginModule required useTicketCache=true;" }, "a ticket"],
@@ -237,6 +241,29 @@ describe.concurrent("Connect with logins", { timeout: 180_000 }, () => {
     });
   });
 
+  test("a connector of an earlier release runs as the worker, and only administrators change it", async ({
+    expect,
+  }) => {
+    const properties = { ...sink("vera", "payroll"), name: "old" };
+    await cluster.add("allow vera all connector:old");
+    await producer.send({ topic: "workers-configs", key: "connector-old", value: JSON.stringify({ properties }) });
+    await until(() => linesOf(properties).includes("a secret row"));
+    await until(async () => (await ask("vera", "GET /connectors/old")).status === 200);
+    for (const request of ["PUT /connectors/old/pause", "PUT /connectors/old/config"])
+      expect((await ask("vera", request, properties)).text).toContain("only an administrator may change it");
+    const changed = await ask("admin", "PUT /connectors/old/config", properties);
+    expect([changed.status, JSON.parse(changed.text).owner]).toEqual([200, undefined]);
+  });
+
+  test("a placeholder of the operator's list needs no right", async ({ expect }) => {
+    writeFileSync(join(folder, "shared.properties"), "topic=olga-shared\n");
+    await create("olga", "olga-shared", {
+      ...source("olga", "shared"),
+      topic: `\${file:${folder}/shared.properties:topic}`,
+    });
+    expect(await firstValues("olga-shared", 1)).toEqual(["one"]);
+  });
+
   test("a password in a URL is neither logged nor shown in a trace", async ({ expect }) => {
     const url = "jdbc:x://u:third-password@127.0.0.1/d";
     await create("olga", "olga-trace", { ...sink("olga", "olga-trace"), file: `${folder}/olga/${url}` });
@@ -286,13 +313,22 @@ describe.concurrent("Connect with logins", { timeout: 180_000 }, () => {
   });
 
   test("converters reach the worker's registry as the owner", async ({ expect }) => {
+    const denial = "deny rita write subject:rita-avro-value";
+    await cluster.add(denial);
+    const subject = { method: "POST", headers: { authorization: basicOf("rita"), "content-type": "application/json" } };
+    const body = JSON.stringify({ schema: '"string"' });
+    await until(
+      async () =>
+        (await fetch(`${registry.url}/subjects/rita-avro-value/versions`, { ...subject, body })).status === 403,
+    );
     await create("rita", "rita-avro", {
       ...source("rita", "avro"),
       "errors.tolerance": "all",
       "value.converter": "io.confluent.connect.avro.AvroConverter",
     });
+    await statusHas("rita-avro", /cannot be converted now.*User:rita/);
+    await cluster.remove(denial);
     expect((await firstValues("rita-avro", 1))[0]).toContain("one");
-    await cluster.audited({ principal: "User:rita", service: "registry", allowed: true });
   });
 
   test("a withdrawn right or a deleted owner fails the tasks, and nothing is lost", async ({ expect }) => {
