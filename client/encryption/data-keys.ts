@@ -2,9 +2,9 @@
 // topic for writing, which is replaced after a time, and those of the records that the program has read. Calls the key provider once per data key, not per
 // record.
 import type { Clock, Random } from "@blumfeld/core/base";
+import { keyBytes, nonceBytes, seal } from "@blumfeld/host/security";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { KeyProvider } from "./key-provider.ts";
-import { keyBytes, nonceBytes, seal } from "./sealed.ts";
 
 /** How many unwrapped data keys are kept for reading. Beyond this, the one that was not used for the longest time is dropped. */
 export const dataKeysReadMax = 1024;

@@ -9,6 +9,7 @@
 // compaction need them.
 import type { Clock } from "@blumfeld/core/base";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
+import { open } from "@blumfeld/host/security";
 import { clientError } from "../base/errors.ts";
 import { joinHeaders, type ProducerRecord } from "../base/records.ts";
 import { checkedNumber } from "../connection/options.ts";
@@ -17,7 +18,6 @@ import type { MessageHeaders, Serde, SerdeContext } from "../serde/serde.ts";
 import { DataKeys, type KeyReference, type WritingKey } from "./data-keys.ts";
 import { replaceFields } from "./fields.ts";
 import type { KeyProvider } from "./key-provider.ts";
-import { open } from "./sealed.ts";
 
 /** The source of the keys, and how long a data key is used. */
 export interface EncryptionOptions {

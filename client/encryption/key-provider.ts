@@ -1,9 +1,8 @@
 // The keys that wrap data keys: from a file, an environment variable, or a key management service behind the same interface. Only with a service do the keys
 // stay outside this process. The other two are for development, or for files that are protected in another way.
 import { systemRandom } from "@blumfeld/host/process";
-import { readSecretFile } from "@blumfeld/host/security";
+import { keyBytes, nonceBytes, open, readSecretFile, seal } from "@blumfeld/host/security";
 import { clientError } from "../base/errors.ts";
-import { keyBytes, nonceBytes, open, seal } from "./sealed.ts";
 
 /** Encrypts ("wraps") and decrypts ("unwraps") data keys. Key ids are written into record headers, so they must not be secret. */
 export interface KeyProvider {

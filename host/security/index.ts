@@ -6,6 +6,7 @@ export * from "./kerberos/kerberos.ts";
 export * from "./login.ts";
 export * from "./older-password-form.ts";
 export { providerTls } from "./provider-answer.ts";
+export * from "./sealed.ts";
 export * from "./secret-file.ts";
 export * from "./tls-material.ts";
 export * from "./tls-options.ts";

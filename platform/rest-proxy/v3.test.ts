@@ -3,10 +3,12 @@ import { request } from "node:http";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { startRegistry } from "@blumfeld/registry";
+import { avro } from "@blumfeld/registry/serdes";
 import type { RunningService } from "@blumfeld/service";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
 import { answersIn, RestClient } from "../../testing/support/service/rest-client.ts";
+import { encrypting } from "../registry/testing/tagged-schemas.ts";
 import { startRestProxy } from "./index.ts";
 
 let broker: Subject;
@@ -32,7 +34,7 @@ beforeAll(async () => {
   cluster = `/v3/clusters/${(body as { data: { cluster_id: string }[] }).data[0]!.cluster_id}`;
   await using admin = new Admin({ bootstrapServers: broker.bootstrap });
   await admin.createTopics(
-    ["orders", "schemas", "many", "long", "ruled", "marked"].map((name) => ({ name, partitions: 3 })),
+    ["orders", "schemas", "many", "long", "ruled", "encrypted", "marked"].map((name) => ({ name, partitions: 3 })),
   );
 }, startMsMax + 20_000);
 afterAll(async () => {
@@ -182,6 +184,28 @@ test("data whose schema has a rule is refused, however the schema is named", asy
   const v2 = await rest.ask("POST", "/topics/ruled", { body, headers: { "content-type": avroType } });
   expect(v2.body).toEqual({ error_code: 42207, message });
   expect(await valuesIn("ruled")).toEqual([]);
+});
+
+test("tagged fields are encrypted with the proxy's secret, however the schema is named", async () => {
+  vi.stubEnv("LOCAL_SECRET", "s");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const schema = '{"type":"record","name":"P","fields":[{"name":"card","type":"string","confluent:tags":["PII"]}]}';
+  const { id } = await register("encrypted-value", { schema, ruleSet: encrypting() });
+  const parts = [{}, { schema_id: id }, { type: "AVRO", schema }];
+  await produce(
+    "encrypted",
+    parts.map((part) => JSON.stringify({ value: { ...part, data: { card: "hidden" } } })).join(""),
+  );
+  const body = { value_schema_id: id, records: [{ value: { card: "hidden" } }] };
+  await rest.ask("POST", "/topics/encrypted", { body, headers: { "content-type": avroType } });
+  const serde = avro({ registry: { url: registry.url } });
+  const [context, headers] = [{ topic: "encrypted", part: "value" } as const, { header: () => undefined }];
+  const stored = await valuesIn("encrypted", "latin1");
+  expect(stored.map((text) => text!.includes("hidden"))).toEqual([false, false, false, false]);
+  for (const bytes of stored.map((text) => Buffer.from(text!, "latin1"))) {
+    await serde.prepareRead!(bytes, context, headers);
+    expect(serde.deserialize(bytes, context, headers)).toEqual({ card: "hidden" });
+  }
 });
 
 test("ids in headers and keys that are numbers are read, and a record with an unknown schema is named", async () => {

@@ -3,9 +3,10 @@
 import { systemClock } from "@blumfeld/host/process";
 import {
   RecentMap,
+  type RecordRules,
   RegistryCallError,
   type RegistryClient,
-  refuseRules,
+  rulesFor,
   type StoredSchema,
 } from "@blumfeld/registry/client";
 import { type Framed, headerName, payloadPrefix, readFrame, type SchemaKey } from "@blumfeld/registry/framing";
@@ -38,6 +39,14 @@ interface Writer {
 }
 type Reader = ReturnType<FormatMapping["reader"]>;
 
+/** How the records of a schema are read. Data keys belong to a subject, so each topic has its own rules. */
+interface Reading {
+  readonly read: Reader;
+  readonly stored: StoredSchema;
+  readonly recordName: () => string | null;
+  readonly rulesByTopic: Map<string, RecordRules | null>;
+}
+
 const none = Buffer.alloc(0);
 
 export function registryConverter(
@@ -59,7 +68,7 @@ class RegistryRunningConverter implements RunningConverter {
   /** Whether records are read into the subject's latest schema. Their readers then depend on the topic. */
   readonly #readsLatest: boolean;
   readonly #writers = new WeakMap<Schema, Map<string, Writer>>();
-  readonly #readers: RecentMap<SchemaKey, Reader>;
+  readonly #readers: RecentMap<SchemaKey, Reading>;
   readonly #waiting = new Map<unknown, Promise<void>>();
 
   constructor(settings: RegistryConverterSettings, use: ConverterUse, format: LazyFormat) {
@@ -111,12 +120,15 @@ class RegistryRunningConverter implements RunningConverter {
     const forms = mapping.formsOf(schema, demand);
     const place = { subject: this.#subjectOf(topic, forms[0]!.recordName), type: this.#format.type };
     const { form, registered } = await registeredForm(this.#client, this.#settings, place, forms);
-    refuseRules(registered, "write");
     const demandOf = mapping.demandOf?.(written, demand) ?? null;
     return {
       // In Protobuf, the message indexes follow the id, and `encode` writes these together with the payload.
       prefix: payloadPrefix(registered.id, none),
-      encode: mapping.writer(written, mapping.format.parse(form.text, []), form),
+      encode: await this.#withRules(
+        mapping.writer(written, mapping.format.parse(form.text, []), form),
+        registered,
+        place.subject,
+      ),
       demand,
       isOutgrownBy: demandOf === null ? null : (each) => demandOf(each) > demand,
     };
@@ -125,16 +137,20 @@ class RegistryRunningConverter implements RunningConverter {
   async #fixedWriter(mapping: FormatMapping, schema: Schema, topic: string, fixed: FixedSchema): Promise<Writer> {
     const subject = this.#subjectOf(topic, schema.name ?? null);
     const registered = await fixedSchema(this.#client, subject, fixed);
-    refuseRules(registered, "write");
     const parsed = await this.#parsed(mapping, registered);
     if (fixed.strictSetting !== null) checkReadable(mapping, parsed, mapping.formsOf(schema, 0), subject, fixed);
     const endMs = systemClock.monotonicMs() + fixed.keptMs;
     return {
       prefix: payloadPrefix(registered.id, none),
-      encode: mapping.writerFor(this.#written(schema), parsed),
+      encode: await this.#withRules(mapping.writerFor(this.#written(schema), parsed), registered, subject),
       demand: 0,
       isOutgrownBy: Number.isFinite(endMs) ? () => systemClock.monotonicMs() >= endMs : null,
     };
+  }
+
+  async #withRules(encode: Encode, stored: StoredSchema, subject: string): Promise<Encode> {
+    const rules = await rulesFor(this.#client, stored, { subject, direction: "write" });
+    return rules === null ? encode : (value) => rules.apply(Buffer.from(encode(value)), 0);
   }
 
   async #parsed({ format }: FormatMapping, stored: StoredSchema): Promise<ParsedSchema> {
@@ -162,17 +178,39 @@ class RegistryRunningConverter implements RunningConverter {
 
   prepareRead(bytes: Buffer | null, context: ConverterContext): Promise<void> | null {
     if (bytes === null) return null;
-    const { key } = this.#frameOf(bytes, context);
+    const { headerRest, key, start } = this.#frameOf(bytes, context);
+    const { topic } = context;
     const readerKey = this.#readerKey(key, context);
-    if (this.#readers.get(readerKey) !== undefined) return null;
-    return this.#once(readerKey, async () => {
-      const stored = await this.#client.schema(key, `${context.topic}-${this.#part}`);
-      refuseRules(stored, "read");
-      const mapping = await this.#format.load();
-      const parsed = await this.#parsed(mapping, stored);
-      const read = mapping.reader(parsed);
-      this.#readers.set(readerKey, this.#readsLatest ? await this.#intoLatest(mapping, parsed, read, context) : read);
-    });
+    const reading = this.#readers.get(readerKey);
+    if (reading?.stored.rules.length === 0) return null;
+    const rules = reading?.rulesByTopic.get(topic);
+    if (rules !== undefined) return rules?.prepare(bytes, start, headerRest)?.catch(rethrow) ?? null;
+    const kept = Buffer.from(bytes);
+    const loading =
+      reading === undefined
+        ? this.#once(readerKey, async () => this.#readers.set(readerKey, await this.#reading(key, context)))
+        : this.#once(`rules ${key} ${topic}`, async () => {
+            const subject = this.#subjectOf(topic, reading.recordName());
+            reading.rulesByTopic.set(
+              topic,
+              await rulesFor(this.#client, reading.stored, { subject, direction: "read" }),
+            );
+          });
+    return loading.then(() => this.prepareRead(kept, context) ?? undefined);
+  }
+
+  async #reading(key: SchemaKey, context: ConverterContext): Promise<Reading> {
+    const stored = await this.#client.schema(key, `${context.topic}-${this.#part}`);
+    const mapping = await this.#format.load();
+    const parsed = await this.#parsed(mapping, stored);
+    const own = mapping.reader(parsed);
+    const read = this.#readsLatest ? await this.#intoLatest(mapping, parsed, own, context) : own;
+    return {
+      read,
+      stored,
+      recordName: () => mapping.schemaOf(parsed, undefined).name ?? null,
+      rulesByTopic: new Map(),
+    };
   }
 
   /** Returns a reader that gives its records the subject's latest schema. */
@@ -184,7 +222,8 @@ class RegistryRunningConverter implements RunningConverter {
   ): Promise<Reader> {
     const subject = this.#subjectOf(topic, mapping.schemaOf(written, undefined).name ?? null);
     const stored = await fixedSchema(this.#client, subject, this.#fixed!);
-    refuseRules(stored, "read");
+    // Fields are decrypted by the schema that wrote them. This refuses the other rules of the latest one.
+    await rulesFor(this.#client, stored, { subject, direction: "read" });
     const latest = await this.#parsed(mapping, stored);
     const projectionOf = perSchema((own) => projection(own, mapping.schemaOf(latest, own.name), { dropsFields: true }));
     return (payload) => {
@@ -197,9 +236,11 @@ class RegistryRunningConverter implements RunningConverter {
   toData(bytes: Buffer | null, context: ConverterContext): SchemaAndValue {
     if (bytes === null) return { schema: null, value: null };
     const { headerRest, key, start } = this.#frameOf(bytes, context);
-    const reader = this.#readers.get(this.#readerKey(key, context));
-    if (reader === undefined) throw new Error("the record's schema is not there yet: wait for prepareRead first");
-    return reader(headerRest === null ? bytes.subarray(start) : Buffer.concat([headerRest, bytes]));
+    const reading = this.#readers.get(this.#readerKey(key, context));
+    const rules = reading?.stored.rules.length === 0 ? null : reading?.rulesByTopic.get(context.topic);
+    if (rules === undefined) throw new Error("the record's schema is not there yet: wait for prepareRead first");
+    const payload = headerRest === null ? bytes.subarray(start) : Buffer.concat([headerRest, bytes]);
+    return reading!.read(rules === null ? payload : rules.apply(payload, 0));
   }
 
   #readerKey(key: SchemaKey, { topic }: ConverterContext): SchemaKey {
@@ -219,13 +260,15 @@ class RegistryRunningConverter implements RunningConverter {
     const known = this.#waiting.get(key);
     if (known !== undefined) return known;
     const promise = make()
-      .catch((error: unknown) => {
-        throw isAboutConnection(error) ? new RegistryAway((error as Error).message, { cause: error }) : error;
-      })
+      .catch(rethrow)
       .finally(() => this.#waiting.delete(key));
     this.#waiting.set(key, promise);
     return promise;
   }
+}
+
+function rethrow(error: unknown): never {
+  throw isAboutConnection(error) ? new RegistryAway((error as Error).message, { cause: error }) : error;
 }
 
 /** Whether a request has failed for a reason that says nothing about the record: an outage, a certificate, a login or a right. */

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
 import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
+import { encrypting } from "../../registry/testing/tagged-schemas.ts";
 import type { RunningConverter } from "../api/conversion.ts";
 import { Decimal } from "../data/decimal.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
@@ -119,3 +120,18 @@ test("bytes without a schema's id are refused", async () => {
     "id of a schema",
   );
 });
+
+test.each(["avro.AvroConverter", "json.JsonSchemaConverter", "protobuf.ProtobufConverter"])(
+  "%s encrypts tagged fields with the data key of each topic",
+  async (name) => {
+    const secret = { "rule.executors._default_.param.secret": "s" };
+    const running = converterNamed(`io.confluent.connect.${name}`, registry.url, secret);
+    const data = { schema: struct({ card: schemaOf("string") }, { name: "Person" }), value: { card: "hidden" } };
+    for (const topic of [`one.${name}`, `two.${name}`]) {
+      const defaultMetadata = { tags: { "**.card": ["PII"] } };
+      fixture.ask("PUT", `/config/${topic}-value`, { defaultRuleSet: encrypting(), defaultMetadata });
+      expect((await throughKafka(running, topic, data)).value).toEqual(data.value);
+      expect(Buffer.from(running.fromData(data, { topic }) as Uint8Array).includes("hidden")).toBe(false);
+    }
+  },
+);

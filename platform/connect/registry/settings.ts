@@ -39,7 +39,9 @@ const withOptionalPrefix = [
 const staticToken = "give a token in bearer.auth.token, or a login in basic.auth.user.info";
 const idInPayload = "remove it, and the schema's id is written before the payload, where every reader looks for it";
 const idAnywhere = "remove it: the schema's id is found before the payload and in a header";
-const noRules = "rules such as the encryption of fields are not executed, so use a client that executes them";
+const onlyEncryption =
+  "remove it: ENCRYPT rules are always executed as the schema has them, and other rules are refused";
+const secretName = "rule.executors._default_.param.secret";
 
 export const registrySettings = definePluginSettings({
   "schema.registry.url": pluginSetting(
@@ -87,6 +89,10 @@ export const registrySettings = definePluginSettings({
   "basic.auth.user.info": pluginSetting(password("", medium), "The login, as `USER:PASSWORD`."),
   "schema.registry.basic.auth.user.info": pluginSetting(password("", medium), "An older name for the same."),
   "bearer.auth.token": pluginSetting(password("", medium), "A token in place of a login."),
+  [secretName]: pluginSetting(
+    password("", low),
+    "The secret of `local-kms`, for schemas that encrypt fields. Default for writing: the worker's LOCAL_SECRET.",
+  ),
   "key.subject.name.strategy": pluginSetting(string(topicStrategy, medium), "How the subjects of keys are named."),
   "value.subject.name.strategy": pluginSetting(string(topicStrategy, medium), "How the subjects of values are named."),
   "proxy.host": pluginSetting(string("", low), "The HTTP proxy through which the registry is reached. Empty: none."),
@@ -122,13 +128,13 @@ export const registrySettings = definePluginSettings({
       "value.schema.id.deserializer": [idAnywhere, "DualSchemaIdDeserializer", "PrefixSchemaIdDeserializer"],
       "use.schema.guid": ["name the schema with use.schema.id"],
       "propagate.schema.tags": ["register the tagged schema yourself, and set use.latest.version=true", "false"],
-      "rule.executors*": [noRules],
-      "rule.actions*": [noRules],
-      "csfle.enabled": [noRules, "false"],
+      "rule.executors*": [onlyEncryption],
+      "rule.actions*": [onlyEncryption],
+      "csfle.enabled": [onlyEncryption, "false", "true"],
     },
     withoutEffect: {
       "bearer.auth.*": "it is for bearer.auth.credentials.source=OAUTHBEARER, which is refused",
-      "rule.service.loader.enable": "a schema with rules is refused",
+      "rule.service.loader.enable": "ENCRYPT rules are built in, and others are refused",
       "max.schemas.per.subject": "a subject may have any number of schemas",
       "latest.cache.size": "the latest schema is kept as long as records need it",
       "schema.format": "schemas are always sent as text",
@@ -174,6 +180,7 @@ export function registryClient(
     token: token === "" ? undefined : token,
     authorization,
     proxy: proxyOf(settings),
+    keys: { secret: settings.get(secretName) },
     headers: Object.fromEntries([
       ...ofCloud.map(([name, header]) => [header, settings.unknown.get(name)!]),
       ...after("request.header."),

@@ -8,7 +8,7 @@ import type { RegistryConnection, RegistryLogin } from "./registry-http.ts";
 
 const prefix = "schema.registry.";
 const urlName = `${prefix}url`;
-const own = /^(schema\.registry\.|basic\.auth\.|bearer\.auth\.|sasl\.|config\.providers)/;
+const own = /^(schema\.registry\.|basic\.auth\.|bearer\.auth\.|sasl\.|rule\.executors\.|config\.providers)/;
 
 /**
  * The settings of the connection to a registry that the properties contain. `url` is missing if they do not name a registry. Throws a RegistryCallError if a
@@ -22,7 +22,9 @@ export function registryFromProperties(source: PropertiesSource): Partial<Regist
   const text = (name: string): string | undefined => pairs.get(prefix + name) || pairs.get(name) || undefined;
   const ssl = [...pairs].filter(([name]) => name.startsWith(`${prefix}ssl.`));
   const url = pairs.get(urlName);
+  const secret = pairs.get("rule.executors._default_.param.secret");
   return {
+    ...(secret ? { keys: { secret } } : {}),
     ...(url === undefined ? {} : { url }),
     ...(ssl.length === 0
       ? {}

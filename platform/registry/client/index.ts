@@ -1,4 +1,5 @@
 export { registryFromProperties } from "./connection-properties.ts";
+export type { FieldKeys, KeyEncryptionKey, KeyService } from "./field-keys.ts";
 export { RecentMap } from "./recent-map.ts";
 export { RegistryCallError, type RegistryFailure } from "./registry-call-error.ts";
 export {
@@ -6,10 +7,12 @@ export {
   type RegisteredSchema,
   type RegisterOptions,
   RegistryClient,
+  type SchemaMetadata,
   type SchemaRule,
   type SchemaVersion,
   type StoredSchema,
 } from "./registry-client.ts";
 export type { RegistryConnection, RegistryLogin } from "./registry-http.ts";
 export { fetchWith } from "./registry-http.ts";
-export { RuleError, refuseRules } from "./schema-rules.ts";
+export { RuleError, refuseRules } from "./rules/encrypt-rules.ts";
+export { type RecordRules, rulesFor } from "./rules/schema-rules.ts";

@@ -1,6 +1,7 @@
 // A client for a Schema Registry: Confluent's, or another one with the same API.
 
 import type { ResolvedReference, SchemaReference, SchemaType } from "@blumfeld/schemas";
+import type { FieldKeys } from "./field-keys.ts";
 import { type MockRegistry, mockRegistryAt } from "./mock-registry.ts";
 import { RecentMap } from "./recent-map.ts";
 import { RegistryCallError } from "./registry-call-error.ts";
@@ -10,6 +11,12 @@ export interface NewSchema {
   readonly type: SchemaType;
   readonly text: string;
   readonly references: readonly SchemaReference[];
+  /** Without it, a new version has the metadata of the one before. */
+  readonly metadata?: SchemaMetadata;
+  /** Without it, a new version has the rules of the one before. */
+  readonly ruleSet?: Readonly<
+    Partial<Record<"domainRules" | "encodingRules" | "migrationRules", readonly SchemaRule[]>>
+  >;
 }
 
 /** A rule that programs must follow when they write or read with a schema, for example to encrypt a field. */
@@ -18,6 +25,19 @@ export interface SchemaRule {
   readonly type?: string;
   readonly mode?: string;
   readonly disabled?: boolean;
+  readonly kind?: string;
+  /** The rule applies to the fields that have one of these tags. */
+  readonly tags?: readonly string[];
+  readonly params?: Readonly<Record<string, string>>;
+  readonly onSuccess?: string;
+  readonly onFailure?: string;
+}
+
+/** What a registry stores beside a schema's text. */
+export interface SchemaMetadata {
+  /** The tags of fields, by their paths. */
+  readonly tags?: Readonly<Record<string, readonly string[]>>;
+  readonly properties?: Readonly<Record<string, string>>;
 }
 
 export interface StoredSchema extends NewSchema {
@@ -50,17 +70,27 @@ export class RegistryClient {
   readonly mock: MockRegistry | null;
   /** The same for two clients of the same registry. It has no login. @internal */
   readonly address: string;
+  /** @internal */
+  readonly keys: FieldKeys;
   readonly #http: Pick<RegistryHttp, "ask">;
   /** Cached responses by path. */
   readonly #kept = new RecentMap<string, Promise<unknown>>(keptAnswersMax);
 
   constructor(connection: RegistryConnection) {
+    // It is not enumerable, so that a client that gets logged does not show the secret.
+    this.keys = connection.keys ?? {};
+    Object.defineProperty(this, "keys", { enumerable: false });
     this.mock = mockRegistryAt(connection.url);
     const http = this.mock === null ? new RegistryHttp(connection) : null;
     this.address = http?.addresses.join() ?? String(connection.url);
     this.#http = http ?? {
       ask: (method, path) => Promise.reject(new RegistryCallError(`a mock registry does not answer ${method} ${path}`)),
     };
+  }
+
+  /** Sends any request, and returns the JSON of its response. @internal */
+  ask(method: "GET" | "POST", path: string, body?: unknown): Promise<unknown> {
+    return this.#http.ask(method, path, body);
   }
 
   /** The names of the subjects that begin with the prefix. */
@@ -185,8 +215,8 @@ export class RegistryClient {
   }
 
   async #post(subject: string, target: string, schema: NewSchema): Promise<RegisteredSchema> {
-    const { references, text, type } = schema;
-    const body = { schema: text, schemaType: type, references };
+    const { metadata, references, ruleSet, text, type } = schema;
+    const body = { schema: text, schemaType: type, references, metadata, ruleSet };
     const answer = (await this.#http.ask("POST", `${pathOf(subject)}${target}`, body)) as SchemaAnswer;
     // Registries before version 8 return only the id, so the schema is requested separately.
     if (answer.schema === undefined) return { ...(await this.schema(answer.id!, subject)), id: answer.id! };
@@ -223,15 +253,18 @@ interface SchemaAnswer {
   readonly schema?: string;
   readonly schemaType?: SchemaType;
   readonly references?: readonly SchemaReference[];
-  readonly ruleSet?: Readonly<Record<string, unknown>>;
+  readonly metadata?: SchemaMetadata | null;
+  readonly ruleSet?: NewSchema["ruleSet"] | null;
 }
 
 /** Converts a response. The result has the subject, the version and the id if the response has them, which depends on the request. */
 function schemaOf(answer: unknown): StoredSchema & Partial<SchemaVersion> {
-  const { references = [], ruleSet = {}, schema, schemaType = "AVRO", ...rest } = answer as SchemaAnswer;
+  const { metadata, references = [], ruleSet, schema, schemaType = "AVRO", ...rest } = answer as SchemaAnswer;
   if (typeof schema !== "string") throw new RegistryCallError("the Schema Registry answered without a schema");
   const { guid, id, subject, version } = rest;
-  const rules = Object.values(ruleSet).flatMap((list): readonly SchemaRule[] => (Array.isArray(list) ? list : []));
+  const rules = Object.values(ruleSet ?? {}).flatMap((list): readonly SchemaRule[] =>
+    Array.isArray(list) ? list : [],
+  );
   return {
     ...(subject === undefined ? {} : { subject }),
     ...(version === undefined ? {} : { version }),
@@ -240,6 +273,8 @@ function schemaOf(answer: unknown): StoredSchema & Partial<SchemaVersion> {
     type: schemaType,
     text: schema,
     references,
+    ...(metadata ? { metadata } : {}),
+    ...(ruleSet ? { ruleSet } : {}),
     rules,
   };
 }

@@ -5,6 +5,7 @@ import { type HttpFetch, type HttpProxy, proxiedFetch, securedFetch } from "@blu
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
 import { tlsForClient } from "@blumfeld/host/security";
+import type { FieldKeys } from "./field-keys.ts";
 import { RegistryCallError } from "./registry-call-error.ts";
 
 export interface RegistryLogin {
@@ -29,6 +30,8 @@ export interface RegistryConnection {
   readonly authorization?: (() => Promise<string>) | undefined;
   /** For https: a private certificate authority (`ca`), a client certificate (`cert`, `key`), or the `ssl.…` settings of Java's clients. */
   readonly tls?: TlsOptions | undefined;
+  /** The secret and the key services for schemas whose rules encrypt fields. They are never sent to the registry. */
+  readonly keys?: FieldKeys | undefined;
   /** An HTTP proxy through which the registry is reached. */
   readonly proxy?: HttpProxy | undefined;
   /** Further headers for each request. */

@@ -10,7 +10,6 @@ import { RegistryError } from "../refusals.ts";
 import { type Access, type Call, keyPaths, type Route, type Shown } from "../routes/index.ts";
 import { usesOfGuid, versionsWithId } from "../routes/schemas.ts";
 import { storedVersion, subjectsWithPrefix, subjectToRead } from "../routes/subjects.ts";
-import { inSlices, type SlicePorts } from "../service/slices.ts";
 import { isObject, modeOf } from "../state/fields.ts";
 import type { SchemaContent, SchemaVersion } from "../state/schema-record.ts";
 import { allContexts, splitSubject, subjectSeenFrom } from "../state/subject.ts";
@@ -21,7 +20,8 @@ import type { TopicRights } from "./topic-rights.ts";
 export interface RequestCheckParts {
   readonly subjects: SubjectRights;
   readonly topics: TopicRights;
-  readonly ports: SlicePorts;
+  /** Runs long work so that other requests are answered meanwhile. */
+  readonly finish: <Result extends object>(work: Steps<Result>) => Promise<Result>;
   /** Only the leader knows all schemas that a user has presented. */
   readonly isLeader: boolean;
   readonly notePresented: (subject: string, content: SchemaContent) => void;
@@ -178,7 +178,7 @@ export class RequestCheck {
       return byName;
     const includesDeleted = access === "read" && call.flag("deleted");
     const versions = registry.state.versionsOf(subject).filter((one) => includesDeleted || !one.deleted);
-    const { known } = await inSlices(boxed(findVersion(registry, versions, wanted)), this.#parts.ports);
+    const { known } = await this.#parts.finish(boxed(findVersion(registry, versions, wanted)));
     if (known === null && !(access === "write" && (await this.#mayAddShared(subject, request)))) return byName;
     this.#parts.notePresented(subject, known ?? wanted.content);
     return this.#parts.isLeader ? "allowed" : "ask-leader";

@@ -1,7 +1,8 @@
 // Converts a key or value whose schema is named in a record header to the form that has the schema's id before the
 // payload, for readers that know only that form.
+
+import { headerBytesMin, headerName, payloadPrefix, readFrame } from "../client/framing.ts";
 import { RecentMap, RegistryCallError, type RegistryClient } from "../client/index.ts";
-import { headerBytesMin, headerName, payloadPrefix, readFrame } from "./framing.ts";
 
 type Part = "key" | "value";
 

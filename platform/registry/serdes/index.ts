@@ -14,12 +14,15 @@ import {
   protobufFormat,
   type Schema,
 } from "@blumfeld/schemas";
-import { readIndexes, writeIndexes } from "./framing.ts";
+import { readIndexes, writeIndexes } from "../client/framing.ts";
 import { recordName } from "./record-names.ts";
 import { type SchemaSerdeOptions, schemaSerde } from "./schema-serde.ts";
 
 export type { SchemaReference } from "@blumfeld/schemas";
 export {
+  type FieldKeys,
+  type KeyEncryptionKey,
+  type KeyService,
   type NewSchema,
   type RegisteredSchema,
   type RegisterOptions,
@@ -28,7 +31,9 @@ export {
   type RegistryConnection,
   type RegistryFailure,
   type RegistryLogin,
+  RuleError,
   registryFromProperties,
+  type SchemaMetadata,
   type SchemaRule,
   type SchemaVersion,
   type StoredSchema,

@@ -1,11 +1,11 @@
 // A `Serde` whose messages carry the id of their schema. It asks the registry once for each schema that it writes or reads; after that no message waits.
 import type { MessageHeaders, Serde, SerdeContext } from "@blumfeld/client";
 import type { Schema, SchemaFormat, SchemaReference } from "@blumfeld/schemas";
-import { type RegistryClient, type RegistryConnection, refuseRules } from "../client/index.ts";
-import { type Framed, headerName, readFrame, type SchemaKey } from "./framing.ts";
+import { type Framed, headerName, readFrame, type SchemaKey } from "../client/framing.ts";
+import type { RecordRules, RegistryClient, RegistryConnection } from "../client/index.ts";
 import { Prepared, type Work } from "./prepared.ts";
 import { SchemaSource } from "./schema-source.ts";
-import { SchemaWriters } from "./schema-writers.ts";
+import { SchemaWriters, subjectName } from "./schema-writers.ts";
 
 export interface SchemaSerdeOptions {
   readonly registry: RegistryClient | RegistryConnection;
@@ -31,6 +31,8 @@ export interface SchemaSerdeOptions {
   readonly idIn?: "payload" | "header";
   /** Whether the registry converts schemas to a normal form before it compares them, so that differences without a meaning do not count. Default: false. */
   readonly normalize?: boolean;
+  /** Whether a service uses the serde for its users, who must not get clear text by the service's own keys. @internal */
+  readonly isInService?: boolean;
 }
 
 /** What a serializer does differently for Avro, JSON Schema and Protobuf. */
@@ -51,28 +53,44 @@ export interface FormatRules<Value> {
   reader(writer: Schema, own: Schema | null): (payload: Buffer, headerRest: Buffer | null) => Value;
 }
 
-type Read<Value> = (payload: Buffer, headerRest: Buffer | null) => Value;
+interface Reader<Value> {
+  readonly read: (payload: Buffer, headerRest: Buffer | null) => Value;
+  readonly decryption: RecordRules | null;
+}
 
 export function schemaSerde<Value>(name: string, options: SchemaSerdeOptions, rules: FormatRules<Value>): Serde<Value> {
   const schemas = new SchemaSource(options, rules.format);
   const writers = new SchemaWriters(options, rules, schemas);
-  const readers = new Prepared<Read<Value>>(schemas.isMock);
+  const readers = new Prepared<Reader<Value>>(schemas.isMock);
 
-  function* makeReader(key: SchemaKey, context: SerdeContext): Work<Read<Value>> {
-    const known = yield* schemas.byKey(key, `${context.topic}-${context.part}`, (each) => refuseRules(each, "read"));
+  function* makeReader(key: SchemaKey, context: SerdeContext): Work<Reader<Value>> {
+    const known = yield* schemas.byKey(key, `${context.topic}-${context.part}`);
+    const decryption = yield* schemas.rules(
+      known.stored,
+      () => subjectName(options, context, known.schema, rules),
+      "read",
+    );
     const own = yield* schemas.own();
     const read = rules.reader(known.schema, own);
-    if (own !== null || rules.valuesKeepSchemas !== true) return read;
-    return (payload, headerRest) => writers.noteRead(read(payload, headerRest), known);
+    if (own !== null || rules.valuesKeepSchemas !== true) return { read, decryption };
+    return { read: (payload, headerRest) => writers.noteRead(read(payload, headerRest), known), decryption };
   }
 
   const frameOf = (bytes: Buffer, context: SerdeContext, message: MessageHeaders): Framed =>
     readFrame(bytes, message.header(headerName(context.part)));
 
   /** Returns the function that reads a message, or what has to come first. */
-  function findReader({ key: schemaKey }: Framed, context: SerdeContext): Read<Value> | Promise<void> {
+  function findReader({ key: schemaKey }: Framed, context: SerdeContext): Reader<Value> | Promise<void> {
     const key = `${schemaKey} ${context.part} ${context.topic}`;
     return readers.find(key) ?? readers.prepare(key, () => makeReader(schemaKey, context)) ?? readers.find(key)!;
+  }
+
+  function prepareRead(bytes: Buffer, frame: Framed, context: SerdeContext): Promise<void> | null {
+    const found = findReader(frame, context);
+    if (!(found instanceof Promise)) return found.decryption?.prepare(bytes, frame.start, frame.headerRest) ?? null;
+    // The record's memory may be used again meanwhile.
+    const [kept, headerRest] = [Buffer.from(bytes), frame.headerRest && Buffer.from(frame.headerRest)];
+    return found.then(() => prepareRead(kept, { ...frame, headerRest }, context) ?? undefined);
   }
 
   return {
@@ -89,13 +107,12 @@ export function schemaSerde<Value>(name: string, options: SchemaSerdeOptions, ru
     },
     headers: (value, context) =>
       options.idIn === "header" ? present(writers.find(value, context)).headers : undefined,
-    prepareRead(bytes, context, message) {
-      const found = findReader(frameOf(bytes, context, message), context);
-      return found instanceof Promise ? found : null;
-    },
+    prepareRead: (bytes, context, message) => prepareRead(bytes, frameOf(bytes, context, message), context),
     deserialize(bytes, context, message) {
       const frame = frameOf(bytes, context, message);
-      return present(findReader(frame, context))(bytes.subarray(frame.start), frame.headerRest);
+      const { decryption, read } = present(findReader(frame, context));
+      const payload = bytes.subarray(frame.start);
+      return read(decryption === null ? payload : decryption.apply(payload, 0, frame.headerRest), frame.headerRest);
     },
   };
 }

@@ -1,8 +1,16 @@
 // Gets the schemas that a serializer needs from the registry.
 import type { Schema, SchemaFormat } from "@blumfeld/schemas";
-import { RecentMap, type RegisteredSchema, RegistryClient, type StoredSchema } from "../client/index.ts";
+import type { SchemaKey } from "../client/framing.ts";
+import {
+  RecentMap,
+  type RecordRules,
+  type RegisteredSchema,
+  RegistryClient,
+  rulesFor,
+  type StoredSchema,
+} from "../client/index.ts";
 import type { MockRegistry } from "../client/mock-registry.ts";
-import type { SchemaKey } from "./framing.ts";
+import { type Direction, encryptRulesOf } from "../client/rules/encrypt-rules.ts";
 import { preparedMax, type Work, wait } from "./prepared.ts";
 import type { SchemaSerdeOptions } from "./schema-serde.ts";
 
@@ -22,6 +30,7 @@ export class SchemaSource {
   readonly #options: SchemaSerdeOptions;
   readonly #format: SchemaFormat;
   readonly #client: RegistryClient | MockRegistry;
+  readonly #asked: RegistryClient;
   readonly #known = new RecentMap<SchemaKey, KnownSchema>(preparedMax);
   #own: Schema | undefined;
 
@@ -30,6 +39,7 @@ export class SchemaSource {
     this.#format = format;
     const client = options.registry instanceof RegistryClient ? options.registry : new RegistryClient(options.registry);
     this.#client = client.mock ?? client;
+    this.#asked = client;
     this.address = client.address;
     this.isMock = client.mock !== null;
   }
@@ -53,11 +63,16 @@ export class SchemaSource {
     for (const key of [known.id, known.stored.guid]) if (key !== undefined) this.#known.set(key, known);
   }
 
-  /** `check` sees the schema before it is parsed. */
-  *byKey(key: SchemaKey, subject: string, check: (stored: StoredSchema) => void): Work<KnownSchema> {
+  /** `subjectOf` is called only if the schema has rules. */
+  *rules(stored: StoredSchema, subjectOf: () => string, direction: Direction): Work<RecordRules | null> {
+    if (stored.rules.length === 0) return null;
+    const isOwnProgram = this.#options.isInService !== true;
+    return yield* wait(rulesFor(this.#asked, stored, { subject: subjectOf(), direction, isOwnProgram }));
+  }
+
+  *byKey(key: SchemaKey, subject: string): Work<KnownSchema> {
     const known = this.#known.get(key);
     const stored = known?.stored ?? (yield* wait<StoredSchema>(this.#client.schema(key, subject)));
-    check(stored);
     if (known !== undefined) return known;
     const id = typeof key === "number" ? key : undefined;
     const found = { address: this.address, id, stored, schema: yield* this.parse(stored) };
@@ -78,9 +93,11 @@ export class SchemaSource {
     return yield* wait(client[write === "register" ? write : "lookUp"](subject, wanted, { normalize }));
   }
 
-  /** Registers a schema with which a value was read. */
-  *register(subject: string, { references, text, type }: StoredSchema): Work<RegisteredSchema> {
+  /** Registers a schema with which a value was read. Fields that were decrypted are encrypted in the new topic too. */
+  *register(subject: string, read: StoredSchema): Work<RegisteredSchema> {
     const { normalize = false } = this.#options;
-    return yield* wait(this.#client.register(subject, { type, text, references }, { normalize }));
+    const { references, text, type } = read;
+    const wanted = encryptRulesOf(read, "read").length > 0 ? read : { type, text, references };
+    return yield* wait(this.#client.register(subject, wanted, { normalize }));
   }
 }

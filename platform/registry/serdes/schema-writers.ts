@@ -1,8 +1,8 @@
 // Chooses the schema with which a serde writes a value, and keeps the functions that encode with it.
 import type { HeadersInput, SerdeContext } from "@blumfeld/client";
 import type { Schema } from "@blumfeld/schemas";
-import { type RegisteredSchema, RegistryCallError, refuseRules } from "../client/index.ts";
-import { headerName, headerValue, payloadPrefix } from "./framing.ts";
+import { headerName, headerValue, payloadPrefix } from "../client/framing.ts";
+import { type RegisteredSchema, RegistryCallError } from "../client/index.ts";
 import { Prepared, type Work } from "./prepared.ts";
 import type { FormatRules, SchemaSerdeOptions } from "./schema-serde.ts";
 import type { KnownSchema, SchemaSource } from "./schema-source.ts";
@@ -114,10 +114,9 @@ export class SchemaWriters<Value> {
       error.message += '. The value was not read with a schema either: give the serde the option "schema"';
       throw error;
     }
-    refuseRules(stored, "write");
     const schema = own !== null && isOwnWritten(this.#options) ? own : yield* schemas.parse(stored);
     if (own !== null && schema !== own) checkWritten(schema, own);
-    return this.#writerOf(stored, schema, subject, context);
+    return yield* this.#writerOf(stored, schema, subject, context);
   }
 
   *#ofValue({ address, id, schema, stored: read }: KnownSchema, context: SerdeContext): Work<Writer<Value>> {
@@ -125,16 +124,17 @@ export class SchemaWriters<Value> {
     // A task cannot wait for the registry in the middle of a record, and nobody looks for these subjects.
     const keepsId = address === this.#schemas.address && id !== undefined && internalTopic.test(context.topic);
     const stored = keepsId ? { ...read, id } : yield* this.#schemas.register(subject, read);
-    refuseRules(stored, "write");
-    return this.#writerOf(stored, schema, subject, context);
+    return yield* this.#writerOf(stored, schema, subject, context);
   }
 
-  #writerOf(stored: RegisteredSchema, schema: Schema, subject: string, { part }: SerdeContext): Writer<Value> {
+  *#writerOf(stored: RegisteredSchema, schema: Schema, subject: string, { part }: SerdeContext): Work<Writer<Value>> {
     const { guid, id } = stored;
     const known = { address: this.#schemas.address, id, stored, schema };
     // An id in another context may stand for another schema in the default context.
     if (!subject.startsWith(":")) this.#schemas.note(known);
-    const { encode, indexes } = this.#rules.writer(schema);
+    const { encode: plain, indexes } = this.#rules.writer(schema);
+    const rules = yield* this.#schemas.rules(stored, () => subject, "write");
+    const encode = rules === null ? plain : (value: Value) => rules.apply(Buffer.from(plain(value)), 0, indexes);
     if (this.#options.idIn !== "header")
       return { known, encode, prefix: payloadPrefix(id, indexes), headers: undefined };
     if (guid === undefined)
@@ -146,7 +146,7 @@ export class SchemaWriters<Value> {
 const isOwnWritten = ({ write = "register" }: SchemaSerdeOptions): boolean =>
   write === "register" || write === "look-up";
 
-function subjectName(
+export function subjectName(
   { subject = "topic" }: SchemaSerdeOptions,
   context: SerdeContext,
   schema: Schema | null,

@@ -29,7 +29,7 @@ interface Line {
   readonly calls_of_reader?: readonly Call[];
   readonly read?: unknown;
   readonly error?: string;
-  readonly rule_conf?: unknown;
+  readonly rule_conf?: { readonly secret: string };
 }
 
 const file = "services/serdes.jsonl";
@@ -40,15 +40,19 @@ const lines = goldenObjects<Line>(file)
   .filter(([, { bytes, error }]) => typeof bytes === "string" || error !== undefined);
 
 /** A registry that returns the recorded responses, whatever the query and the body are. */
-function registryOf({ calls, calls_of_reader = [] }: Line): RegistryClient {
+function registryOf({ calls, calls_of_reader = [], rule_conf: keys }: Line): RegistryClient {
   const answers = [...calls, ...calls_of_reader];
   const pathOf = (target: string): string => decodeURIComponent(target.split("?")[0]!);
   return new RegistryClient({
     url: "http://registry",
+    keys,
     fetch: async (target, init) => {
       const path = pathOf(String(target).slice("http://registry".length));
       const answerTo = (method: string | undefined, wanted: string) =>
         answers.findLast((call) => call.method === method && pathOf(call.path) === wanted);
+      // The recorded client has created the keys, and the responses to that describe them.
+      if (path.startsWith("/dek-registry/"))
+        return Response.json(answerTo("POST", path.replace(/\/versions\/1$|(?<=keks)\/[^/]+$/, ""))!.answer);
       // If the recording has no response to the lookup of a schema, use the response to the schema's registration.
       const found = answerTo(init?.method, path) ?? answerTo("POST", path.replace(/\/\d+$/, ""));
       return Response.json(found?.answer ?? { error_code: 404, message: path }, { status: found?.status ?? 404 });
@@ -130,12 +134,12 @@ describe.skipIf(isMissing)("messages of other clients", () => {
     if (isKafkaJs && line.format === "PROTOBUF") return;
     const serde = await serdeOf(line);
     const reader = await serdeOf({ ...line, schema: readerSchema(line) });
-    if (line.error !== undefined || line.rule_conf !== undefined) {
+    if (line.error !== undefined) {
       const write = async () => {
         await serde.prepareWrite!(line.value, context);
         serde.serialize(line.value, context);
       };
-      await expect(write()).rejects.toThrow(line.rule_conf === undefined ? /./ : "is not supported");
+      await expect(write()).rejects.toThrow(/./);
       return;
     }
     const bytes = Buffer.from(line.bytes!, "hex");
@@ -145,8 +149,14 @@ describe.skipIf(isMissing)("messages of other clients", () => {
     if (line.format !== "PROTOBUF")
       expect(read).toEqual(isBytes ? Buffer.from(String(line.read), "latin1") : line.read);
     if (isKafkaJs || typeof line.schema !== "string") return;
-    const value = line.format === "PROTOBUF" || isBytes ? read : line.value;
+    // With a rule, the recorded client has encrypted the recorded value in place.
+    const value = line.format === "PROTOBUF" || isBytes || line.rule_conf !== undefined ? read : line.value;
     await serde.prepareWrite!(value, context);
+    if (line.note.includes("GCM")) {
+      // Each ciphertext has a random nonce.
+      expect(serde.serialize(value, context)).toHaveLength(bytes.length);
+      return;
+    }
     expect(Buffer.from(serde.serialize(value, context)).toString("hex")).toBe(line.bytes);
     const headers = Object.entries(serde.headers!(value, context) ?? {}).map(([name, bytes]) => [
       name,

@@ -10,7 +10,7 @@ import { SubjectRights } from "../rights/subject-rights.ts";
 import { operationsFor, TopicRights } from "../rights/topic-rights.ts";
 import { type Call, everything, type Route } from "../routes/index.ts";
 import type { SchemaContent } from "../state/schema-record.ts";
-import type { SlicePorts } from "./slices.ts";
+import { inSlices, type SlicePorts } from "./slices.ts";
 
 export interface AccessParts extends Pick<ServiceContext, "audit" | "rights"> {
   readonly service: Admin;
@@ -59,7 +59,11 @@ export class RegistryAccess {
     });
     const notePresented = (subject: string, content: SchemaContent) =>
       this.#presented.set(keyOf(subject, content), true);
-    return new RequestCheck({ subjects, topics, ports, isLeader, notePresented }, route, call).verdict();
+    return new RequestCheck(
+      { subjects, topics, finish: (work) => inSlices(work, ports), isLeader, notePresented },
+      route,
+      call,
+    ).verdict();
   }
 
   #refusal(user: User, { access, asked, on }: Refused): HttpError {

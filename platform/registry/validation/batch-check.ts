@@ -1,7 +1,7 @@
 // Checks one batch: which schema each key and value names, whether this schema belongs to the topic, and whether the bytes are a value of it. If all schemas
 // are known, the check runs without a pause. Otherwise it waits for the registry and then continues with the same record.
 import { cursorHeaders, type RecordCursor, recordRefusalCountMax } from "@blumfeld/core/model";
-import { headerName, readFrame, type SchemaKey } from "../serdes/framing.ts";
+import { headerName, readFrame, type SchemaKey } from "../client/framing.ts";
 import { type PartSchema, type PartSchemas, SchemaRefused } from "./part-schemas.ts";
 import type { BatchRefusal } from "./record-checker.ts";
 

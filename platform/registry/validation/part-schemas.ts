@@ -3,8 +3,8 @@
 import type { PartValidation } from "@blumfeld/core/log";
 import { SchemaError } from "@blumfeld/schemas";
 import { type Outline, outlineOfAnything } from "@blumfeld/schemas/outline";
+import type { SchemaKey } from "../client/framing.ts";
 import { RecentMap, RegistryCallError, type RegistryClient } from "../client/index.ts";
-import type { SchemaKey } from "../serdes/framing.ts";
 import { PayloadCheck } from "./payload-check.ts";
 
 /** The most schemas that are remembered for the keys or the values of one topic. */

@@ -8,8 +8,8 @@ import {
   schemaFormats,
 } from "@blumfeld/schemas";
 import { fitsOutline, type Outline, outlineOfAnything } from "@blumfeld/schemas/outline";
+import { readIndexes } from "../client/framing.ts";
 import type { StoredSchema } from "../client/index.ts";
-import { readIndexes } from "../serdes/framing.ts";
 import { recordName } from "../serdes/record-names.ts";
 
 /** The type of the rules by which a whole payload is encrypted. The broker has no key, so it cannot look into such a payload. */

@@ -8,8 +8,10 @@ import {
   RegistryCallError,
   type RegistryClient,
   refuseRules,
+  rulesFor,
   type StoredSchema,
 } from "@blumfeld/registry/client";
+import { prefixBytes } from "@blumfeld/registry/framing";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import { type Schema, type SchemaType, schemaFormats } from "@blumfeld/schemas";
 import { refusal, restCodes } from "../base/errors.ts";
@@ -41,6 +43,7 @@ const absentMsMax = 60_000;
 const unreadableMsMax = 5_000;
 
 interface Found {
+  readonly stored: StoredSchema;
   readonly schema: Schema;
   readonly id: number;
   readonly subject: string;
@@ -92,15 +95,17 @@ export class SchemaStore {
         throw error;
       });
     return this.#once(`write ${key}`, async () => {
-      const { id, schema, subject, version } = await this.#find(wanted, mayRegister);
+      const { id, schema, stored, subject, version } = await this.#find(wanted, mayRegister);
       if (wanted.type !== null && schema.type !== wanted.type)
         throw refusal(restCodes.invalidSchema, `The schema ${id} has the type ${schema.type}, not ${wanted.type}`);
+      const write = framedWriter(schema, id, this.#areFormatsChecked);
+      const rules = await rulesFor(this.#client, stored, { subject, direction: "write" });
       const writer = {
         type: schema.type,
         subject,
         id,
         version,
-        encode: framedWriter(schema, id, this.#areFormatsChecked),
+        encode: rules === null ? write : (text: string) => rules.apply(write(text), prefixBytes),
       };
       const isNewest = wanted.text === null && wanted.id === null && wanted.version === null;
       const endMs = isNewest ? this.#clock.monotonicMs() + newestMsMax : Number.POSITIVE_INFINITY;
@@ -140,7 +145,9 @@ export class SchemaStore {
     const known = this.#readers.get(key);
     if (known !== undefined) return known;
     return this.#once(`read ${key}`, async () => {
-      const schema = await this.#parse(await this.#client.schema(id, subject), "read");
+      const stored = await this.#client.schema(id, subject);
+      refuseRules(stored, "read");
+      const schema = await this.#parse(stored);
       const reader = { type: schema.type, decode: framedReader(schema, part) };
       this.#readers.set(key, reader);
       return reader;
@@ -182,10 +189,10 @@ export class SchemaStore {
     if (text !== null) return this.#byText(wanted, text, mayRegister);
     if (id !== null) {
       const stored = await this.#client.schema(id, wanted.subject ?? `${wanted.topic}-${wanted.part}`);
-      const schema = await this.#parse(stored, "write");
+      const schema = await this.#parse(stored);
       const subject = subjectOf(wanted, schema);
       const registered = await this.#lookUp(subject, stored);
-      return { schema, id, subject, version: registered?.version ?? null };
+      return { stored, schema, id, subject, version: registered?.version ?? null };
     }
     if (wanted.subject === null && wanted.strategy !== "TOPIC_NAME")
       throw refusal(
@@ -194,7 +201,7 @@ export class SchemaStore {
       );
     const subject = wanted.subject ?? `${wanted.topic}-${wanted.part}`;
     const found = await this.#client.version(subject, version ?? "latest");
-    return { schema: await this.#parse(found, "write"), id: found.id, subject, version: found.version };
+    return { stored: found, schema: await this.#parse(found), id: found.id, subject, version: found.version };
   }
 
   async #byText(wanted: WantedSchema, text: string, mayRegister: (subject: string) => Promise<void>): Promise<Found> {
@@ -205,9 +212,8 @@ export class SchemaStore {
     const known = await this.#lookUp(subject, asked);
     if (known === null) await mayRegister(subject);
     const registered = known ?? (await this.#client.register(subject, asked));
-    refuseRules(registered, "write");
     const version = (known ?? (await this.#lookUp(subject, asked)))?.version ?? null;
-    return { schema, id: registered.id, subject, version };
+    return { stored: registered, schema, id: registered.id, subject, version };
   }
 
   /** Finds the version of the subject that has this schema. Null if there is none, or if the registry does not have the subject. */
@@ -223,9 +229,7 @@ export class SchemaStore {
     }
   }
 
-  async #parse(stored: StoredSchema, direction: "write" | "read"): Promise<Schema> {
-    refuseRules(stored, direction);
-    const { references, text, type } = stored;
+  async #parse({ references, text, type }: StoredSchema): Promise<Schema> {
     return schemaFormats[type].parse(text, await this.#client.resolve(references), { isNew: false });
   }
 }

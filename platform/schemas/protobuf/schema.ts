@@ -22,7 +22,7 @@ import { type Difference, explain, isRefused } from "./compatibility/differences
 import { cleanDescriptor } from "./descriptor/clean-options.ts";
 import { syntaxOf } from "./descriptor/from-descriptor.ts";
 import { type LoadedFile, loadFile } from "./descriptor/load.ts";
-import { fieldParams } from "./field-params.ts";
+import { fieldMeta } from "./field-params.ts";
 import { jsonFormOfMessage } from "./json-form.ts";
 import { findMessage, indexesOf, messageAt } from "./messages.ts";
 import { taggedParts } from "./tags.ts";
@@ -54,7 +54,12 @@ export class ProtobufSchema implements Schema {
 
   /** The parameters of a field in the option `(confluent.field_meta).params`, such as a decimal's scale. */
   paramsOf(field: DescField): Readonly<Record<string, string>> {
-    return fieldParams(field, this.#loaded.registry);
+    return fieldMeta(field, this.#loaded.registry).params;
+  }
+
+  /** The tags of a field in the option `(confluent.field_meta).tags`, also for a field of an imported file. */
+  tagsOf(field: DescField): readonly string[] {
+    return fieldMeta(field, this.#loaded.registry).tags;
   }
 
   normalizedText(): string {

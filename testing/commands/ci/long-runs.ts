@@ -189,6 +189,12 @@ export const longRuns: readonly LongRun[] = [
   { name: "kafka-opens-ours", folders: ["core/log"], full: compat("kafka-opens-ours"), seconds: 120 },
   { name: "tier", folders: ["core/tiering", "broker/tiering", "host/remote"], full: compat("tier"), seconds: 90 },
   { name: "registry", folders: ["platform/registry", "platform/schemas"], full: compat("registry"), seconds: 90 },
+  {
+    name: "field-encryption",
+    folders: ["platform/registry/client/rules", "platform/schemas/rewriting"],
+    full: compat("field-encryption"),
+    seconds: 90,
+  },
   { name: "rest", folders: ["platform/rest-proxy"], full: compat("rest"), seconds: 60 },
   { name: "mqtt", folders: ["platform/mqtt"], full: compat("mqtt"), seconds: 60 },
   {

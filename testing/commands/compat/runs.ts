@@ -6,6 +6,7 @@ import { connectRuns, runConnect } from "./connect/runs.ts";
 import { consolePagesRun, consoleRun, runConsole } from "./console/run.ts";
 import { dataDirsRun, runDataDirs } from "./data-dirs/runs.ts";
 import { deployRun, runDeploy } from "./deploy/run.ts";
+import { fieldEncryptionRun, runFieldEncryption } from "./field-encryption/run.ts";
 import { gssapiRun, runGssapi } from "./gssapi/run.ts";
 import { kafkajsProgramsRun, runKafkajsPrograms } from "./kafkajs-programs/run.ts";
 import { memberRuns, sets as memberSets, runMembers } from "./members/runs.ts";
@@ -106,6 +107,7 @@ const runs: readonly Run[] = [
   ),
   { names: [clientRun], isOnlyByName: true, places: 2, run: runClient },
   { names: [registryRun], isOnlyByName: true, run: onOwnBrokers(runRegistry) },
+  { names: [fieldEncryptionRun], isOnlyByName: true, run: onOwnBrokers(runFieldEncryption) },
   { names: [restRun], isOnlyByName: true, run: onOwnBrokers(runRest) },
   { names: [mqttRun], isOnlyByName: true, run: onOwnBrokers(runMqtt) },
   { names: [consoleRun, consolePagesRun], isOnlyByName: true, places: 2, run: runConsole },

@@ -1,7 +1,7 @@
 // Encodes the key or value of a new record with a schema of the registry, from JSON in which whole numbers keep their digits.
-import { refuseRules } from "@blumfeld/registry/client";
-import { payloadPrefix, writeIndexes } from "@blumfeld/registry/framing";
-import { AvroSchema, ProtobufSchema, schemaFormats } from "@blumfeld/schemas";
+import { rulesFor } from "@blumfeld/registry/client";
+import { payloadPrefix, prefixBytes, writeIndexes } from "@blumfeld/registry/framing";
+import { AvroSchema, ProtobufSchema, type Schema, schemaFormats } from "@blumfeld/schemas";
 import { badRequest } from "../base/console-error.ts";
 import { parseExact } from "../decoding/exact-json.ts";
 import { withBytes } from "../decoding/value-text.ts";
@@ -21,13 +21,18 @@ export async function encodeWithSchema(
 ): Promise<Buffer> {
   const client = neededService(registry, "Schema Registry", "schema.registry.url");
   const stored = await client.version(subject, version ?? "latest");
-  refuseRules(stored, "write");
+  const rules = await rulesFor(client, stored, { subject, direction: "write" });
   const schema = schemaFormats[stored.type].parse(stored.text, await client.resolve(stored.references), {
     isNew: false,
   });
+  const bytes = encoded(schema, stored.id, text);
+  return rules === null ? bytes : rules.apply(bytes, prefixBytes);
+}
+
+function encoded(schema: Schema, id: number, text: string): Buffer {
   if (schema instanceof ProtobufSchema) {
     const payload = schema.jsonForm().encode(text);
-    return Buffer.concat([payloadPrefix(stored.id, writeIndexes(schema.messageIndexes())), payload]);
+    return Buffer.concat([payloadPrefix(id, writeIndexes(schema.messageIndexes())), payload]);
   }
   let value: unknown;
   try {
@@ -37,5 +42,5 @@ export async function encodeWithSchema(
   }
   const payload =
     schema instanceof AvroSchema ? schema.codec().encodeStrictly(withBytes(value)) : schema.codec().encode(value);
-  return Buffer.concat([payloadPrefix(stored.id, Buffer.alloc(0)), payload]);
+  return Buffer.concat([payloadPrefix(id, Buffer.alloc(0)), payload]);
 }

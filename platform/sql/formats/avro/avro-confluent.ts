@@ -1,8 +1,8 @@
 // The format `avro-confluent`: each record begins with the id of the schema that it was written with, which is in a Schema Registry.
 import { registeredData } from "@blumfeld/connect/registered-data";
 import { rowKinds } from "@blumfeld/flow/rows";
-import { RegistryClient, refuseRules } from "@blumfeld/registry/client";
-import { payloadPrefix } from "@blumfeld/registry/framing";
+import { type RecordRules, RegistryClient, rulesFor } from "@blumfeld/registry/client";
+import { payloadPrefix, prefixBytes } from "@blumfeld/registry/framing";
 import { avro } from "@blumfeld/registry/serdes";
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
 import { SqlError } from "../../errors.ts";
@@ -22,10 +22,16 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
     schemaOf(name, registryOptions(name, table, session).schema, table.columns);
   },
   reader(table, wanted) {
-    const { connection, schema } = registryOptions(name, table, session);
+    const { connection, schema, subject } = registryOptions(name, table, session);
     const columns = wanted.map((place) => table.columns[place]!);
     const { text } = schemaOf(name, schema, columns);
-    const serde = avro<unknown>({ registry: connection, schema: text, logicalTypes: false });
+    const serde = avro<unknown>({
+      registry: connection,
+      schema: text,
+      logicalTypes: false,
+      subject: () => subject,
+      isInService: true,
+    });
     const context = contextOf(table);
     const toRow = rowFromStored(columns, table);
     const reader: RowReader = {
@@ -60,17 +66,22 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
     const codec = own.codec({ logicalTypes: false });
     const toRecord = rowToStored(table.columns);
     let prefix: Buffer | null = null;
+    let rules: RecordRules | null = null;
     return {
       async prepare() {
-        const registered = await new RegistryClient(connection).register(subject, {
+        const client = new RegistryClient(connection);
+        const registered = await client.register(subject, {
           type: "AVRO",
           text: own.text,
           references: [],
         });
-        refuseRules(registered, "write");
+        rules = await rulesFor(client, registered, { subject, direction: "write" });
         prefix = payloadPrefix(registered.id, Buffer.alloc(0));
       },
-      write: (_kind, row) => Buffer.concat([prefix!, codec.encode(toRecord(row))]),
+      write(_kind, row) {
+        const bytes = Buffer.concat([prefix!, codec.encode(toRecord(row))]);
+        return rules === null ? bytes : rules.apply(bytes, prefixBytes);
+      },
     };
   },
 });

@@ -3,7 +3,8 @@
 import type { Schema } from "@blumfeld/connect";
 import { type RegisteredData, registeredData } from "@blumfeld/connect/registered-data";
 import { asTombstone, rowKinds } from "@blumfeld/flow/rows";
-import { RegistryClient, type RegistryConnection, refuseRules } from "@blumfeld/registry/client";
+import { type RecordRules, RegistryClient, type RegistryConnection, rulesFor } from "@blumfeld/registry/client";
+import { prefixBytes } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
 import { type Field, typeText } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
@@ -14,9 +15,6 @@ import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/r
 import { converterOf, missingAsNull, type OnMisfit, rowConverter } from "./values.ts";
 
 const name = "debezium-confluent";
-
-/** The length of what stands before a payload: a zero byte, and the schema's id. */
-const prefixBytes = 5;
 
 /** The schema of the rows in Debezium's messages. Null: this is not the schema of such messages. */
 export function rowSchemaOf({ fields = [] }: Schema): Schema | null {
@@ -52,6 +50,7 @@ export class MessageReader implements RowReader {
   readonly #client: RegistryClient;
   /** The schemas by their ids. Null: the records of this schema are left to the other reader. */
   readonly #schemas = new Map<number, RegisteredData | null>();
+  readonly #rules = new Map<number, RecordRules>();
   readonly #fetching = new Map<number, Promise<void>>();
   readonly #messageReads = new WeakMap<Schema, Read>();
   readonly #keyReads = new WeakMap<Schema, Read>();
@@ -69,8 +68,9 @@ export class MessageReader implements RowReader {
     const { other, schemaId } = this.#options;
     if (id === null) return null;
     if (this.#schemas.get(id) === null) return other!.reader.prepare!(bytes);
-    if (this.#schemas.has(id) && (schemaId === null || this.#schemas.has(schemaId))) return null;
-    const kept = other === undefined ? bytes : Buffer.from(bytes);
+    if (this.#schemas.has(id) && (schemaId === null || this.#schemas.has(schemaId)))
+      return this.#rules.get(id)?.prepare(bytes, prefixBytes) ?? null;
+    const kept = Buffer.from(bytes);
     const ids = schemaId === null ? [id] : [id, schemaId];
     return Promise.all(ids.map((each) => this.#fetch(each, "value"))).then(() => this.prepare(kept) ?? undefined);
   }
@@ -85,7 +85,10 @@ export class MessageReader implements RowReader {
   readonly tombstones: RowReader = {
     prepare: (key) => {
       const id = schemaIdOf(key);
-      return id === null || this.#schemas.has(id) ? null : this.#fetch(id, "key");
+      if (id === null) return null;
+      if (this.#schemas.has(id)) return this.#rules.get(id)?.prepare(key, prefixBytes) ?? null;
+      const kept = Buffer.from(key);
+      return this.#fetch(id, "key").then(() => this.tombstones.prepare!(kept) ?? undefined);
     },
     read: (key, take) => {
       if (key !== null && this.#schemas.get(schemaIdOf(key) ?? -1))
@@ -95,8 +98,10 @@ export class MessageReader implements RowReader {
 
   #fetch(id: number, part: "key" | "value"): Promise<void> {
     const fetch = async (): Promise<void> => {
-      const stored = await this.#client.schema(id, `${this.#table.topic ?? ""}-${part}`);
-      refuseRules(stored, "read");
+      const subject = `${this.#table.topic ?? ""}-${part}`;
+      const stored = await this.#client.schema(id, subject);
+      const rules = await rulesFor(this.#client, stored, { subject, direction: "read" });
+      if (rules !== null) this.#rules.set(id, rules);
       const { references, text, type } = stored;
       const isOthers = this.#options.other?.takes(text) === true;
       this.#schemas.set(id, isOthers ? null : registeredData(type, text, await this.#client.resolve(references)));
@@ -115,7 +120,8 @@ export class MessageReader implements RowReader {
     try {
       const id = schemaIdOf(bytes);
       if (id === null) throw new Error("it does not begin with the id of a schema");
-      const { schema, value } = this.#schemas.get(id)!.read(bytes.subarray(prefixBytes));
+      const payload = bytes.subarray(prefixBytes);
+      const { schema, value } = this.#schemas.get(id)!.read(this.#rules.get(id)?.apply(payload, 0) ?? payload);
       let read = reads.get(schema!);
       if (read === undefined) {
         read = make(schema!);

@@ -2,12 +2,13 @@
 import { rowKinds } from "@blumfeld/flow/rows";
 import {
   RecentMap,
+  type RecordRules,
   RegistryCallError,
   RegistryClient,
   type RegistryConnection,
-  refuseRules,
+  rulesFor,
 } from "@blumfeld/registry/client";
-import { payloadPrefix, readFrame } from "@blumfeld/registry/framing";
+import { payloadPrefix, prefixBytes, readFrame } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
 import type { Format, FormatTable, RowReader } from "../format.ts";
 import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/registry-options.ts";
@@ -48,11 +49,14 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
       const scales = base64Scales(text, table.columns);
       if (scales.size > 0) readers.set(id, jsonRowReader(table, wanted, { ...more.read, base64Scales: scales }, name));
     };
+    const { prepare, rulesOf } = schemaLoader(connection, subject, onSchema);
     return {
       registry: connection,
-      prepare: ruleCheck(connection, subject, onSchema),
+      prepare,
       read(bytes, take) {
-        if (bytes !== null) (readers.get(schemaIdOf(bytes) ?? -1) ?? rows).read(payloadOf(bytes), take);
+        if (bytes === null) return;
+        const id = schemaIdOf(bytes) ?? -1;
+        (readers.get(id) ?? rows).read(payloadOf(bytes, rulesOf.get(id)), take);
       },
     };
   },
@@ -61,6 +65,7 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
     const write = rowWriter(table.columns, more.write);
     const none = Buffer.alloc(0);
     let prefix: Buffer = none;
+    let rules: RecordRules | null = null;
     return {
       async prepare() {
         const client = new RegistryClient(connection);
@@ -73,46 +78,51 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
                 references: [],
               })
             : { ...(await client.schema(id, subject)), id };
-        refuseRules(registered, "write");
+        rules = await rulesFor(client, registered, { subject, direction: "write" });
         prefix = payloadPrefix(registered.id, none);
       },
-      write: (_kind, row) => Buffer.concat([prefix, Buffer.from(write(row))]),
+      write(_kind, row) {
+        const bytes = Buffer.concat([prefix, Buffer.from(write(row))]);
+        return rules === null ? bytes : rules.apply(bytes, prefixBytes);
+      },
     };
   },
 });
 
 /**
- * Returns the function that refuses records whose schema has rules. Only decimals in Base64 need the schema otherwise, so a
- * record is still read if the registry does not give its schema.
+ * Fetches the schemas of records for their rules. Only decimals in Base64 need the schema otherwise, so a record is still
+ * read if the registry does not give its schema.
  */
-function ruleCheck(
-  connection: RegistryConnection,
-  subject: string,
-  onSchema: (id: number, text: string) => void,
-): (bytes: Buffer) => Promise<void> | null {
+function schemaLoader(connection: RegistryConnection, subject: string, onSchema: (id: number, text: string) => void) {
   const client = new RegistryClient({ ...connection, retryCount: 0 });
-  const checks = new RecentMap<number, Promise<void> | null>(checkedSchemasMax);
-  const check = async (id: number): Promise<void> => {
-    try {
-      const stored = await client.schema(id, subject);
-      refuseRules(stored, "read");
-      if (stored.type === "JSON") onSchema(id, stored.text);
-    } catch (error) {
-      if (!(error instanceof RegistryCallError)) throw error;
-    }
-    checks.set(id, null);
+  const loads = new RecentMap<number, Promise<void> | null>(checkedSchemasMax);
+  const rulesOf = new Map<number, RecordRules>();
+  const load = async (id: number): Promise<void> => {
+    const stored = await client.schema(id, subject).catch((error: unknown) => {
+      if (error instanceof RegistryCallError) return null;
+      throw error;
+    });
+    const rules = stored && (await rulesFor(client, stored, { subject, direction: "read" }));
+    if (rules !== null) rulesOf.set(id, rules);
+    if (stored?.type === "JSON") onSchema(id, stored.text);
+    loads.set(id, null);
   };
-  return (bytes) => {
+  const prepare = (bytes: Buffer): Promise<void> | null => {
     const id = schemaIdOf(bytes);
     if (id === null) return null;
-    if (checks.get(id) === undefined) checks.set(id, check(id));
-    return checks.get(id) ?? null;
+    if (loads.get(id) === undefined) loads.set(id, load(id));
+    const loading = loads.get(id);
+    if (!loading) return rulesOf.get(id)?.prepare(bytes, prefixBytes) ?? null;
+    const kept = Buffer.from(bytes);
+    return loading.then(() => prepare(kept) ?? undefined);
   };
+  return { prepare, rulesOf };
 }
 
-function payloadOf(bytes: Buffer): Buffer {
+function payloadOf(bytes: Buffer, rules: RecordRules | undefined): Buffer {
   try {
-    return bytes.subarray(readFrame(bytes, null).start);
+    const payload = bytes.subarray(readFrame(bytes, null).start);
+    return rules === undefined ? payload : rules.apply(payload, 0);
   } catch (error) {
     throw new SqlError("run", `a record cannot be read as ${name}: ${(error as Error).message}`);
   }

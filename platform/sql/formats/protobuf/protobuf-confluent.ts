@@ -31,8 +31,10 @@ export const protobufConfluent = (session: SessionRegistry): Format => ({
   },
   reader(table, wanted) {
     const columns = wanted.map((place) => table.columns[place]!);
-    const registry = optionsOf(table, session).connection;
-    const serde = protobuf<Row>({ registry }, (messageType) => rowFromMessage(columns, table, messageType));
+    const { connection: registry, subject } = optionsOf(table, session);
+    const serde = protobuf<Row>({ registry, subject: () => subject, isInService: true }, (messageType) =>
+      rowFromMessage(columns, table, messageType),
+    );
     const context = contextOf(table);
     return {
       registry,

@@ -1,7 +1,8 @@
 import { RegistryClient } from "@blumfeld/registry/client";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../../testing/support/json-server.ts";
 import { RegistryFixture } from "../../../registry/testing/registry-fixture.ts";
+import { encrypting } from "../../../registry/testing/tagged-schemas.ts";
 import {
   arrayType,
   bigintType,
@@ -148,6 +149,33 @@ test.each(["avro-confluent", "json-confluent", "protobuf-confluent", "debezium-a
         `cannot be ${refused}: its rule hide (ENCRYPT)`,
       );
     }
+  },
+);
+
+test.each(["avro-confluent", "json-confluent", "protobuf-confluent", "debezium-avro-confluent"])(
+  "%s encrypts with the secret of the process, and decrypts with that of the table",
+  async (name) => {
+    vi.stubEnv("LOCAL_SECRET", "s");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const topic = `${name}-encrypted`;
+    const defaultRuleSet = encrypting({ "encrypt.dek.expiry.days": "1" });
+    const body = JSON.stringify({ defaultRuleSet, defaultMetadata: { tags: { "**.card": ["PII"] } } });
+    await fetch(`${url}/config/${topic}-value`, { method: "PUT", body });
+    const format = formatFinder()(name);
+    const options = new Map([["url", url]]);
+    const fields = [{ name: "card", type: stringType }];
+    const table = { columns: fields, options, topic, isKey: false, timeZone: "UTC", dropped: () => {} };
+    const writer = format.writer!(table);
+    await writer.prepare!();
+    const bytes = Buffer.from(writer.write(0, ["hidden"])!);
+    expect(bytes.includes("hidden")).toBe(false);
+    await expect(format.reader(table, [0]).prepare!(bytes)).rejects.toThrow("BLUMFELD_DECRYPT_FIELDS");
+    options.set("properties.rule.executors._default_.param.secret", "s");
+    const reader = format.reader(table, [0]);
+    await reader.prepare!(bytes);
+    const rows: Row[] = [];
+    reader.read(bytes, (_kind, each) => rows.push(each));
+    expect(rows).toEqual([["hidden"]]);
   },
 );
 

@@ -19,9 +19,12 @@ export interface Framed {
   readonly headerRest: Buffer | null;
 }
 
+/** The length of the zero byte and the id before a payload. */
+export const prefixBytes = 5;
+
 /** Returns the bytes that stand before the payload of a message: a zero byte, the schema's id and the indexes. */
 export function payloadPrefix(id: number, indexes: Buffer): Buffer {
-  const prefix = Buffer.alloc(5);
+  const prefix = Buffer.alloc(prefixBytes);
   prefix.writeInt32BE(id, 1);
   return Buffer.concat([prefix, indexes]);
 }

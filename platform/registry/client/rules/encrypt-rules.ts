@@ -1,0 +1,84 @@
+// Reads the rules of a schema. ENCRYPT rules are executed. A schema with any other rule is refused, because the rule
+// would change or check its records.
+
+import { type Algorithm, algorithmOf, algorithms } from "../../keys/key-record.ts";
+import type { SchemaRule, StoredSchema } from "../registry-client.ts";
+
+export type Direction = "write" | "read";
+
+/** Thrown if a schema has a rule that cannot be executed. */
+export class RuleError extends Error {
+  override readonly name = "RuleError";
+}
+
+export interface EncryptRule {
+  readonly direction: Direction;
+  /** Empty: the rule is for all fields. */
+  readonly tags: readonly string[];
+  readonly kekName: string;
+  readonly kmsType: string | undefined;
+  readonly kmsKeyId: string | undefined;
+  readonly algorithm: Algorithm;
+  /** After how long a writer replaces the data key. 0: never, and ciphertexts do not name their key's version. */
+  readonly expiryMs: number;
+  /** Whether a reader that cannot decrypt gets the ciphertext. A writer never passes clear text on. */
+  readonly passesCiphertext: boolean;
+  /** The error for a problem, which completes the sentence "its rule NAME …". */
+  refusal(problem: string, cause?: unknown): RuleError;
+}
+
+const dayMs = 24 * 60 * 60 * 1000;
+
+/** The enabled rules for a direction, in the order of execution. Throws a RuleError if one cannot be executed. */
+export function encryptRulesOf({ metadata, rules }: StoredSchema, direction: Direction): EncryptRule[] {
+  const modes = [direction.toUpperCase(), "WRITEREAD"];
+  const enabled = rules.filter((rule) => rule.disabled !== true && modes.includes(modeOf(rule)));
+  // As in Confluent's clients, only the first of several rules for the same tags counts.
+  const keyOf = (rule: SchemaRule) => JSON.stringify([rule.type, modeOf(rule), [...(rule.tags ?? [])].sort()]);
+  const found = enabled
+    .filter((rule, index) => !rule.tags?.length || enabled.findIndex((one) => keyOf(one) === keyOf(rule)) === index)
+    .map((rule) => encryptRuleOf(rule, { ...metadata?.properties, ...rule.params }, direction));
+  return direction === "write" ? found : found.reverse();
+}
+
+/** For readers that never decrypt: throws a RuleError unless the schema's rules allow them to show ciphertext. */
+export function refuseRules(stored: StoredSchema, direction: "read"): void {
+  const rule = encryptRulesOf(stored, direction).find(({ passesCiphertext }) => !passesCiphertext);
+  if (rule !== undefined)
+    throw rule.refusal(
+      'encrypts fields, which this service does not decrypt. Use a client with the key, or set the rule\'s onFailure to "ERROR,NONE" to get the ciphertext',
+    );
+}
+
+const modeOf = ({ mode }: SchemaRule): string => (mode ?? "WRITEREAD").toUpperCase();
+
+function encryptRuleOf(rule: SchemaRule, params: Readonly<Record<string, string>>, direction: Direction): EncryptRule {
+  const start = `messages of this schema cannot be ${direction === "write" ? "written" : "read"}: its rule ${rule.name} (${rule.type ?? "?"})`;
+  const refusal = (problem: string, cause?: unknown) => new RuleError(`${start} ${problem}`, { cause });
+  if (rule.type?.toUpperCase() !== "ENCRYPT" || (rule.kind ?? "TRANSFORM") !== "TRANSFORM")
+    throw refusal("is not supported. Use a client that executes rules, or a version of the schema without the rule");
+  const actionOf = (actions: string | undefined) =>
+    actions
+      ?.split(",")
+      .at(direction === "write" ? 0 : -1)
+      ?.trim();
+  if ((actionOf(rule.onSuccess) || "NONE") !== "NONE")
+    throw refusal(`is not supported with onSuccess=${rule.onSuccess}`);
+  const kekName = params["encrypt.kek.name"];
+  if (!kekName) throw refusal("is not supported without the parameter encrypt.kek.name");
+  const { "encrypt.dek.algorithm": given = "AES256_GCM", "encrypt.dek.expiry.days": days = "0" } = params;
+  const algorithm = algorithmOf(given);
+  if (algorithm === null) throw refusal(`has encrypt.dek.algorithm=${given}. Use ${algorithms.join(", ")}`);
+  if (!/^\d+$/.test(days)) throw refusal(`has encrypt.dek.expiry.days=${days}. Use a whole number, or 0 for never`);
+  return {
+    direction,
+    tags: rule.tags ?? [],
+    kekName,
+    kmsType: params["encrypt.kms.type"] || undefined,
+    kmsKeyId: params["encrypt.kms.key.id"] || undefined,
+    algorithm,
+    expiryMs: Number(days) * dayMs,
+    passesCiphertext: direction === "read" && actionOf(rule.onFailure) === "NONE",
+    refusal,
+  };
+}
