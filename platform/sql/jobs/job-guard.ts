@@ -39,8 +39,8 @@ export interface JobGuard {
   readonly ownership: Ownership;
   /** Checks all that the job needs. Returns its login; null if its tables have only their own. */
   admit(): Promise<LoginData | null>;
-  /** Checks the same again and again, until it calls `ended` or the returned function is called. */
-  watch(onLogin: (login: LoginData) => void, ended: (error: Error) => void): () => void;
+  /** Checks the same again and again, until it calls `ended` or the returned function is called. `name`: the job's. */
+  watch(name: string, onLogin: (login: LoginData) => void, ended: (error: Error) => void): () => void;
   /** Checks a file below a table's folder, to which a link or the name of a partition may lead from anywhere. */
   checkFile(path: string, operation: "read" | "write"): Promise<void>;
 }

@@ -8,7 +8,7 @@ import { movedHome, withHome } from "./job-home.ts";
 import type { JobSettings } from "./job-settings.ts";
 import { JobStore } from "./job-store.ts";
 import { type JobBeginning, type JobsOptions, type NewJob, RunningJob } from "./running-job.ts";
-import { bulkMemtableBytes, openSavepoint } from "./savepoint.ts";
+import { bulkMemtableBytes, noSavepointIn, openSavepoint } from "./savepoint.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
 
 export type { DroppedRows, JobState, JobStatus } from "./job-status.ts";
@@ -156,7 +156,10 @@ export class Jobs {
 
   /** Who has started the job of the savepoint or checkpoint in this folder. @throws SqlError if there is none. */
   async ownershipIn(folder: string): Promise<StoredOwnership | null> {
-    const savepoint = openSavepoint(folder, this.#options.disk);
+    const { disk } = this.#options;
+    // Opening a store creates its files, and the user may have only the right to read the folder.
+    if (disk.status(`${folder}/manifest`) === null) throw noSavepointIn(folder);
+    const savepoint = openSavepoint(folder, disk);
     try {
       return new Checkpoints(savepoint).ownership;
     } finally {

@@ -93,6 +93,8 @@ export class RunningJob {
   readonly #ending = new AbortController();
   readonly #endWatch: (() => void) | undefined;
   #login: ClusterLogin | undefined;
+  /** The guard's check before the latest run. */
+  #admission: Promise<LoginData | null> | undefined;
   #results: Sink | null;
   #run: JobRun | null = null;
   /** Settles when the latest run of the job has ended, and everything that this run had opened is closed. */
@@ -150,6 +152,7 @@ export class RunningJob {
       onGivenUp: () => void this.#end("FAILED"),
     });
     this.#endWatch = guard?.watch(
+      name,
       (login) => this.#renewLogin(login),
       (error) => void this.#refuse(error),
     );
@@ -205,6 +208,7 @@ export class RunningJob {
   /** Ends the job with a savepoint: takes a checkpoint, and copies it into a new folder in `directory`. Returns the new folder. */
   async stop(directory: string): Promise<string> {
     const folder = this.#savepointIn(directory);
+    if (this.#admission) await Promise.allSettled([this.#admission]);
     await this.#running().stop(() => this.#beginning.store.copyTo(folder));
     await this.#endRun();
     await this.#end("FINISHED");
@@ -215,6 +219,7 @@ export class RunningJob {
   async savepoint(directory: string): Promise<string> {
     const folder = this.#savepointIn(directory);
     let copied: Promise<void> = Promise.resolve();
+    if (this.#admission) await Promise.allSettled([this.#admission]);
     await this.#running().checkpoint(async () => {
       copied = this.#beginning.store.copyTo(folder);
       // Nobody waits for the copy yet. Without this line, a copy that fails at once would be an unhandled rejection.
@@ -286,7 +291,8 @@ export class RunningJob {
     const lookUps: LookUp[] = [];
     try {
       await this.#prepareState();
-      const login = this.#job.guard && (await unlessAborted(this.#job.guard.admit(), this.#ending.signal));
+      this.#admission = this.#job.guard && unlessAborted(this.#job.guard.admit(), this.#ending.signal);
+      const login = this.#admission && (await this.#admission);
       if (login) this.#renewLogin(login);
       // If the job was ended meanwhile, nothing would end this run.
       this.#ending.signal.throwIfAborted();

@@ -85,14 +85,16 @@ export async function writeSavepoint(state: StateReader, folder: string, disk: D
   }
 }
 
+export const noSavepointIn = (folder: string): SqlError =>
+  new SqlError("run", `There is no savepoint in the folder ${folder}.`);
+
 /** Opens the savepoint in this folder. */
 export function openSavepoint(folder: string, disk: Disk): StateStore {
-  const missing = `There is no savepoint in the folder ${folder}.`;
-  if (disk.status(folder) === null || disk.listDirectory(folder).length === 0) throw new SqlError("run", missing);
+  if (disk.status(folder) === null || disk.listDirectory(folder).length === 0) throw noSavepointIn(folder);
   const store = openDiskStore(folder, { disk });
   if (new Checkpoints(store).hasAny) return store;
   void store.close();
-  throw new SqlError("run", missing);
+  throw noSavepointIn(folder);
 }
 
 /**

@@ -58,8 +58,11 @@ export class GatewayPlaces {
   async requireSavepoint(rights: UserRights, path: string): Promise<void> {
     const directory = this.#context.settings.get("state.dir");
     for (const meant of await meaningsOf(path)) {
-      if (directory !== "" && isInside(await realPath(meant), await realPath(`${directory}/checkpoints`))) continue;
-      this.#refuse(rights, "execution.state-recovery.path", await this.#places.fileRefusal(meant, "read", rights));
+      const real = await realPath(meant);
+      if (directory !== "" && isInside(real, await realPath(`${directory}/checkpoints`))) continue;
+      const setting = "execution.state-recovery.path";
+      if (await this.#isOwn(real)) await this.requireFile(rights, setting, meant, "read");
+      else this.#refuse(rights, setting, await this.#places.fileRefusal(meant, "read", rights));
     }
   }
 

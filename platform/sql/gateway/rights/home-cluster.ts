@@ -5,6 +5,7 @@ import type { ServiceContext, User } from "@blumfeld/service";
 import { defaultRegistryUrl } from "../../catalog/registered-schemas.ts";
 import { addressesIn } from "../../connectors/addresses.ts";
 import type { LoginData } from "../../connectors/kafka/cluster-login.ts";
+import { withProtocol } from "./table-places.ts";
 
 /** How long the cluster may take to name its brokers. */
 const clusterMsMax = 10_000;
@@ -43,7 +44,11 @@ export class HomeCluster {
   }
 
   foreignRegistries(list: string): string[] {
-    const own = ["", ...addressesIn(withoutLogins(String(this.#registry?.url ?? defaultRegistryUrl)))];
+    const urls = String(this.#registry?.url ?? defaultRegistryUrl)
+      .split(",")
+      .map(withProtocol)
+      .join(",");
+    const own = ["", ...addressesIn(withoutLogins(urls))];
     return list.split(",").flatMap((one) => (own.includes(addressesIn(withoutLogins(one))[0] ?? "") ? [] : one.trim()));
   }
 

@@ -70,11 +70,14 @@ function clusterPlaces(options: Options): TablePlace[] {
   ];
 }
 
+/** As the registry's client completes an address. */
+export const withProtocol = (url: string): string => (/^\s*(https?:\/\/|$)/.test(url) ? url : `http://${url.trim()}`);
+
 function registryPlaces(options: Options): TablePlace[] {
   const prefixes = new Set([...options.keys()].flatMap((name) => /^[\w.-]*?-confluent\./.exec(name) ?? []));
   return [...prefixes].flatMap((prefix) => {
     const own = optionsBelow(options, prefix);
-    const url = own.get("url") ?? own.get("schema-registry.url");
+    const url = (own.get("url") ?? own.get("schema-registry.url"))?.split(",").map(withProtocol).join(",");
     const settings = new Map([...own].filter(([name]) => /^(properties|ssl)\./.test(name)));
     return [
       ...(url === undefined ? [] : [{ kind: "registry", option: `${prefix}url`, addresses: url } as const]),

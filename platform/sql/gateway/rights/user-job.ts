@@ -32,12 +32,14 @@ export class UserJob implements JobGuard {
     return this.check(await this.#parts.context.rights.of(this.#user), true);
   }
 
-  watch(onLogin: (login: LoginData) => void, ended: (error: Error) => void): () => void {
-    const { rights } = this.#parts.context;
+  watch(name: string, onLogin: (login: LoginData) => void, ended: (error: Error) => void): () => void {
+    const { audit, rights } = this.#parts.context;
+    const end = (error: Error): void => {
+      audit.access(this.#user.name, { operation: "run", type: "job", name }, false);
+      ended(error);
+    };
     // Names are not looked up again, so that a failure of DNS ends no job.
-    return rights.watch(this.#user, ended, async () =>
-      onLogin((await this.check(await rights.of(this.#user), false))!),
-    );
+    return rights.watch(this.#user, end, async () => onLogin((await this.check(await rights.of(this.#user), false))!));
   }
 
   async checkFile(path: string, operation: "read" | "write"): Promise<void> {
