@@ -15,6 +15,7 @@ import {
   type StartedService,
 } from "@blumfeld/service";
 import type { JobHome } from "../jobs/job-home.ts";
+import type { Jobs } from "../jobs/jobs.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { GatewayError } from "./gateway-error.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
@@ -101,27 +102,10 @@ async function start(
     now: () => clock.wallMs(),
     idleMsMax: context.settings.get("sql-gateway.session.idle-timeout.ms"),
   });
-  const withUser = (request: HttpRequest): HttpRequest => {
-    const user = rights.userOf(request.user);
-    return user === request.user ? request : (Object.create(request, { user: { value: user } }) as HttpRequest);
-  };
-  declareRoutes(context, [
-    ...gatewayRoutes.map(({ handle, method, path, since }) => ({
-      method,
-      path,
-      since,
-      // The audit log gets what the statements change, but not each request of a session.
-      isChange: false,
-      handle: (request: HttpRequest, version: number) => handle(withUser(request), sessions, version),
-    })),
-    ...[...jobRoutes(() => clock.wallMs()), ...savepointRoutes()].map(({ handle, method, path }) => ({
-      method,
-      path,
-      since: 1,
-      isChange: method !== "GET",
-      handle: (request: HttpRequest) => handle(withUser(request), engine.jobs, rights.jobs),
-    })),
-  ]);
+  declareRoutes(
+    context,
+    routesOf(sessions, engine.jobs, rights, () => clock.wallMs()),
+  );
   let timer = timers.after(idleCheckMs, checkIdle);
   function checkIdle(): void {
     sessions
@@ -163,6 +147,30 @@ interface DeclaredRoute {
   readonly since: number;
   readonly isChange: boolean;
   readonly handle: (request: HttpRequest, version: number) => unknown;
+}
+
+function routesOf(sessions: GatewaySessions, jobs: Jobs, rights: GatewayRights, nowMs: () => number): DeclaredRoute[] {
+  const withUser = (request: HttpRequest): HttpRequest => {
+    const user = rights.userOf(request.user);
+    return user === request.user ? request : (Object.create(request, { user: { value: user } }) as HttpRequest);
+  };
+  return [
+    ...gatewayRoutes.map(({ handle, method, path, since }) => ({
+      method,
+      path,
+      since,
+      // The audit log gets what the statements change, but not each request of a session.
+      isChange: false,
+      handle: (request: HttpRequest, version: number) => handle(withUser(request), sessions, version),
+    })),
+    ...[...jobRoutes(nowMs), ...savepointRoutes()].map(({ handle, method, path }) => ({
+      method,
+      path,
+      since: 1,
+      isChange: method !== "GET",
+      handle: (request: HttpRequest) => handle(withUser(request), jobs, rights.jobs),
+    })),
+  ];
 }
 
 /** As in Flink, a request for a known path with the wrong method is answered with 404, not 405. */

@@ -7,12 +7,14 @@ import type { StoredOwnership } from "./job-guard.ts";
 import { movedHome, withHome } from "./job-home.ts";
 import type { JobSettings } from "./job-settings.ts";
 import { JobStore } from "./job-store.ts";
-import { type JobBeginning, type JobsOptions, type NewJob, RunningJob } from "./running-job.ts";
+import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
+import { RunningJob } from "./running-job.ts";
 import { bulkMemtableBytes, noSavepointIn, openSavepoint } from "./savepoint.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
 
 export type { DroppedRows, JobState, JobStatus } from "./job-status.ts";
-export type { JobsOptions, NewJob, RunningJob } from "./running-job.ts";
+export type { JobsOptions, NewJob } from "./new-job.ts";
+export type { RunningJob } from "./running-job.ts";
 
 /** A job that was running when its process ended, and that can be planned again from its script. */
 export interface StoredJob {

@@ -1,7 +1,6 @@
 // Decides which files, hosts, config providers and functions the gateway uses for a user: by a right, or by a list of
 // its operator. Each method throws an HttpError 403 that names the missing right, and writes that to the audit log.
-import { realpath } from "node:fs/promises";
-import { resolve, sep } from "node:path";
+import { dirname, resolve, sep } from "node:path";
 import { withPresentNames } from "@blumfeld/core/settings";
 import { realPath } from "@blumfeld/host/disk";
 import { HttpError, hostsIn, type PlaceRefusal, Places, type ServiceContext, type UserRights } from "@blumfeld/service";
@@ -144,7 +143,8 @@ export const moduleOf = (place: string): string => resolve(place.split("#")[0]!)
 
 /** After a link, `..` means one folder to Node's functions for paths and another to the operating system. */
 async function meaningsOf(path: string): Promise<string[]> {
-  const [, head, tail] = /^((?:.*[/\\])?\.\.)((?:[/\\].*)?)$/s.exec(path) ?? [];
-  const real = head === undefined ? null : await realpath(head).catch(() => null);
-  return real === null ? [path] : [path, real + tail];
+  const [first, ...others] = path.split(/(?<=^|[/\\])\.\.(?=[/\\]|$)/);
+  let followed = first!;
+  for (const rest of others) followed = dirname(await realPath(followed)) + rest;
+  return others.length === 0 ? [path] : [path, followed];
 }
