@@ -242,6 +242,7 @@ describe.concurrent("a SQL gateway with logins", { timeout: 180_000 }, () => {
     writeFileSync(`${secret}/a`, "private\n");
     writeFileSync(`${secret}/f.mjs`, "throw new Error('was loaded');");
     symlinkSync(`${secret}/a`, `${own}/linked/a`);
+    symlinkSync(`${secret}/new`, `${own}/dangling`);
     symlinkSync(`${secret}/deep`, `${own}/deep`);
     await cluster.add(`allow dora all file:${own}/*`, `allow dora read file:${root}/state/*`, "allow dora all topic:d");
     await createTopic("d");
@@ -290,6 +291,7 @@ describe.concurrent("a SQL gateway with logins", { timeout: 180_000 }, () => {
         secret,
       ],
       ["SELECT * FROM j", `${secret}/db`],
+      [hinted("j", { url: `jdbc:sqlite:${own}/dangling` }), `${secret}/new`],
       ["SELECT j.line FROM timed JOIN j FOR SYSTEM_TIME AS OF timed.now ON j.line = timed.line", `${secret}/db`],
       [hinted("j", { url: "jdbc:postgresql://127.0.0.1:9/d" }), "127.0.0.1:9"],
       ["SELECT * FROM c", `${secret}/a`],
