@@ -5,3 +5,4 @@
 export * from "./plug-in.ts";
 export { connectServiceOf } from "./service/index.ts";
 export { sourceConnectorSettings } from "./settings/connector-settings.ts";
+export { connectorPlaces } from "./validation/places-of.ts";

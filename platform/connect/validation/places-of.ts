@@ -15,17 +15,21 @@ export function placesOf(table: PluginTable, worker: Config, given: Config): Pla
   const connector = table.find("connector", given["connector.class"] ?? "");
   if (connector === null) return [];
   const config = withPresentNames(connector.settings, given);
+  return [
+    ...connectorPlaces(connector, config),
+    ...partPlaces(table, worker, config),
+    ...kafkaPlaces(connector, worker, config),
+  ];
+}
+
+/** The places of the connector itself, which it also uses without a worker, as behind an SQL table. */
+export function connectorPlaces(connector: Connector, given: Config): Place[] {
+  const config = withPresentNames(connector.settings, given);
   const own = connector.places?.(config) ?? [];
   const byName = Object.entries(config).flatMap(([name, value]) => placesByName(name, value.trim()));
   const isKnown = new Set([...own, ...byName].map(({ setting }) => setting));
   const declared = declaredPlaces(connector.settings, config, connector.kind === "sink" ? "write" : "read");
-  return [
-    ...own,
-    ...byName,
-    ...declared.filter(({ setting }) => !isKnown.has(setting)),
-    ...partPlaces(table, worker, config),
-    ...kafkaPlaces(connector, worker, config),
-  ];
+  return [...own, ...byName, ...declared.filter(({ setting }) => !isKnown.has(setting))];
 }
 
 /** The settings of Kafka's clients and of TLS have the same names behind every prefix, and no plug-in declares them. */

@@ -86,7 +86,7 @@ export interface Connector {
    */
   lookUp?(table: ConnectedTable, key: readonly number[], columns: readonly number[], host: ConnectorHost): LookUp;
   /** If a connector of Kafka Connect stands behind the table: its declared settings, which say where they lead, and their values. */
-  plugin?(table: ConnectedTable): TablePlugin | Promise<TablePlugin>;
+  plugin?(table: ConnectedTable, operation: "read" | "write"): TablePlugin | Promise<TablePlugin>;
 }
 
 export interface TablePlugin {

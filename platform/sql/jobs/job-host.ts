@@ -142,7 +142,7 @@ export class JobHost {
 }
 
 /** Rewrites a job's name with letters, digits and `-` only, for files and transactions. The result is the same in each run, and differs between names. */
-function shortName(name: string): string {
+export function shortName(name: string): string {
   const words = name
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, "-")

@@ -318,7 +318,7 @@ export class LocalRunner implements StatementRunner {
       folders.push(["execution.checkpointing.dir", settings.checkpointDirectory]);
     const modules = [...this.#modules];
     return {
-      describe: () => ({ name, isQuery, needs: { tables: tablesOf(plan, connectors), folders, modules } }),
+      describe: () => ({ name, writerName, isQuery, needs: { tables: tablesOf(plan, connectors), folders, modules } }),
       start(guard) {
         const whole = { ...job, guard, script: stored };
         const isNamed = resumesByName && !isQuery;

@@ -11,6 +11,8 @@ import type { SessionState } from "./state.ts";
 
 export interface GuardedJob {
   readonly name: string;
+  /** The name from which the job's transactional ids are made. */
+  readonly writerName: string;
   readonly isQuery: boolean;
   readonly needs: JobNeeds;
 }

@@ -295,7 +295,8 @@ describe.concurrent("a SQL gateway with logins", { timeout: 180_000 }, () => {
       ["SELECT j.line FROM timed JOIN j FOR SYSTEM_TIME AS OF timed.now ON j.line = timed.line", `${secret}/db`],
       [hinted("j", { url: "jdbc:postgresql://127.0.0.1:9/d" }), "127.0.0.1:9"],
       ["SELECT * FROM c", `${secret}/a`],
-      ["SELECT * FROM cdc", "127.0.0.1"],
+      [hinted("c", { file: "" }), "standard input"],
+      ["SELECT * FROM cdc", "127.0.0.1:9"],
       ["INSERT INTO e VALUES ('x')", "127.0.0.1:9"],
       [hinted("k", { "properties.bootstrap.servers": "127.0.0.1:9" }), "127.0.0.1:9"],
       [hinted("k", { "properties.ssl.keystore.location": `${secret}/a` }), `${secret}/a`],
@@ -362,6 +363,8 @@ describe.concurrent("a SQL gateway with logins", { timeout: 180_000 }, () => {
     const [ofNobody] = await (await withoutLogins.open("fay"))(...endless, "INSERT INTO nowhere SELECT * FROM ticks");
     await withoutLogins.service.close();
     const first = await startGateway({ "state.dir": directory });
+    const foreign = copy.map((statement) => statement.replace("'fay'", "'other'"));
+    await expect((await first.open("fay"))(...foreign)).rejects.toMatchObject(refused("transactional-id other-*"));
     const [id] = await (await first.open("fay", settings))(...copy);
     const [ofGus] = await (await first.open("gus"))(...endless, "INSERT INTO nowhere SELECT * FROM ticks");
     await Promise.all(["1", "2"].map((value) => recordsUntil("f-out", value)));

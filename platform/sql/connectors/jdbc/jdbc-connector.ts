@@ -1,9 +1,9 @@
 // The connector `jdbc`: tables of PostgreSQL, MySQL, MariaDB and SQLite.
 import type { SinkConnector } from "@blumfeld/connect";
-import { jdbcSink } from "@blumfeld/connectors/jdbc";
+import { jdbcSource as connectSource, jdbcSink } from "@blumfeld/connectors/jdbc";
 import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import { ConnectSink } from "../connect/connect-sink.ts";
-import type { Connector } from "../connector.ts";
+import type { Connector, TablePlugin } from "../connector.ts";
 import { jdbcTable } from "./jdbc-options.ts";
 import { JdbcLookUp, jdbcSource } from "./jdbc-reader.ts";
 import { WriteAheadSink } from "./write-ahead-sink.ts";
@@ -23,7 +23,10 @@ export const jdbc: Connector = {
       metadata: new Map(),
     };
   },
-  plugin: (table) => ({ connector: jdbcSink as unknown as SinkConnector, config: jdbcTable(table).connection }),
+  plugin: (table, operation) => ({
+    connector: (operation === "read" ? connectSource : jdbcSink) as unknown as TablePlugin["connector"],
+    config: jdbcTable(table).connection,
+  }),
   source: (table, columns, host) => jdbcSource(table, columns, jdbcTable(table), host),
   lookUp: (table, key, columns, host) => new JdbcLookUp(table, key, columns, jdbcTable(table), host),
   sink(table, host) {

@@ -1,10 +1,15 @@
 // Decides which files, hosts, config providers and functions the gateway uses for a user: by a right, or by a list of
 // its operator. Each method throws an HttpError 403 that names the missing right, and writes that to the audit log.
 import { dirname, resolve, sep } from "node:path";
-import { withPresentNames } from "@blumfeld/core/settings";
 import { realPath } from "@blumfeld/host/disk";
-import { HttpError, hostsIn, type PlaceRefusal, Places, type ServiceContext, type UserRights } from "@blumfeld/service";
-import type { TablePlugin } from "../../connectors/connector.ts";
+import {
+  type Host,
+  HttpError,
+  type PlaceRefusal,
+  Places,
+  type ServiceContext,
+  type UserRights,
+} from "@blumfeld/service";
 import type { GatewaySettings } from "../gateway-settings.ts";
 
 type Context = ServiceContext<GatewaySettings>;
@@ -66,35 +71,8 @@ export class GatewayPlaces {
   }
 
   /** `asksNames`: as for `Places`. */
-  async requireHosts(
-    rights: UserRights,
-    what: string,
-    addresses: readonly string[],
-    asksNames: boolean,
-  ): Promise<void> {
-    for (const host of addresses.flatMap(hostsIn))
-      this.#refuse(rights, what, await this.#places.hostRefusal(host, rights, asksNames));
-  }
-
-  /** Checks the places to which the settings of a connector of Kafka Connect lead. */
-  async requirePlugin(
-    rights: UserRights,
-    plugin: TablePlugin,
-    operation: "read" | "write",
-    asksNames: boolean,
-  ): Promise<void> {
-    const { settings } = plugin.connector;
-    const config = withPresentNames(settings, plugin.config);
-    for (const [name, { leadsTo, type }] of Object.entries(settings)) {
-      const text = config[name]?.trim() ?? "";
-      if (leadsTo === undefined || text === "") continue;
-      for (const value of type === "LIST" ? text.split(",") : [text]) {
-        const [, database] = /^jdbc:sqlite:(?:file:)?([^?]*)/.exec(value) ?? [];
-        if (database !== undefined) await this.requireFile(rights, name, decodeURIComponent(database), operation);
-        else if (leadsTo === "file") await this.requireFile(rights, name, value, operation);
-        else await this.requireHosts(rights, name, [value.trim()], asksNames);
-      }
-    }
+  async requireHosts(rights: UserRights, what: string, hosts: readonly Host[], asksNames: boolean): Promise<void> {
+    for (const host of hosts) this.#refuse(rights, what, await this.#places.hostRefusal(host, rights, asksNames));
   }
 
   allows(rights: UserRights, type: NamedType, name: string): boolean {

@@ -1,12 +1,18 @@
 // The guard of one query or job: checks its tables, folders and functions against the rights of its user.
-import type { ServiceContext, User, UserRights } from "@blumfeld/service";
+import { KafkaError } from "@blumfeld/client";
+import { connectorPlaces, type Place } from "@blumfeld/connect";
+import { hostsIn, type ServiceContext, type User, type UserRights } from "@blumfeld/service";
 import { isWithoutOwnLogin, type LoginData } from "../../connectors/kafka/cluster-login.ts";
 import { kafkaTableOptions } from "../../connectors/kafka/kafka-options.ts";
 import type { JobGuard, JobNeeds, Ownership, TableUse } from "../../jobs/job-guard.ts";
+import { shortName } from "../../jobs/job-host.ts";
 import type { GatewaySettings } from "../gateway-settings.ts";
 import { type GatewayPlaces, moduleOf } from "./gateway-places.ts";
 import type { HomeCluster } from "./home-cluster.ts";
 import { isKafkaTable, optionsBelow, placeholdersIn, placesOf, type TablePlace } from "./table-places.ts";
+
+/** How long a new job waits for the coordinators of its transaction. */
+const coordinatorMsMax = 5_000;
 
 export interface GuardParts {
   readonly context: ServiceContext<GatewaySettings>;
@@ -19,6 +25,8 @@ export class UserJob implements JobGuard {
   readonly #parts: GuardParts;
   readonly #user: User;
   readonly #needs: JobNeeds;
+  /** That of the transaction in the gateway's cluster, as the last `check` has found it. */
+  #transactionalIdPrefix: string | null = null;
 
   /** `user`: as whom the job runs. If that user has no name, the job gets no login, and only the lists limit it. */
   constructor(parts: GuardParts, ownership: Ownership, user: User, needs: JobNeeds) {
@@ -58,20 +66,52 @@ export class UserJob implements JobGuard {
       for (const name of placeholdersIn(use.table.table.options)) places.require(rights, "config-provider", name);
       const isAsUser = await this.#isAsUser(use);
       for (const place of placesOf(use, !isAsUser)) await this.#require(rights, place, asksNames);
-      const plugin = await use.connector.plugin?.(use.table);
-      if (plugin !== undefined) await places.requirePlugin(rights, plugin, use.operation, asksNames);
+      const plugin = await use.connector.plugin?.(use.table, use.operation);
+      for (const place of plugin === undefined ? [] : connectorPlaces(plugin.connector, plugin.config))
+        await this.#requireOfPlugin(rights, place, asksNames);
       if (!isAsUser) continue;
-      const { delivery, topics: names } = kafkaTableOptions(use.table, use.connector.name !== "kafka");
+      const {
+        delivery,
+        topics: names,
+        transactionalIdPrefix,
+      } = kafkaTableOptions(use.table, use.connector.name !== "kafka");
       topics[use.operation].push(...names);
       if (use.operation === "read" || delivery !== "exactly-once" || hasTransaction) continue;
       // The transaction stores its checkpoint as an offset in this topic, which brokers allow only to its readers.
       hasTransaction = true;
+      this.#transactionalIdPrefix = transactionalIdPrefix;
       topics.read.push(names[0]!);
     }
     if (this.#user.name === null) return null;
     await context.rights.requireTopics(this.#user, "write", topics.write);
     await context.rights.requireTopics(this.#user, "read", topics.read);
     return home.loginOf(this.#user);
+  }
+
+  /**
+   * Refuses a new job at once if its user has no right on its transactional id, or on the group of the same name. The
+   * brokers decide everything else when the job runs.
+   */
+  async checkTransaction(writerName: string): Promise<void> {
+    if (this.#transactionalIdPrefix === null) return;
+    const name = `${this.#transactionalIdPrefix}-${shortName(writerName)}`;
+    const admin = await this.#user.admin();
+    const call = { timeoutMs: coordinatorMsMax };
+    const codeOf = (error: unknown): string => {
+      if (error instanceof KafkaError) return error.code;
+      throw error;
+    };
+    const [ofId, ofGroup] = await Promise.all([
+      admin.describeTransaction(name, call).then(() => null, codeOf),
+      admin.describeGroups([name], call).then(([group]) => group!.error?.code, codeOf),
+    ]);
+    const { rights } = this.#parts.context;
+    // The end of the name depends on the job's name, so a right by prefix is the useful one.
+    const prefix = `${this.#transactionalIdPrefix}-*`;
+    if (ofId === "TRANSACTIONAL_ID_AUTHORIZATION_FAILED")
+      throw rights.refusal(this.#user, { operation: "write", type: "transactional-id", name: prefix });
+    if (ofGroup === "GROUP_AUTHORIZATION_FAILED")
+      throw rights.refusal(this.#user, { operation: "read", type: "group", name: prefix });
   }
 
   async #isAsUser(use: TableUse): Promise<boolean> {
@@ -95,6 +135,27 @@ export class UserJob implements JobGuard {
         : kind === "registry"
           ? home.foreignRegistries(addresses)
           : [addresses];
-    return places.requireHosts(rights, what, foreign, asksNames);
+    return places.requireHosts(rights, what, foreign.flatMap(hostsIn), asksNames);
+  }
+
+  async #requireOfPlugin(rights: UserRights, place: Place, asksNames: boolean): Promise<void> {
+    const { context, home, places } = this.#parts;
+    const what = `The setting ${place.setting}`;
+    switch (place.kind) {
+      case "file":
+        return places.requireFile(rights, what, place.path, place.operation);
+      case "host":
+        if (place.isBroker === true && home.foreignBrokers(`${place.host}:${place.port}`).length === 0) return;
+        return places.requireHosts(rights, what, [place], asksNames);
+      case "config-provider":
+        return places.require(rights, place.kind, place.name);
+      case "function":
+        return places.require(rights, place.kind, moduleOf(place.name));
+      case "worker":
+        return context.rights.requireAdministrator(this.#user, `use a table whose ${place.setting} ${place.use}`);
+      case "kafka":
+        // The connector's clients have only the login in its settings, which the brokers check.
+        return;
+    }
   }
 }

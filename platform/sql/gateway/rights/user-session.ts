@@ -85,7 +85,10 @@ export class UserSession implements SessionGuard {
     return this.#parts.access.alter(this.#user(), job, folder);
   }
 
-  async admit<Started>({ isQuery, name, needs }: GuardedJob, start: (guard: JobGuard) => Started): Promise<Started> {
+  async admit<Started>(
+    { isQuery, name, needs, writerName }: GuardedJob,
+    start: (guard: JobGuard) => Started,
+  ): Promise<Started> {
     const { audit, rights } = this.#parts.context;
     const user = this.#user();
     const right = { operation: "alter", type: "job", name } as const;
@@ -93,6 +96,7 @@ export class UserSession implements SessionGuard {
     const [ownership, acting] = isQuery ? await this.#forQuery() : await this.#forJob(name);
     const guard = new UserJob(this.#parts, ownership, acting, needs);
     await guard.check(this.#rights!, true);
+    await guard.checkTransaction(writerName);
     const started = start(guard);
     if (!isQuery && user.name !== null) audit.access(user.name, { ...right, operation: "create" }, true);
     return started;
