@@ -22,6 +22,8 @@ export type ConnectorState = "RUNNING" | "PAUSED" | "STOPPED" | "FAILED" | "UNAS
 /** The answer of `GET api/connector?name=`: one connector with its tasks, configuration and offsets. */
 export interface ConnectorPage {
   readonly row: ConnectorRow;
+  /** The principal with whose rights the connector runs. Null if the worker names none. */
+  readonly owner: string | null;
   readonly tasks: readonly {
     readonly id: number;
     readonly state: ConnectorState;

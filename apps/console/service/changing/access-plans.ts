@@ -52,7 +52,7 @@ const removeLine = (entry: AccessEntry): string =>
   );
 
 export const sentence = (entry: AccessEntry): string =>
-  `${entry.principal} ${entry.permission === "allow" ? "may" : "may not"} ${entry.operation.replaceAll("-", " ")} ${resourceOf(entry)}${entry.host === "*" ? "" : ` from ${entry.host}`}.`;
+  `${entry.principal} ${entry.permission === "allow" ? "may" : "may not"} ${entry.operation === "all" ? "do anything with" : entry.operation.replaceAll("-", " ")} ${resourceOf(entry)}${entry.host === "*" ? "" : ` from ${entry.host}`}.`;
 
 function checked(entries: readonly AccessEntry[]): Acl[] {
   if (!Array.isArray(entries) || entries.length === 0) throw badRequest("no entry is named");

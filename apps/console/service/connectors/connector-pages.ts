@@ -29,7 +29,11 @@ interface Expanded {
     readonly tasks: readonly (PartStatus & { readonly id: number })[];
     readonly type: string;
   };
-  readonly info?: { readonly config: Readonly<Record<string, string>>; readonly type?: string };
+  readonly info?: {
+    readonly config: Readonly<Record<string, string>>;
+    readonly type?: string;
+    readonly owner?: string;
+  };
 }
 
 /** The page gets no secret, not even that of the user's own connector. It also hides what only may be one. */
@@ -128,6 +132,7 @@ export async function connectorPage(connect: ConnectClient, view: ClusterView, n
   ]);
   return {
     row,
+    owner: info.owner ?? null,
     tasks: status.tasks.map(({ id, state, trace, worker_id: worker }) => ({
       id,
       state: state as ConnectorState,

@@ -31,6 +31,14 @@ export interface NeighbourOptions {
 
 export type NeighbourParts = Pick<ServiceContext, "rights" | "owners"> & { readonly clock: Clock };
 
+/** How a service refuses a request without a login. */
+interface Challenge {
+  /** The header `WWW-Authenticate`. */
+  readonly header: string;
+  /** Whether the service is one of ours, which check the cluster's users and take delegation tokens. */
+  readonly isBlumfeld: boolean;
+}
+
 /** For each service, a path that reads little, and needs a login if the service has logins. */
 const probePaths = {
   registry: "/config",
@@ -58,7 +66,7 @@ export const isRegistryRead = (method: string, path: string): boolean =>
 export class Neighbour {
   readonly #options: NeighbourOptions;
   readonly #parts: NeighbourParts;
-  readonly #probes = new Map<string, { readonly challenge: Promise<string | null>; untilMs: number }>();
+  readonly #probes = new Map<string, { readonly challenge: Promise<Challenge | null>; untilMs: number }>();
 
   constructor(options: NeighbourOptions, parts: NeighbourParts) {
     this.#options = options;
@@ -78,7 +86,7 @@ export class Neighbour {
       const base = urls.find((one) => url.startsWith(`${one}/`)) ?? urls[0]!;
       const challenge = await this.#challengeOf(base);
       // A service with a fixed login may belong to somebody else, who must not get the passwords of the cluster's users.
-      if (challenge !== null && (fixed === null || challenge.includes('realm="blumfeld"')))
+      if (challenge !== null && (fixed === null || challenge.isBlumfeld))
         return send(url, init, await this.#loginOf(person, challenge));
       const path = url.slice(base.length).split("?", 1)[0]!;
       if (isDecoding || (await this.#mayShare(person.user, init.method, path)))
@@ -88,10 +96,11 @@ export class Neighbour {
   }
 
   /** The user's own login. If the service asks for another kind, a delegation token stands for the user. */
-  async #loginOf({ authorization, user }: Person, challenge: string): Promise<string | null> {
+  async #loginOf({ authorization, user }: Person, challenge: Challenge): Promise<string | null> {
     const own = await authorization();
+    if (!challenge.isBlumfeld) return own;
     if (own === null) return user.authorization();
-    if (challenge === "" || new RegExp(`\\b${own.split(" ", 1)[0]}\\b`, "i").test(challenge)) return own;
+    if (new RegExp(`\\b${own.split(" ", 1)[0]}\\b`, "i").test(challenge.header)) return own;
     const owner = { name: user.name!, isScramUser: user.isScramUser === true };
     return (await this.#parts.owners.userOf(owner).authorization()) ?? own;
   }
@@ -122,8 +131,8 @@ export class Neighbour {
     return Response.json({ error_code: 40301, message, errors: [message] }, { status: 403 });
   }
 
-  /** The header `WWW-Authenticate` with which the service refuses a request without a login. Null if it does not. */
-  #challengeOf(base: string): Promise<string | null> {
+  /** Null if the service answers without a login. */
+  #challengeOf(base: string): Promise<Challenge | null> {
     const nowMs = this.#parts.clock.monotonicMs();
     const known = this.#probes.get(base);
     if (known !== undefined && nowMs < known.untilMs) return known.challenge;
@@ -138,12 +147,14 @@ export class Neighbour {
     return probe.challenge;
   }
 
-  async #probe(base: string): Promise<string | null> {
+  async #probe(base: string): Promise<Challenge | null> {
     const { fetch, name } = this.#options;
     const init = { method: "GET", headers: {}, redirect: "manual", signal: AbortSignal.timeout(probeMsMax) } as const;
     const { body, headers, status } = await fetch(base + probePaths[name], init);
     await body?.cancel();
     if (status >= 500) throw new Error(`it answered ${status}`);
-    return status === 401 ? (headers.get("www-authenticate") ?? "") : null;
+    if (status !== 401) return null;
+    const isBlumfeld = (await (await fetch(`${base}/live`, init)).text()) === "ok\n";
+    return { header: headers.get("www-authenticate") ?? "", isBlumfeld };
   }
 }

@@ -107,7 +107,7 @@ function WhoCan() {
           <span>with</span>
           <input
             class="field"
-            placeholder="orders, group:billing, connector:shop"
+            placeholder="orders, or group:billing"
             value={what}
             onInput={(event) => setWhat(event.currentTarget.value)}
           />

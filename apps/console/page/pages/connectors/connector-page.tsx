@@ -38,6 +38,7 @@ export function ConnectorPage({ name }: { name: string }) {
             <>
               <StateMark state={page.row.state} failedTasks={page.row.failedTasks} /> · {page.row.type} ·{" "}
               {page.row.class.split(".").at(-1)}
+              {page.owner !== null && ` · runs as ${page.owner}`}
             </>
           )}
         </span>
