@@ -28,7 +28,7 @@ beforeAll(async () => {
       properties: { ...cluster.serviceProperties("kafkastore."), "leader.eligibility": String(isEligible) },
     });
   instances = await Promise.all([start(false), start(true)]);
-}, 60_000);
+});
 
 afterAll(async () => {
   await Promise.all(instances.map((one) => one.close()));
@@ -70,7 +70,7 @@ const proto = (text: string, imports: readonly string[] = [], version = 1) => ({
   references: referencesTo(imports, version),
 });
 
-test("no route shows or changes the schema of another topic", { timeout: 60_000 }, async () => {
+test("no route shows or changes the schema of another topic", async () => {
   const pay = record("Pay", { hidden_field: "long" });
   const { guid, id } = (await register("admin", "payroll-value", pay)).json;
   expect((await register("writer", ":.team:orders-value", record("Own"))).json.id).toBe(id);
@@ -199,7 +199,7 @@ test("a writer creates the KEK that its rule describes, and sees no secret of an
   expect((await get("reader", `${keks}/own`)).json.kmsProps).toEqual({ region: "r" });
 });
 
-test("the audit log has a forwarded change once, and no lookup", { timeout: 60_000 }, async () => {
+test("the audit log has a forwarded change once, and no lookup", async () => {
   const path = `${at("orders-Audited")}/versions`;
   for (const one of [path, path, at("orders-Audited")])
     expect((await ask("writer", "POST", one, record("Audited"))).status).toBe(200);
