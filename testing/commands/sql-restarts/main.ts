@@ -41,12 +41,15 @@ const random = Array.from({ length: Number(values.queries) }, (_, number) => ran
 const dependsOnTiming = ({ config, id }: GoldenCase): boolean =>
   config?.["pipeline.auto-watermark-interval"] !== undefined || id.includes("async");
 
+/** Each restart opens the store's files, so a longer case would take minutes. It restarts from a store in memory. */
+const fileItemsMax = 500;
+
 let [runs, wrong] = [0, 0];
 const cases = [...golden, ...random].filter((each) => !dependsOnTiming(each));
 for (const each of cases) {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-restarts-"));
   const opened: StateStore[] = [];
-  const { differences, runCount } = disturbedDifferences(each, inputFile, () => {
+  const newStore = () => {
     const directory = mkdtempSync(join(folder, "job-"));
     // With a small memtable, the state is in the store's sorted files as well as in its log.
     const options = { cache: new BlockCache(256 * 1024), memtableBytes: 64 * 1024, isOnlyCopy: true };
@@ -54,7 +57,9 @@ for (const each of cases) {
       opened.push(openDiskStore(directory, options));
       return opened.at(-1)!;
     };
-  });
+  };
+  const isShort = inputOf(each, inputFile).length <= fileItemsMax;
+  const { differences, runCount } = disturbedDifferences(each, inputFile, isShort ? newStore : undefined);
   for (const store of opened.reverse()) await store.close();
   rmSync(folder, { recursive: true });
   runs += runCount;
