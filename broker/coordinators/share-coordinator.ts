@@ -16,7 +16,7 @@ import {
 } from "@blumfeld/core/coordinator";
 import { shareGroupStateTopic } from "@blumfeld/core/model";
 import { ErrorCode, type ShareCoordinatorRecord } from "@blumfeld/core/protocol";
-import { anonymousPrincipal } from "../base/security-interfaces.ts";
+import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import { TopicCreator } from "../metadata/internal-topics.ts";
 import type { BrokerParts } from "../parts.ts";
 import { CoordinatorShards } from "./coordinator-shards.ts";
@@ -151,12 +151,6 @@ export class ShareCoordinator {
   }
 
   private createTopic(): void {
-    this.creator.create([shareGroupStateTopic], {
-      principal: anonymousPrincipal,
-      clientAddress: "127.0.0.1",
-      listenerName: this.parts.config.listeners[0]?.name ?? "",
-      clientId: null,
-      timeoutMs: creationMsMax,
-    });
+    this.creator.create([shareGroupStateTopic], ownOrigin(creationMsMax));
   }
 }

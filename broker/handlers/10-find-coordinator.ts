@@ -4,10 +4,10 @@ import { consumerOffsetsTopic, shareGroupStateTopic, transactionStateTopic } fro
 import { type ApiKey, ErrorCode, errorOf, type FindCoordinatorResponseCoordinatorInit } from "@blumfeld/core/protocol";
 import type { Handler, RequestContext } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
+import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import { javaPartition } from "../coordinators/coordinator-shards.ts";
 import { TopicCreator } from "../metadata/internal-topics.ts";
 import type { BrokerParts } from "../parts.ts";
-import { originOf } from "./forward.ts";
 import { reachableBrokers } from "./reachable-brokers.ts";
 
 type Parts = Pick<BrokerParts, "authorizer" | "metadata" | "cluster" | "controllerChannel">;
@@ -73,7 +73,8 @@ function find(
   const { image } = metadata;
   const internal = image.topics.get(topic);
   if (internal === undefined) {
-    creator.create([topic], originOf(context as RequestContext, creationMsMax));
+    // The broker creates its own topics, so the client needs no permission for that.
+    creator.create([topic], ownOrigin(creationMsMax));
     return failed(key, ErrorCode.COORDINATOR_NOT_AVAILABLE);
   }
   const leader = internal.partitions[javaPartition(key, internal.partitions.length)]?.leader ?? -1;

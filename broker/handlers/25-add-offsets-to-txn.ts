@@ -4,9 +4,9 @@ import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import type { Handler, RequestContext } from "../base/request-context.ts";
 import { AclOperation, ResourceType } from "../base/security-interfaces.ts";
+import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import { TopicCreator } from "../metadata/internal-topics.ts";
 import type { BrokerParts } from "../parts.ts";
-import { originOf } from "./forward.ts";
 import {
   fencedFor,
   fencedKnownFrom,
@@ -53,7 +53,7 @@ async function newPartitionOf(
 ): Promise<number | null> {
   const untilMs = clock.monotonicMs() + topicWaitMsMax;
   while (clock.monotonicMs() < untilMs && context.connection.isOpen) {
-    creator.create([consumerOffsetsTopic], originOf(context as RequestContext, topicWaitMsMax));
+    creator.create([consumerOffsetsTopic], ownOrigin(topicWaitMsMax));
     await new Promise<void>((resolve) => {
       timers.after(topicPollMs, resolve);
     });

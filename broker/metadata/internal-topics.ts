@@ -70,8 +70,8 @@ export class TopicCreator {
 
   /**
    * Asks the controller to create the topics, without waiting for it. Returns an error code for each topic, because none of them exists yet:
-   * INVALID_TOPIC_EXCEPTION if the name is invalid, otherwise UNKNOWN_TOPIC_OR_PARTITION, after which clients try again. The request has the client's `origin`,
-   * so that the controller can check whether the client may create topics.
+   * INVALID_TOPIC_EXCEPTION if the name is invalid, otherwise UNKNOWN_TOPIC_OR_PARTITION, after which clients try again. The controller checks whether `origin`
+   * may create them.
    */
   create(names: readonly string[], origin: ControllerOrigin): ReadonlyMap<string, ErrorCode> {
     const outcomes = new Map<string, ErrorCode>();
