@@ -3,6 +3,7 @@
 import { Admin, type ClientOptions } from "@blumfeld/client";
 import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
 import { problem, type Settings, SettingsRefused } from "@blumfeld/core/model/settings";
+import { parseSuperUsers } from "@blumfeld/core/security";
 import { type HttpFetch, HttpServer, securedFetch } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
@@ -323,7 +324,7 @@ function corsFrom(settings: Settings<HttpSettings>) {
 function loginFrom(
   settings: Settings<HttpSettings>,
   cluster: ClientOptions,
-): Pick<LoginParts, "method" | "realm" | "mechanism" | "cluster" | "nameIn" | "nameClaim"> {
+): Pick<LoginParts, "method" | "realm" | "mechanism" | "cluster" | "nameIn" | "nameClaim" | "superUsers"> {
   const method = settings.get("authentication.method") as LoginMethod;
   if (method !== "NONE" && cluster.sasl === undefined) {
     const nextStep =
@@ -331,6 +332,11 @@ function loginFrom(
     const complaint = "needs a cluster that checks logins, and the service connects without one";
     throw new SettingsRefused([problem("authentication.method", method, complaint, nextStep)]);
   }
+  const superUsers = parseSuperUsers(settings.get("super.users") ?? "");
+  if ("wrong" in superUsers)
+    throw new SettingsRefused([
+      problem("super.users", superUsers.wrong, "is not a principal", "write User:alice;User:bob"),
+    ]);
   const own = cluster.sasl?.mechanism;
   const isPassword = own === "PLAIN" || own === "SCRAM-SHA-256" || own === "SCRAM-SHA-512";
   const mechanism = settings.get("blumfeld.authentication.mechanism") ?? (isPassword ? own : "SCRAM-SHA-512");
@@ -339,6 +345,7 @@ function loginFrom(
     cluster,
     mechanism: mechanism as LoginParts["mechanism"],
     realm: settings.get("authentication.realm") ?? "",
+    superUsers,
     nameClaim: settings.get("sasl.oauthbearer.sub.claim.name") ?? "sub",
     nameIn: certificateNames(settings),
   };

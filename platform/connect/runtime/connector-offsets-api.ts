@@ -2,7 +2,7 @@
 
 import { Admin, type NewGroupOffset } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
-import { HttpError, type Owner } from "@blumfeld/service";
+import { HttpError, httpErrorOf, type Owner } from "@blumfeld/service";
 import type { Config, SinkConnector, SourceConnector, SourceOffset } from "../api/connector.ts";
 import type { TopicPartition } from "../api/partition.ts";
 import type { Place } from "../api/place.ts";
@@ -183,6 +183,7 @@ async function refusedAs(message: string, work: () => Promise<void> | void): Pro
     await work();
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new OffsetsRefused(message === "" ? reason : `${message}: ${reason}`, { cause: error });
+    const text = message === "" ? reason : `${message}: ${reason}`;
+    throw httpErrorOf(error).status === 403 ? new HttpError(403, text) : new OffsetsRefused(text, { cause: error });
   }
 }

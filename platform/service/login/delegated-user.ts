@@ -41,8 +41,27 @@ export interface DelegationParts {
   readonly service: Admin;
   readonly mechanism: ScramMechanism;
   readonly scramUsers: ScramUsers;
+  /** The service's setting `super.users`. These principals act as the service if the cluster has no tokens. */
+  readonly superUsers: ReadonlySet<string>;
   readonly timers: Timers;
   readonly logger: Logger;
+}
+
+/** What an operator can do about each error with which a cluster refuses a delegation token. */
+const nextSteps: Readonly<Record<string, string>> = {
+  DELEGATION_TOKEN_AUTH_DISABLED: "set delegation.token.secret.key on every node",
+  DELEGATION_TOKEN_AUTHORIZATION_FAILED: "allow the service's user the operation create-tokens on user:*",
+  DELEGATION_TOKEN_REQUEST_NOT_ALLOWED: "let the service log in with a password or a certificate of its own",
+  UNSUPPORTED_SASL_MECHANISM: "add SCRAM-SHA-256 to the brokers' sasl.enabled.mechanisms",
+  ILLEGAL_SASL_STATE: "connect the service to a listener that has SASL with SCRAM",
+};
+
+/** The cluster gives the service no delegation token, so the service cannot act as a user. */
+export class NoTokenError extends HttpError {}
+
+interface Acting {
+  readonly admin: Admin;
+  readonly options: ClientOptions;
 }
 
 const principals = new WeakMap<Admin, string>();
@@ -57,7 +76,7 @@ export class DelegatedUser implements OpenUser {
   readonly user: User;
   readonly #name: string;
   readonly #parts: DelegationParts;
-  #acting: Promise<{ readonly admin: Admin; readonly options: ClientOptions }> | null = null;
+  #acting: Promise<Acting> | null = null;
   #token!: DelegationToken;
   #timer: TimerHandle | null = null;
   #isClosed = false;
@@ -85,7 +104,8 @@ export class DelegatedUser implements OpenUser {
       isScramUser,
       admin: async () => (await act()).admin,
       clientOptions: async () => (await act()).options,
-      authorization: () => act().then(() => delegationAuthorization(this.#token)),
+      authorization: () =>
+        act().then(({ admin }) => (admin === parts.service ? null : delegationAuthorization(this.#token))),
     };
   }
 
@@ -100,6 +120,7 @@ export class DelegatedUser implements OpenUser {
     if (acting === null) return;
     try {
       const { admin } = await acting;
+      if (admin === this.#parts.service) return;
       this.#timer?.cancel();
       await Promise.all([admin.close(), this.#parts.service.expireToken(this.#token.hmac, { timeoutMs: expireMsMax })]);
     } catch (error) {
@@ -107,8 +128,18 @@ export class DelegatedUser implements OpenUser {
     }
   }
 
-  async #begin() {
-    await this.#replaceToken();
+  async #begin(): Promise<Acting> {
+    const { cluster, service, superUsers } = this.#parts;
+    try {
+      await this.#replaceToken();
+    } catch (error) {
+      const nextStep = error instanceof KafkaError ? nextSteps[error.code] : undefined;
+      if (nextStep === undefined) throw error;
+      if (superUsers.has(`User:${this.#name}`)) return { admin: service, options: cluster };
+      const problem = `The service cannot act as User:${this.#name}, because it gets no delegation token for this user`;
+      const otherStep = "or name an administrator in the service's super.users";
+      throw new NoTokenError(403, `${problem}; ${nextStep}, ${otherStep}`, { code: 40301, cause: error });
+    }
     const options = this.#optionsFor(() => this.#token);
     return { admin: new Admin(options), options };
   }

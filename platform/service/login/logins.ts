@@ -20,6 +20,7 @@ export interface LoginParts {
   readonly mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
   /** The claim of a bearer token that has the user's name. */
   readonly nameClaim: string;
+  readonly superUsers: DelegationParts["superUsers"];
   /** How the service itself connects to the cluster. */
   readonly cluster: ClientOptions;
   /** Returns the name of the Kafka user that a client certificate belongs to, or null if it belongs to none. */
@@ -77,7 +78,7 @@ export class Logins {
     this.#parts = parts;
     this.#hashKey = parts.random.bytes(32);
     this.#selfAdmin = new Admin(parts.cluster);
-    const { clock, cluster, logger, timers } = parts;
+    const { clock, cluster, logger, superUsers, timers } = parts;
     const service = this.#selfAdmin;
     this.#self = { name: null, ...actingBy(() => ({ admin: service, options: cluster })) };
     const mechanism = parts.mechanism === "PLAIN" ? "SCRAM-SHA-256" : parts.mechanism;
@@ -85,6 +86,7 @@ export class Logins {
       cluster,
       service,
       mechanism,
+      superUsers,
       timers,
       logger,
       scramUsers: new ScramUsers(service, clock, logger),

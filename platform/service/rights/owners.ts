@@ -1,9 +1,7 @@
 // Lets stored work, such as a connector or a SQL job, run as the user who owns it, also after a restart. Only the owner's
 // name is stored. The service acts through a delegation token, so the brokers enforce the owner's ACLs and quotas, and
 // their audit log names the owner.
-import { KafkaError } from "@blumfeld/client";
-import { HttpError } from "../http/http-error.ts";
-import { DelegatedUser, type DelegationParts } from "../login/delegated-user.ts";
+import { DelegatedUser, type DelegationParts, NoTokenError } from "../login/delegated-user.ts";
 import type { User } from "../login/user.ts";
 import type { Rights } from "./rights.ts";
 
@@ -13,14 +11,6 @@ export interface Owner {
   /** Whether the cluster's list of SCRAM users had this user. If so, the work ends when the user is deleted. */
   readonly isScramUser: boolean;
 }
-
-/** What an operator can do about each error with which a cluster refuses a delegation token. */
-const nextSteps: Readonly<Record<string, string>> = {
-  DELEGATION_TOKEN_AUTH_DISABLED: "set delegation.token.secret.key on every node",
-  DELEGATION_TOKEN_AUTHORIZATION_FAILED: "allow the service's user the operation create-tokens on user:*",
-  DELEGATION_TOKEN_REQUEST_NOT_ALLOWED: "let the service log in with a password or a certificate of its own",
-  UNSUPPORTED_SASL_MECHANISM: "add SCRAM-SHA-256 to the brokers' sasl.enabled.mechanisms",
-};
 
 export class Owners {
   readonly #parts: DelegationParts;
@@ -47,11 +37,8 @@ export class Owners {
       await this.userOf(owner).clientOptions();
       return owner;
     } catch (error) {
-      const nextStep = error instanceof KafkaError ? nextSteps[error.code] : undefined;
-      if (nextStep === undefined) throw error;
-      if ((await this.#rights.of(user, 0)).isAdministrator) return null;
-      const problem = `The service cannot run work as User:${name}, because it gets no delegation token for this user`;
-      throw new HttpError(403, `${problem}; ${nextStep}`, { code: 40301, cause: error });
+      if (error instanceof NoTokenError && (await this.#rights.of(user, 0)).isAdministrator) return null;
+      throw error;
     }
   }
 

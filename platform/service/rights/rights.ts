@@ -13,6 +13,7 @@ import { grantingStep, type RightOptions, UserRights } from "./user-rights.ts";
 export interface RightsParts {
   readonly service: Admin;
   readonly scramUsers: ScramUsers;
+  readonly superUsers: ReadonlySet<string>;
   readonly audit: Audit;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -37,6 +38,7 @@ export class Rights {
   /** The user's rights, at most `ageMsMax` old. Ask with 0 for a list, or before a refusal: a new right counts at once. */
   async of(user: User, ageMsMax = recheckMs / 2): Promise<UserRights> {
     if (user.name === null) return withoutLogin;
+    if (this.#parts.superUsers.has(`User:${user.name}`)) return new UserRights(user.name, true, noAcls);
     const isAdministrator =
       this.#administrators.get(user) ?? new RecentAnswer(this.#parts.clock, () => administers(user));
     this.#administrators.set(user, isAdministrator);

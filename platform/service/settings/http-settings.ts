@@ -40,6 +40,10 @@ export const httpSettings = defineServiceSettings({
     string(null, medium, oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")),
     "How the cluster checks passwords. Default: as the service itself logs in, else SCRAM-SHA-512.",
   ),
+  "super.users": setting(
+    string("", medium),
+    "Further administrators, as `User:alice;User:bob`. Needed only for users with certificates on a cluster without delegation tokens: they then act as the service.",
+  ),
   "sasl.oauthbearer.sub.claim.name": setting(
     string("sub", medium),
     "The claim of a bearer token that has the user's name. It must be the one that the brokers use.",

@@ -1,5 +1,5 @@
 // Tests what every service gets for rights: the platform's ACLs, owners of stored work, deleted users and the audit log.
-import { Admin } from "@blumfeld/client";
+import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { defineService, defineServiceSettings, type ServiceContext, startService } from "@blumfeld/service";
 import { afterAll, describe, test } from "vitest";
 import {
@@ -9,7 +9,7 @@ import {
   startSecuredCluster,
 } from "../../support/service/secured-cluster.ts";
 
-async function startOn(cluster: SecuredCluster) {
+async function startOn(cluster: SecuredCluster, more: Readonly<Record<string, string>> = {}) {
   let context!: ServiceContext<Record<never, never>>;
   const service = defineService({
     name: "things",
@@ -26,7 +26,11 @@ async function startOn(cluster: SecuredCluster) {
       return { close() {} };
     },
   });
-  const options = { bootstrapServers: cluster.broker.bootstrap, port: 0, properties: cluster.serviceProperties() };
+  const options = {
+    bootstrapServers: cluster.broker.bootstrap,
+    port: 0,
+    properties: { ...cluster.serviceProperties(), ...more },
+  };
   const running = await startService(service, options);
   const remove = (name: string, authorization: string) =>
     fetch(`${running.url}/connectors/${name}`, { method: "DELETE", headers: { authorization } });
@@ -38,7 +42,7 @@ async function startOn(cluster: SecuredCluster) {
   };
 }
 
-const cluster = await startSecuredCluster(["alice", "olga", "dora", "carol", "otto"]);
+const cluster = await startSecuredCluster(["alice", "olga", "dora", "carol", "otto", "tess"]);
 const things = await startOn(cluster);
 afterAll(async () => {
   await things.running.close();
@@ -102,6 +106,20 @@ describe.concurrent("rights", () => {
     await cluster.audited({ principal: "User:otto", resource: "passed-on" });
   });
 
+  test("the first user of groups and transactions needs no right to create their internal topics", async ({
+    expect,
+  }) => {
+    await cluster.admin.createTopics([{ name: "tests", partitions: 1 }]);
+    await cluster.add(...["topic", "group", "transactional-id"].map((type) => `allow tess all ${type}:tests`));
+    await using admin = new Admin(cluster.as("tess"));
+    await expect.poll(() => admin.listTopics()).toHaveLength(1);
+    await using producer = new Producer({ ...cluster.as("tess"), transactionalId: "tests" });
+    await producer.transaction(() => producer.send({ topic: "tests", value: "one" }));
+    await using consumer = new Consumer({ ...cluster.as("tess"), groupId: "tests", autoOffsetReset: "earliest" });
+    consumer.subscribe(["tests"]);
+    expect((await consumer[Symbol.asyncIterator]().next()).value.valueText()).toBe("one");
+  });
+
   test("a deleted user's login, watched work and delegation token end", async ({ expect }) => {
     const dora = await things.logIn("dora");
     const acting = things.owners.userOf(await things.owners.of(dora));
@@ -114,10 +132,14 @@ describe.concurrent("rights", () => {
 
   test("without delegation tokens only an administrator's work runs, as the service", async ({ expect }) => {
     const plain = await startSecuredCluster(["alice"], { "delegation.token.secret.key": null });
-    const { logIn, owners, running } = await startOn(plain);
+    const { logIn, owners, running } = await startOn(plain, { "super.users": "User:CN=root" });
     try {
       expect(await owners.of(await logIn("admin"))).toBeNull();
       await expect(owners.of(await logIn("alice"))).rejects.toThrow("set delegation.token.secret.key on every node");
+      // Users with a certificate have no login of their own.
+      const adminOf = (name: string) => owners.userOf({ name, isScramUser: false }).admin();
+      expect(await (await adminOf("CN=root")).describeAcls()).toEqual([]);
+      await expect(adminOf("CN=other")).rejects.toMatchObject({ status: 403 });
     } finally {
       await running.close();
       await plain.close();
