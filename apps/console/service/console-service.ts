@@ -64,7 +64,7 @@ export const consoleService = defineService({
     declareRecords(router, new Downloads(context));
     declareServices(router);
     const endQueries = declareSql(router, context);
-    const plans = new Plans(context);
+    const plans = new Plans(context, settings.get("blumfeld.change.delay.ms"));
     router.post("/api/plan", (asked) => plans.make(asked));
     router.lines("/api/apply", (asked) => plans.apply(asked));
     const watching = endWhenIdle(context, viewers, settings.get("blumfeld.idle.end.ms"));

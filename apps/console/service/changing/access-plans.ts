@@ -15,8 +15,7 @@ import {
 import type { AccessEntry, QuotaEntity } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
-import { countText, info, loss, one, outcomes, type Planner, sheet, warning } from "./planned.ts";
-import { regretMs } from "./topic-plans.ts";
+import { countText, info, loss, one, outcomes, type Planner, regretMs, sheet, warning } from "./planned.ts";
 
 const options = { timeoutMs: 15_000 };
 

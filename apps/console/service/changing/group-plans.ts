@@ -18,8 +18,7 @@ import { rawRecord } from "../decoding/raw-record.ts";
 import type { Asked } from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { groupTypeOf } from "../watch/group-list.ts";
-import { countText, info, loss, one, outcomes, type Planner, type Sheet, sheet, warning } from "./planned.ts";
-import { regretMs } from "./topic-plans.ts";
+import { countText, info, loss, one, outcomes, type Planner, regretMs, type Sheet, sheet, warning } from "./planned.ts";
 
 /** How long one request waits for members to leave the group. The page then sends the request again. */
 const waitMsMax = 25_000;

@@ -86,3 +86,6 @@ export async function* one(about: string, work: () => Promise<unknown>, done: st
 
 export const countText = (count: number, singular: string, plural = `${singular}s`): string =>
   `${count.toLocaleString("en")} ${count === 1 ? singular : plural}`;
+
+/** How long a change that cannot be undone waits after the click, so that the user can still stop it. */
+export const regretMs = 5_000;

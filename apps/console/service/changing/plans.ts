@@ -3,7 +3,7 @@ import type { ServiceContext } from "@blumfeld/service";
 import type { Apply, ApplyLine, Change, Plan } from "../../contract/index.ts";
 import { badRequest, ConsoleError, failureOf, isRefusal, PlanOutdated } from "../base/console-error.ts";
 import { type Asked, requireWritable } from "../requests/router.ts";
-import type { Planned, Planner } from "./planned.ts";
+import { type Planned, type Planner, regretMs } from "./planned.ts";
 
 type Load<Kind extends Change["kind"]> = () => Promise<Planner<Kind>>;
 
@@ -63,10 +63,13 @@ type Ports = Pick<ServiceContext, "audit" | "clock" | "random">;
 
 export class Plans {
   readonly #ports: Ports;
+  readonly #delayMs: number;
   readonly #plans = new Map<string, Kept>();
 
-  constructor(ports: Ports) {
+  /** `delayMs`: how long a change that loses something can still be cancelled. */
+  constructor(ports: Ports, delayMs = regretMs) {
     this.#ports = ports;
+    this.#delayMs = delayMs;
   }
 
   async make(asked: Asked): Promise<Plan> {
@@ -82,7 +85,8 @@ export class Plans {
     if (things > thingsMax)
       throw new ConsoleError("LIMIT", `the plan has ${things} things; ${thingsMax} are allowed`, "make several plans");
     const plan = (await planners[kind]()) as Planner<Change["kind"]>;
-    const planned = await plan(asked, change);
+    const made = await plan(asked, change);
+    const planned = made.sheet.delayMs === 0 ? made : { ...made, sheet: { ...made.sheet, delayMs: this.#delayMs } };
     const { clock, random } = this.#ports;
     const untilMs = clock.wallMs() + livesMs;
     if (planned.sheet.refused.some(isRefusal)) this.#audit(asked, kind, planned, false);

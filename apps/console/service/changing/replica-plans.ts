@@ -3,8 +3,7 @@ import type { ApplyLine, Place } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { movesPage } from "../cluster/cluster-pages.ts";
-import { countText, info, loss, one, outcomes, type Planner, sheet, warning } from "./planned.ts";
-import { regretMs } from "./topic-plans.ts";
+import { countText, info, loss, one, outcomes, type Planner, regretMs, sheet, warning } from "./planned.ts";
 
 const options = { timeoutMs: 15_000 };
 /** How long a request reports the progress of a move. After that, the move goes on without it, and `api/moves` shows it. */

@@ -11,8 +11,7 @@ import { presentConfig, shownValue, withSecrets } from "../connectors/connector-
 import type { Target } from "../requests/neighbours.ts";
 import { type Asked, neededService } from "../requests/router.ts";
 import { registryCall } from "../schemas/registry-call.ts";
-import { info, loss, one, type Planner, refusal, sheet, warning } from "./planned.ts";
-import { regretMs } from "./topic-plans.ts";
+import { info, loss, one, type Planner, refusal, regretMs, sheet, warning } from "./planned.ts";
 
 const registryOf = ({ neighbours }: Asked) =>
   neededService(neighbours.registry, "Schema Registry", "schema.registry.url");

@@ -6,8 +6,7 @@ import { blum } from "../base/shell.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { gatewayOf, openSession, runWhole } from "../sql/gateway.ts";
 import { isChange, outlineOf, parsed } from "../sql/statements.ts";
-import { info, loss, one, type Planner, sheet } from "./planned.ts";
-import { regretMs } from "./topic-plans.ts";
+import { info, loss, one, type Planner, regretMs, sheet } from "./planned.ts";
 
 async function inSession(target: Target, work: (client: GatewayClient) => Promise<unknown>): Promise<void> {
   const client = await openSession(target, {});

@@ -6,10 +6,20 @@ import { blum } from "../base/shell.ts";
 import { anotherTopic } from "../records/scope.ts";
 import type { Asked } from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
-import { countText, info, loss, one, outcomes, type Planner, refusal, type Sheet, sheet, warning } from "./planned.ts";
+import {
+  countText,
+  info,
+  loss,
+  one,
+  outcomes,
+  type Planner,
+  refusal,
+  regretMs,
+  type Sheet,
+  sheet,
+  warning,
+} from "./planned.ts";
 
-/** How long a change that cannot be undone waits after the click, so that the user can still stop it. */
-export const regretMs = 5_000;
 /** A topic that was written to within this time is probably still needed. To delete it, the user has to type its name. */
 const missedMs = 30 * 86_400_000;
 const options = { timeoutMs: 15_000 };

@@ -1,5 +1,16 @@
 // The settings of the console.
-import { atLeast, bool, distinct, list, high, long, low, medium, password, string } from "@blumfeld/core/model/settings";
+import {
+  atLeast,
+  bool,
+  distinct,
+  high,
+  list,
+  long,
+  low,
+  medium,
+  password,
+  string,
+} from "@blumfeld/core/model/settings";
 import { defineServiceSettings, setting } from "@blumfeld/service";
 
 export const consoleSettings = defineServiceSettings({
@@ -32,6 +43,10 @@ export const consoleSettings = defineServiceSettings({
   "blumfeld.oidc.console.url": setting(
     string("", low),
     "The console's address for browsers, if a proxy changes it. The provider sends them back to `api/oidc/callback` below it.",
+  ),
+  "blumfeld.change.delay.ms": setting(
+    long(5_000, low, atLeast(0)),
+    "How long a confirmed change that deletes something can still be cancelled.",
   ),
   "blumfeld.session.idle.ms": setting(
     long(43_200_000, medium, atLeast(60_000)),
