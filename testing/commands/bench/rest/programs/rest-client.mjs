@@ -41,7 +41,7 @@ async function produce(count) {
   const requestOf = (length) => {
     const body = `{"records":[${Array(length).fill(`{"value":"${value}"}`).join(",")}]}`;
     const type = "application/vnd.kafka.binary.v2+json";
-    const head = `POST /topics/${job.topic} HTTP/1.1\r\nHost: bench\r\nContent-Type: ${type}\r\nContent-Length: ${body.length}\r\n\r\n`;
+    const head = `POST /topics/${job.topic} HTTP/1.1\r\nHost: localhost\r\nContent-Type: ${type}\r\nContent-Length: ${body.length}\r\n\r\n`;
     return Buffer.from(head + body);
   };
   const whole = requestOf(batchCount);
@@ -90,7 +90,7 @@ function stream(count) {
     };
     const begin = () => {
       socket.write(
-        `POST ${job.cluster}/topics/${job.topic}/records HTTP/1.1\r\nHost: bench\r\nTransfer-Encoding: chunked\r\n\r\n`,
+        `POST ${job.cluster}/topics/${job.topic}/records HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`,
       );
       write();
     };
@@ -115,7 +115,7 @@ const ask = (method, path, body) =>
 
 /** Sends a request for records again and again, and counts the records of the answers. Resolves when `count` have come. */
 function readRecords(path, count) {
-  const whole = `GET ${path} HTTP/1.1\r\nHost: bench\r\nAccept: application/vnd.kafka.binary.v2+json\r\n\r\n`;
+  const whole = `GET ${path} HTTP/1.1\r\nHost: localhost\r\nAccept: application/vnd.kafka.binary.v2+json\r\n\r\n`;
   // A record is longer than its value in base64, so the next offset is at least that far away.
   const countRecords = counterOf('"offset":', value.length);
   return new Promise((resolve, reject) => {
