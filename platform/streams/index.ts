@@ -1,6 +1,5 @@
 // Kafka Streams' API in TypeScript.
 
-export type { Timer } from "@blumfeld/flow";
 export type { Awaitable } from "./calls/promises.ts";
 export { sessionWindowed, timeWindowed } from "./codecs/windowed-serdes.ts";
 export type { Differences, DifferencesOption } from "./differences.ts";
@@ -38,6 +37,7 @@ export { TimeWindowedKStream } from "./dsl/time-windowed-kstream.ts";
 export type { TypedTopic } from "./dsl/topics.ts";
 export { SessionWindows, SlidingWindows, TimeWindows, UnlimitedWindows } from "./dsl/windows.ts";
 export { StreamsError, TopologyError } from "./errors.ts";
+export type { Timer } from "./operators/index.ts";
 export type { ErrorDecision, FailedRecord, StreamsOptions, UnreadableRecord } from "./options.ts";
 export type { Optimization } from "./plan/plan.ts";
 export type {

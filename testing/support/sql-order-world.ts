@@ -1,10 +1,10 @@
 // What the tests of jobs with several subtasks run on: simulated time, a disk, a table of orders and a sink.
 import { seededRandom } from "@blumfeld/core/base";
-import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { VirtualTime } from "@blumfeld/host/simulated";
 import type { Connector, Sink, Source } from "../../platform/sql/connectors/connector.ts";
 import { pause } from "../../platform/sql/connectors/waiting.ts";
+import { type RowKind, rowKinds } from "../../platform/sql/operators/index.ts";
 import { SqlEngine, type SqlEngineOptions } from "../../platform/sql/session/engine.ts";
 import { simulatedThreads } from "./sql-threads.ts";
 

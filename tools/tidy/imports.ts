@@ -50,7 +50,6 @@ const platformPackages = [
   "kafkajs",
   "schemas",
   "state",
-  "flow",
   "service",
   "registry",
   "connect",
@@ -69,7 +68,6 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/kafkajs", "platform/kafkajs"],
   ["@blumfeld/schemas", "platform/schemas"],
   ["@blumfeld/state", "platform/state"],
-  ["@blumfeld/flow", "platform/flow"],
   ["@blumfeld/service", "platform/service"],
   ["@blumfeld/registry", "platform/registry"],
   // The names under which the registry is published, which `paths` in tsconfig.json gives to the examples.

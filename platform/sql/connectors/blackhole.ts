@@ -1,5 +1,5 @@
 // The connector `blackhole`: a sink that throws all rows away, to measure how fast a query is without any other system.
-import { rowKinds } from "@blumfeld/flow/rows";
+import { rowKinds } from "../operators/index.ts";
 import { type Connector, sinkOnly } from "./connector.ts";
 import { TableOptions } from "./table-options.ts";
 

@@ -2,8 +2,8 @@
 // connector what it can do with a table. A job opens the table with it, to read or write rows.
 import type { Config, SinkConnector, SourceConnector } from "@blumfeld/connect";
 import type { Logger, Timers } from "@blumfeld/core/base";
-import { type RowInput, type RowKind, rowKinds, type Subtask } from "@blumfeld/flow/rows";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
+import { type RowInput, type RowKind, rowKinds, type Subtask } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Value } from "../values/value.ts";
 import type { ClusterLogin } from "./kafka/cluster-login.ts";

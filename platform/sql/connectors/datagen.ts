@@ -1,5 +1,5 @@
 // The connector `datagen`: a source that makes up rows at a given rate. A column has random values or ascending numbers.
-import { rowKinds } from "@blumfeld/flow/rows";
+import { rowKinds } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Row, Value, Whole } from "../values/value.ts";
 import { type ConnectedTable, type Connector, type ConnectorHost, insertsOnly, type Source } from "./connector.ts";

@@ -1,5 +1,5 @@
 // The connector `print`: a sink that outputs each row as a line, such as `+I[1, x]`.
-import { type RowKind, rowKindNames, rowKinds } from "@blumfeld/flow/rows";
+import { type RowKind, rowKindNames, rowKinds } from "../operators/index.ts";
 import { printedNull, printerOf } from "../values/print.ts";
 import { timeZone, utc } from "../values/time-zone.ts";
 import type { Row } from "../values/value.ts";

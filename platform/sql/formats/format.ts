@@ -1,7 +1,8 @@
 // What a format such as `json` offers. A table names it in the option `format`, `key.format` or `value.format`. A format turns the bytes of Kafka records into
 // rows, and rows into bytes.
-import type { RowKind } from "@blumfeld/flow/rows";
+
 import type { RegistryConnection } from "@blumfeld/registry/client";
+import type { RowKind } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Row } from "../values/value.ts";
 

@@ -1,5 +1,5 @@
-import { rowKindNames } from "@blumfeld/flow/rows";
 import { describe, expect, test } from "vitest";
+import { rowKindNames } from "../operators/index.ts";
 import {
   bigintType,
   booleanType,

@@ -1,6 +1,7 @@
 // The format `raw`: the whole record is the value of the table's only column.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { SqlError } from "../errors.ts";
+import { rowKinds } from "../operators/index.ts";
 import { type SqlType, typeText } from "../types/index.ts";
 import type { Value, Whole } from "../values/value.ts";
 import { whole } from "../values/whole.ts";

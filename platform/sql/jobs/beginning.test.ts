@@ -1,8 +1,8 @@
-import { rowKinds } from "@blumfeld/flow/rows";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { expect, test } from "vitest";
 import { blackhole } from "../connectors/blackhole.ts";
 import { type Connector, sinkOnly } from "../connectors/connector.ts";
+import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 
 const upserts: Connector = {

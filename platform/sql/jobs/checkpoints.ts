@@ -7,8 +7,9 @@
 //
 // If the sinks write in a transaction of another system, that transaction is committed together with the checkpoint's
 // number while the checkpoint is held. After a failure, the number in the other system decides whether it counts.
-import { joinedChanges } from "@blumfeld/flow/rows";
+
 import { ChangeList, type StateChange, type StateReader, type StateStore } from "@blumfeld/state";
+import { joinedChanges } from "../operators/index.ts";
 import type { StoredOwnership } from "./job-guard.ts";
 import type { StoredParts } from "./state-parts.ts";
 

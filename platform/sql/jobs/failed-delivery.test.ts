@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { rowKinds } from "@blumfeld/flow/rows";
 import { expect, test } from "vitest";
 import { type Connector, insertsOnly } from "../connectors/connector.ts";
+import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 
 test("no checkpoint stores half of a failed delivery while its source is still closing", async () => {

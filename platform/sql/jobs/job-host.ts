@@ -1,10 +1,10 @@
 // What a job provides to its operators and to the connectors of its tables, such as a clock. It also counts dropped rows and changed values.
 import { createHash } from "node:crypto";
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
-import type { Subtask } from "@blumfeld/flow/rows";
 import type { ConnectorHost, LookUp, SinkHost } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
+import type { Subtask } from "../operators/index.ts";
 import { JobSecrets } from "./job-secrets.ts";
 import { type ReasonCount, ReasonCounts } from "./reason-counts.ts";
 import type { PlanHost, PlannedSubtask } from "./runnable-plan.ts";

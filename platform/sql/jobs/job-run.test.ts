@@ -1,4 +1,9 @@
 import { seededRandom } from "@blumfeld/core/base";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { MemoryStore } from "@blumfeld/state";
+import { expect, test } from "vitest";
+import type { ConnectedTable, ConnectorHost, Sink, SinkTransaction } from "../connectors/connector.ts";
+import { datagen } from "../connectors/datagen.ts";
 import {
   Aggregates,
   type Aggregation,
@@ -9,12 +14,7 @@ import {
   type Row,
   type RowKind,
   restoreStates,
-} from "@blumfeld/flow/rows";
-import { systemClock, systemTimers } from "@blumfeld/host/process";
-import { MemoryStore } from "@blumfeld/state";
-import { expect, test } from "vitest";
-import type { ConnectedTable, ConnectorHost, Sink, SinkTransaction } from "../connectors/connector.ts";
-import { datagen } from "../connectors/datagen.ts";
+} from "../operators/index.ts";
 import { JobRun, type JobRunOptions } from "./job-run.ts";
 import type { RunnablePlan } from "./runnable-plan.ts";
 

@@ -2,18 +2,18 @@
 // last checkpoint, and the results are the same as without the failure.
 
 import type { Logger, TimerHandle } from "@blumfeld/core/base";
+import type { StateStore } from "@blumfeld/state";
+import type { Sink, SinkHost } from "../connectors/connector.ts";
+import type { LoginData } from "../connectors/kafka/cluster-login.ts";
+import { unlessAborted } from "../connectors/waiting.ts";
+import { SqlError } from "../errors.ts";
 import {
   divideState,
   keepStatesOnDisk,
   type ObjectForms,
   shareChangeBlocks,
   stateChangeBlocks,
-} from "@blumfeld/flow/rows";
-import type { StateStore } from "@blumfeld/state";
-import type { Sink, SinkHost } from "../connectors/connector.ts";
-import type { LoginData } from "../connectors/kafka/cluster-login.ts";
-import { unlessAborted } from "../connectors/waiting.ts";
-import { SqlError } from "../errors.ts";
+} from "../operators/index.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { HeldWatermark } from "./held-watermark.ts";
 import { JobSinks } from "./job-sinks.ts";

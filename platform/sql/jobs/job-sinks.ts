@@ -1,8 +1,9 @@
 // The sinks of one run of a job, and the transaction that some of them share.
-import type { RowInput } from "@blumfeld/flow/rows";
+
 import type { Sink, SinkTransaction } from "../connectors/connector.ts";
 import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
+import type { RowInput } from "../operators/index.ts";
 import type { Checkpoint, Checkpoints } from "./checkpoints.ts";
 import type { PlannedSink } from "./runnable-plan.ts";
 

@@ -1,12 +1,12 @@
 // Kills the process of a job at every single step of its work in turn: before each write, sync, rename and removal of a file, and before and after each call to
 // the system that the job reads and writes. The next process must go on so that nothing is lost, and with transactions nothing is repeated.
 import { type Random, seededRandom } from "@blumfeld/core/base";
-import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import { silentLogger } from "@blumfeld/host/logging";
 import { FaultyDisk, type TimedProcess, VirtualTime } from "@blumfeld/host/simulated";
 import { expect, test } from "vitest";
 import { simulatedThreads } from "../../../testing/support/sql-threads.ts";
 import type { Connector, Sink, SinkTransaction, Source } from "../connectors/connector.ts";
+import { type RowKind, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 
 const rowCount = 24;

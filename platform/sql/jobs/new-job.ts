@@ -1,9 +1,9 @@
 // What a job is started with.
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
-import type { ObjectForms } from "@blumfeld/flow/rows";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { Sink } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
+import type { ObjectForms } from "../operators/index.ts";
 import type { JobGuard } from "./job-guard.ts";
 import type { JobHome } from "./job-home.ts";
 import type { JobSettings } from "./job-settings.ts";

@@ -1,8 +1,8 @@
 // The first subtask's view of the other subtasks of a run: starts their threads, takes their part of each checkpoint, and collects their figures.
 import type { Logger, Timers } from "@blumfeld/core/base";
-import type { ExchangeMessage, StateShare } from "@blumfeld/flow/rows";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { atMost, unlessAborted } from "../connectors/waiting.ts";
+import type { ExchangeMessage, StateShare } from "../operators/index.ts";
 import type { JobCounts } from "./job-host.ts";
 import type { SubtaskFigures } from "./subtask-figures.ts";
 import {

@@ -1,4 +1,7 @@
 // A planned statement that can run: sources, operators and sinks, connected with each other. The planner makes it, and a job runs it.
+
+import type { StateReader } from "@blumfeld/state";
+import type { ConnectedTable, ConnectorHost, Sink, SinkHost, Source } from "../connectors/connector.ts";
 import type {
   DividedOperators,
   Exchanges,
@@ -10,9 +13,7 @@ import type {
   RowOperator,
   SplitMark,
   Subtask,
-} from "@blumfeld/flow/rows";
-import type { StateReader } from "@blumfeld/state";
-import type { ConnectedTable, ConnectorHost, Sink, SinkHost, Source } from "../connectors/connector.ts";
+} from "../operators/index.ts";
 
 /** A planned statement, which makes new operators for each run of its job. */
 export interface StatementPlan {

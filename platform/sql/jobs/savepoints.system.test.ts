@@ -1,9 +1,10 @@
 // Tests what becomes of a job's state when the job has ended: a new job begins from a savepoint or a kept checkpoint, also with a changed query.
-import { type RowInput, rowKinds } from "@blumfeld/flow/rows";
+
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { expect, test } from "vitest";
 import type { Connector } from "../connectors/connector.ts";
 import { pause } from "../connectors/waiting.ts";
+import { type RowInput, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 import type { StatementRunner } from "../session/execution.ts";
 import type { RunningJob } from "./jobs.ts";

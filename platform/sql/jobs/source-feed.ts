@@ -1,6 +1,7 @@
 // Gives the rows of one source to the query, and knows how far each split of the source was read.
-import { endOfInput, type RowInput, type SplitMark, type Subtask } from "@blumfeld/flow/rows";
+
 import type { SourceOutput, SourceShare } from "../connectors/connector.ts";
+import { endOfInput, type RowInput, type SplitMark, type Subtask } from "../operators/index.ts";
 import { RowRate } from "./row-rate.ts";
 import type { PlannedSource } from "./runnable-plan.ts";
 

@@ -1,8 +1,8 @@
 // Watches how much of their state the operators of a subtask have in memory. Fails the job if it is too much, and frees
 // memory if the state is on disk.
 import { mebibyte } from "@blumfeld/core/base";
-import { Match, type RowOperator, type StateGauge } from "@blumfeld/flow/rows";
 import { SqlError } from "../errors.ts";
+import { Match, type RowOperator, type StateGauge } from "../operators/index.ts";
 import { bytesLimitSetting, type HeapUser, recordsLimitSetting, type SharedHeap } from "./state-limit.ts";
 
 /**

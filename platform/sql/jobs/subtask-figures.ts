@@ -1,5 +1,5 @@
 // What each subtask knows about the progress of its job, and how that adds up to the job's status.
-import { ApplyChanges } from "@blumfeld/flow/rows";
+import { ApplyChanges } from "../operators/index.ts";
 import type { PlanStep, RunnablePlan } from "./runnable-plan.ts";
 import type { AwaitedSplit, SourceProgress } from "./source-feed.ts";
 import type { SubtaskRun } from "./subtask-run.ts";

@@ -1,7 +1,8 @@
 // What the subtasks of a job tell each other, and the port through which they do it. Messages are copied between threads, so they have only plain data.
-import { type ExchangeMessage, RowError, type StateShare, type Subtask } from "@blumfeld/flow/rows";
+
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { type Place, SqlError, type Stage } from "../errors.ts";
+import { type ExchangeMessage, RowError, type StateShare, type Subtask } from "../operators/index.ts";
 import { isRefusal } from "./job-guard.ts";
 import type { JobCounts } from "./job-host.ts";
 import type { SubtaskFigures } from "./subtask-figures.ts";

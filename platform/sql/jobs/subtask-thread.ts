@@ -1,9 +1,9 @@
 // Runs a subtask that is not the first one of its job, in a thread of its own. It has neither sinks nor a state store: its results, and what it has changed in
 // its state, go to the first subtask.
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
-import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "@blumfeld/flow/rows";
 import type { Connectors } from "../connectors/index.ts";
 import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
+import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "../operators/index.ts";
 import { JobHost } from "./job-host.ts";
 import { repeat } from "./repeat.ts";
 import { dividedOperators, type RunnablePlan, type StatementPlan } from "./runnable-plan.ts";

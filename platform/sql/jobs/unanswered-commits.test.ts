@@ -1,8 +1,9 @@
 // Tests a job that fails for good right after its first transaction was committed, before it has heard of that.
-import { type Row, rowKinds } from "@blumfeld/flow/rows";
+
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { expect, test } from "vitest";
 import type { Connector, SinkTransaction } from "../connectors/connector.ts";
+import { type Row, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 
 const rowCount = 3;

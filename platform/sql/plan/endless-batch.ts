@@ -1,7 +1,8 @@
 // Keeps a statement in batch mode from waiting for the end of a table that has none.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import type { CatalogTable } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
+import { rowKinds } from "../operators/index.ts";
 import type { PlanContext } from "./base/context.ts";
 import type { LogicalNode } from "./logical/node.ts";
 import { inputsOf } from "./logical/walk.ts";

@@ -1,6 +1,7 @@
 // Finds the steps of a query whose state grows as long as the query runs, so that users are warned before it starts.
-import { canGrowWithoutEnd } from "@blumfeld/flow/rows";
+
 import type { ConnectedTable } from "../connectors/connector.ts";
+import { canGrowWithoutEnd } from "../operators/index.ts";
 import type { PhysicalNode } from "./physical/node.ts";
 
 /** For each type of step that keeps one record per value of some columns: the name under which EXPLAIN shows these columns. */

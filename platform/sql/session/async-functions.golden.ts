@@ -1,10 +1,11 @@
 // Runs recorded cases with asynchronous functions. In Flink, timing decides after which input row a result comes, so that is not compared.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { expect, test } from "vitest";
 import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { Connector } from "../connectors/connector.ts";
 import { print } from "../connectors/print.ts";
 import { asyncScalarFunction, asyncTableFunction, sql } from "../functions/user/index.ts";
+import { rowKinds } from "../operators/index.ts";
 import type { GoldenCase, InputItem } from "../plan/testing/golden-case.ts";
 import { fromPlainJson } from "../values/plain-json.ts";
 import { SqlEngine } from "./engine.ts";

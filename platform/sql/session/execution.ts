@@ -1,5 +1,5 @@
 // A statement that was started, with its result. The shell and the gateway both take the rows as they come.
-import type { RowKind } from "@blumfeld/flow/rows";
+import type { RowKind } from "../operators/index.ts";
 import type { Row } from "../values/value.ts";
 import type { ResultColumn } from "./result.ts";
 

@@ -1,6 +1,7 @@
 // Creates `Execution` objects, from which a program reads the result of a statement. Either the rows are known from the start, or a job computes them.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import type { RunningJob } from "../jobs/jobs.ts";
+import { rowKinds } from "../operators/index.ts";
 import { stringType } from "../types/make.ts";
 import type { Row } from "../values/value.ts";
 import type { Execution, ResultChange } from "./execution.ts";

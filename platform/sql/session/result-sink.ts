@@ -1,6 +1,7 @@
 // Keeps the rows of a query until the client takes them. The query pauses while too many rows are waiting.
-import type { RowKind } from "@blumfeld/flow/rows";
+
 import type { Sink } from "../connectors/connector.ts";
+import type { RowKind } from "../operators/index.ts";
 import type { Row } from "../values/value.ts";
 import type { ResultChange } from "./execution.ts";
 

@@ -1,6 +1,6 @@
 // The operators through which a task waits for promises: before an operator, for the results of the functions that it
 // calls, and behind one, for the promises that it has sent as keys or values.
-import { type Headers, interruption, Operator, type OperatorHost } from "@blumfeld/flow";
+import { type Headers, interruption, Operator, type OperatorHost } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import { Calls } from "./calls.ts";
 import { isPromise, markHandled } from "./promises.ts";

@@ -1,5 +1,5 @@
 // Checks the shape of what the functions of `map`, `flatMap` and their like return, so that an error names the function.
-import type { KeyValue } from "@blumfeld/flow";
+import type { KeyValue } from "../operators/index.ts";
 import type { AnyFunction, Calls } from "./calls.ts";
 import { isPromise } from "./promises.ts";
 

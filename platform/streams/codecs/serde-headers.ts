@@ -1,6 +1,6 @@
 // The headers that a serde adds to a record, such as the id of a schema.
 import { joinHeaders, type Serde, type SerdeContext } from "@blumfeld/client";
-import type { Headers } from "@blumfeld/flow";
+import type { Headers } from "../operators/index.ts";
 
 const idHeader = ({ part }: SerdeContext): string => `__${part}_schema_id`;
 

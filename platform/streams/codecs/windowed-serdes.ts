@@ -1,6 +1,6 @@
 // Serdes for the keys of windowed tables, in the bytes of Kafka Streams' WindowedSerdes.
 import type { Serde } from "@blumfeld/client";
-import type { Windowed } from "@blumfeld/flow";
+import type { Windowed } from "../operators/index.ts";
 import { decodeSessionKey, decodeTimeWindowKey, encodeSessionKey, encodeTimeWindowKey } from "./window-keys.ts";
 
 /** A serde of windowed keys. */

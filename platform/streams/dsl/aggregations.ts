@@ -2,6 +2,9 @@
 // (several grouped streams with one table) share this code.
 
 import type { Serde } from "@blumfeld/client";
+import type { Calls } from "../calls/calls.ts";
+import { sessionWindowed, timeWindowed } from "../codecs/windowed-serdes.ts";
+import type { Differences } from "../differences.ts";
 import {
   AggregateRecords,
   AggregateSessions,
@@ -13,10 +16,7 @@ import {
   type SessionState,
   type WindowedAggregateOptions,
   type WindowState,
-} from "@blumfeld/flow";
-import type { Calls } from "../calls/calls.ts";
-import { sessionWindowed, timeWindowed } from "../codecs/windowed-serdes.ts";
-import type { Differences } from "../differences.ts";
+} from "../operators/index.ts";
 import { materialized, type OptionName, windowedMaterialized } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import type { Serdes } from "../plan/streams.ts";

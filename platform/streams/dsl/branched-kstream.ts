@@ -1,10 +1,10 @@
 // The branches of a stream that `split` divides.
 
-import { PassThrough, type RecordFunction, SplitRecords } from "@blumfeld/flow";
 import { awaiting } from "../calls/awaiting.ts";
 import type { Calls } from "../calls/calls.ts";
 import { TopologyError } from "../errors.ts";
 import { checkedName } from "../names.ts";
+import { PassThrough, type RecordFunction, SplitRecords } from "../operators/index.ts";
 import { checkOptions } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { StreamProcessor } from "../plan/streams.ts";

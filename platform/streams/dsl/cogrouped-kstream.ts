@@ -1,7 +1,7 @@
 // CogroupedKStream: several grouped streams that are aggregated into one table, by key only or also by windows.
 
-import type { AggregateStep, SessionMerger, Windowed } from "@blumfeld/flow";
 import type { Awaitable } from "../calls/promises.ts";
+import type { AggregateStep, SessionMerger, Windowed } from "../operators/index.ts";
 import { checkOptions } from "../option-checks.ts";
 import type { Plan } from "../plan/plan.ts";
 import { MergedTable } from "../plan/windowed-tables.ts";

@@ -1,8 +1,8 @@
 // KGroupedStream: records grouped by key, which an aggregate turns into a table.
 
 import { int64Number } from "@blumfeld/client";
-import type { AggregateStep } from "@blumfeld/flow";
 import type { Awaitable } from "../calls/promises.ts";
+import type { AggregateStep } from "../operators/index.ts";
 import { checkOptions } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { Repartition, repartitionNames, type Serdes } from "../plan/streams.ts";

@@ -1,9 +1,9 @@
 // KGroupedTable: the rows of a table grouped by another key, which an aggregate turns into a new table.
 
 import { int64Number } from "@blumfeld/client";
-import { type AggregateStep, AggregateTable } from "@blumfeld/flow";
 import type { Calls } from "../calls/calls.ts";
 import type { Awaitable } from "../calls/promises.ts";
+import { type AggregateStep, AggregateTable } from "../operators/index.ts";
 import { checkOptions, materialized } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import { Repartition, type Serdes } from "../plan/streams.ts";

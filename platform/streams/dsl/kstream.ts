@@ -1,6 +1,11 @@
 // KStream: a stream of records, where each record is a fact of its own.
 
 import type { Serde } from "@blumfeld/client";
+import { awaiting, awaitingResults } from "../calls/awaiting.ts";
+import type { Calls } from "../calls/calls.ts";
+import type { Awaitable } from "../calls/promises.ts";
+import { listFunction, pairFunction, pairsFunction } from "../calls/results.ts";
+import { checkedName } from "../names.ts";
 import {
   FilterRecords,
   FlatMapRecords,
@@ -12,12 +17,7 @@ import {
   type Operator,
   PassThrough,
   VisitRecords,
-} from "@blumfeld/flow";
-import { awaiting, awaitingResults } from "../calls/awaiting.ts";
-import type { Calls } from "../calls/calls.ts";
-import type { Awaitable } from "../calls/promises.ts";
-import { listFunction, pairFunction, pairsFunction } from "../calls/results.ts";
-import { checkedName } from "../names.ts";
+} from "../operators/index.ts";
 import { checkOptions, materialized, named, withSerdes } from "../option-checks.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";
 import {

@@ -1,10 +1,17 @@
 // KTable: a table that changes, where the latest value of a key counts.
 
 import { isDeepStrictEqual } from "node:util";
-import { FilterTable, type KeyValue, MapTable, type NodeOutput, RegroupTable, TableToRecords } from "@blumfeld/flow";
 import { awaiting } from "../calls/awaiting.ts";
 import { type Awaitable, storeTheTable, synchronous } from "../calls/promises.ts";
 import { pairFunction } from "../calls/results.ts";
+import {
+  FilterTable,
+  type KeyValue,
+  MapTable,
+  type NodeOutput,
+  RegroupTable,
+  TableToRecords,
+} from "../operators/index.ts";
 import { checkOptions, materialized, named, withSerdes } from "../option-checks.ts";
 import type { Plan } from "../plan/plan.ts";
 import { type Serdes, streamOutput } from "../plan/streams.ts";

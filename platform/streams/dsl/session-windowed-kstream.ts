@@ -1,8 +1,8 @@
 // SessionWindowedKStream: records grouped by key and by sessions.
 
 import { int64Number } from "@blumfeld/client";
-import type { AggregateStep, SessionMerger, Windowed } from "@blumfeld/flow";
 import type { Awaitable } from "../calls/promises.ts";
+import type { AggregateStep, SessionMerger, Windowed } from "../operators/index.ts";
 import { type Aggregation, bySessions, countSteps, reduceSteps } from "./aggregations.ts";
 import { EmitStrategy } from "./emit-strategy.ts";
 import type { KGroupedStream } from "./kgrouped-stream.ts";

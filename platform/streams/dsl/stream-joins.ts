@@ -1,8 +1,8 @@
 // The joins of a stream: with another stream, with a table, and with a global table.
 
 import { bytes, type Serde } from "@blumfeld/client";
-import { LookUp, LookUpAfterGrace, type RecordFunction } from "@blumfeld/flow";
 import { awaiting, awaitingResults } from "../calls/awaiting.ts";
+import { LookUp, LookUpAfterGrace, type RecordFunction } from "../operators/index.ts";
 import { checkOptions, named as onlyName, withSerdes } from "../option-checks.ts";
 import { joiner, StreamJoinNode } from "../plan/joins.ts";
 import type { Plan, PlanNode } from "../plan/plan.ts";

@@ -1,7 +1,7 @@
 // Suppressed: how long `KTable.suppress` keeps changes back.
 
-import type { Windowed } from "@blumfeld/flow";
 import { checkedName } from "../names.ts";
+import type { Windowed } from "../operators/index.ts";
 import { checkOptions } from "../option-checks.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Serdes } from "../plan/streams.ts";

@@ -1,8 +1,8 @@
 // TimeWindowedKStream: records grouped by key and by time windows, sliding ones included.
 
 import { int64Number } from "@blumfeld/client";
-import type { AggregateStep, Windowed } from "@blumfeld/flow";
 import type { Awaitable } from "../calls/promises.ts";
+import type { AggregateStep, Windowed } from "../operators/index.ts";
 import { type Aggregation, byTimeWindows, countSteps, reduceSteps } from "./aggregations.ts";
 import { EmitStrategy } from "./emit-strategy.ts";
 import type { KGroupedStream } from "./kgrouped-stream.ts";

@@ -1,7 +1,7 @@
 // The windows that a program can group records by, with the names of Kafka Streams' classes. All times are in milliseconds.
 //
 // A window still takes late records during its grace period. Then it closes. Records that come for a closed window are dropped and counted.
-import type { FixedWindows, SessionBounds, SlidingWindowBounds } from "@blumfeld/flow";
+import type { FixedWindows, SessionBounds, SlidingWindowBounds } from "../operators/index.ts";
 
 /** Windows of a fixed size: tumbling ones, of which each begins where the last one ends, or hopping ones, which overlap. The end is not part of a window. */
 export class TimeWindows implements FixedWindows {

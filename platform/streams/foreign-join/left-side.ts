@@ -1,6 +1,7 @@
 // The left table's side of a foreign-key join: it subscribes to rows of the right table, and joins the answers.
-import { type Headers, Operator, type TableView } from "@blumfeld/flow";
+
 import { murmur3, type Subscription, type SubscriptionAnswer, type SubscriptionInstruction } from "../codecs/index.ts";
+import { type Headers, Operator, type TableView } from "../operators/index.ts";
 import type { StoreSerde } from "../stores/formats.ts";
 
 export interface LeftSerdes {

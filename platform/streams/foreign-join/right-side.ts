@@ -1,6 +1,6 @@
 // The right table's side of a foreign-key join. With its foreign key, a row of the left table subscribes to a row of the right table. This side stores the
 // subscriptions. It answers each with the right row: when the subscription arrives, and whenever that row changes.
-import { type Headers, Operator, type TableView } from "@blumfeld/flow";
+
 import {
   decodeSubscription,
   decodeSubscriptionKey,
@@ -9,6 +9,7 @@ import {
   type Subscription,
   subscriptionKeyPrefix,
 } from "../codecs/index.ts";
+import { type Headers, Operator, type TableView } from "../operators/index.ts";
 import type { TimestampedKeyValueStore } from "../stores/api.ts";
 import type { StoreSerde } from "../stores/formats.ts";
 import type { AddressedAnswer } from "./messages.ts";

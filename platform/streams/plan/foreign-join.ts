@@ -2,7 +2,6 @@
 // left one subscribes to rows of the right one, and gets answers.
 
 import { bytes, type Serde } from "@blumfeld/client";
-import type { Operator } from "@blumfeld/flow";
 import { awaiting, awaitingResults } from "../calls/awaiting.ts";
 import { ResolveAnswers, SendSubscriptions } from "../foreign-join/left-side.ts";
 import { type AddressedAnswer, answerSerde, exactAnswerSerde, subscriptionSerde } from "../foreign-join/messages.ts";
@@ -12,6 +11,7 @@ import {
   ReceiveSubscriptions,
   type SubscriptionStore,
 } from "../foreign-join/right-side.ts";
+import type { Operator } from "../operators/index.ts";
 
 import type { TaskContext } from "../task/context.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";

@@ -1,5 +1,7 @@
 // Joins in the plan: of two streams, and of two tables by their keys.
 
+import { awaitingInput, awaitingResults } from "../calls/awaiting.ts";
+import { storeTheTable, synchronous } from "../calls/promises.ts";
 import {
   type JoinRecords,
   JoinStreamSide,
@@ -14,9 +16,7 @@ import {
   type StreamJoinOptions,
   type TableJoinSide,
   type UnmatchedStore,
-} from "@blumfeld/flow";
-import { awaitingInput, awaitingResults } from "../calls/awaiting.ts";
-import { storeTheTable, synchronous } from "../calls/promises.ts";
+} from "../operators/index.ts";
 import { StoreSerde } from "../stores/formats.ts";
 import type { TaskContext } from "../task/context.ts";
 import { keptTime } from "../task/kept-times.ts";

@@ -1,7 +1,7 @@
 // The operations of the DSL whose result is a stream, and the sinks, which write a stream to a topic.
 import type { Serde } from "@blumfeld/client";
-import { type NodeOutput, type Operator, PassThrough, RequireKey } from "@blumfeld/flow";
 import { TopologyError } from "../errors.ts";
+import { type NodeOutput, type Operator, PassThrough, RequireKey } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { SinkDefinition, TopicContent, TopologyDefinition } from "../topology/definition.ts";
 import type { TimestampExtractor } from "../topology/extractors.ts";

@@ -1,6 +1,12 @@
 // How operations read the rows of a table that another operation makes: from the table's store, or, if the table is not stored, from the tables that it is made
 // of.
-import { JoinedView, type TableView, type ValueFunction, type ViewKind, viewBeforeChanges } from "@blumfeld/flow";
+import {
+  JoinedView,
+  type TableView,
+  type ValueFunction,
+  type ViewKind,
+  viewBeforeChanges,
+} from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 

@@ -1,8 +1,14 @@
 // The operations whose result is a table. A table is stored only if the program names its store, or if what follows needs the old values or reads its rows.
 
-import { type AggregateOptions, type NodeOutput, type Operator, ReadTable, type TableOptions } from "@blumfeld/flow";
 import { awaitingAggregate } from "../calls/awaiting.ts";
 import type { Calls } from "../calls/calls.ts";
+import {
+  type AggregateOptions,
+  type NodeOutput,
+  type Operator,
+  ReadTable,
+  type TableOptions,
+} from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { TimestampExtractor } from "../topology/extractors.ts";

@@ -1,9 +1,9 @@
 // The operations that make windowed tables, and those that wait for windows to close.
 
-import { type Operator, PassThrough, Suppress, type SuppressOptions } from "@blumfeld/flow";
 import { awaitingAggregate } from "../calls/awaiting.ts";
 import type { Calls } from "../calls/calls.ts";
 import { TopologyError } from "../errors.ts";
+import { type Operator, PassThrough, Suppress, type SuppressOptions } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import { StoredChanges, SuppressedView } from "../task/stored-changes.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";

@@ -1,7 +1,7 @@
 // The interfaces of processors, which a program writes when the operations of the DSL are not enough. Names and their meaning are those of Kafka Streams'
 // Processor API.
 
-import type { Headers, Timer } from "@blumfeld/flow";
+import type { Headers, Timer } from "../operators/index.ts";
 
 import type { StateStore } from "../stores/api.ts";
 import type { FixedKeyRecord } from "./fixed-key-record.ts";

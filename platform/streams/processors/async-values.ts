@@ -1,7 +1,8 @@
 // Gives records new values by an asynchronous function of the program, such as a call of another service. Many calls may be under way at the same time. Their
 // results go on in the order that the program has chosen.
-import { comparableKey, type Headers, Operator } from "@blumfeld/flow";
+
 import { StreamsError, TopologyError } from "../errors.ts";
+import { comparableKey, type Headers, Operator } from "../operators/index.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { PendingWork, TaskContext } from "../task/context.ts";
 import type { InputRecord } from "../task/input-queue.ts";

@@ -1,5 +1,5 @@
 // The records of processors that cannot change keys.
-import type { Headers } from "@blumfeld/flow";
+import type { Headers } from "../operators/index.ts";
 
 /**
  * A record for processors that cannot change keys. Programs cannot create such records. They can only forward the record that `process` has received, with

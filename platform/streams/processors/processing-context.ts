@@ -1,6 +1,7 @@
 // What the program's own classes, such as its processors, may ask of the task that runs them.
-import type { Operator, Timer } from "@blumfeld/flow";
+
 import { StreamsError } from "../errors.ts";
+import type { Operator, Timer } from "../operators/index.ts";
 import type { StateStore } from "../stores/api.ts";
 import { openedStore } from "../stores/custom-store.ts";
 import type { TaskContext } from "../task/context.ts";

@@ -1,8 +1,8 @@
 // Runs a processor of the program in a task, and gives it its context.
 
-import { type Headers, noHeaders, Operator } from "@blumfeld/flow";
 import { refusePromise } from "../calls/promises.ts";
 import { StreamsError } from "../errors.ts";
+import { type Headers, noHeaders, Operator } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { FixedKeyProcessor, ForwardedRecord, Processor, ProcessorContext, Punctuator } from "./api.ts";
 import { FixedKeyRecord } from "./fixed-key-record.ts";

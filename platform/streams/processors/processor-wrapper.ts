@@ -1,7 +1,7 @@
 // Wraps each processor of a topology in an object of the program, for example to measure or trace it (KIP-1112).
 
-import type { Operator } from "@blumfeld/flow";
 import { Hold } from "../calls/hold.ts";
+import type { Operator } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { ProcessorDefinition } from "../topology/definition.ts";
 import type { ProcessingContext, ProcessorRecord } from "./api.ts";

@@ -1,10 +1,10 @@
 // Runs a program's `ValueTransformer`, for the changes of a table and for operations that read the resulting table.
 
-import { type Headers, TableOperator, type TableOptions, type TableView } from "@blumfeld/flow";
 import { awaiting } from "../calls/awaiting.ts";
 import type { Calls } from "../calls/calls.ts";
 import { Hold } from "../calls/hold.ts";
 import { refusePromise, storeTheTable } from "../calls/promises.ts";
+import { type Headers, TableOperator, type TableOptions, type TableView } from "../operators/index.ts";
 import type { TableReader } from "../plan/table-reader.ts";
 import type { Derivation } from "../plan/tables.ts";
 import type { StateStore } from "../stores/api.ts";

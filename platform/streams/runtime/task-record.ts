@@ -1,7 +1,7 @@
 // The records that tasks write, and a form in which many of them take little memory while they wait for the producer.
 import type { ProducerRecord } from "@blumfeld/client";
-import type { Headers } from "@blumfeld/flow";
 import { copyBytes } from "@blumfeld/state";
+import type { Headers } from "../operators/index.ts";
 import type { ChoosePartition } from "../task/sink-operator.ts";
 
 /** For each changelog topic of a task, by its name: the offset after the last record that was written. */

@@ -3,9 +3,9 @@
 //
 // What Java returns as an iterator is an ordinary Iterable. It needs no closing, and a loop may change the store that it reads.
 import type { Serde } from "@blumfeld/client";
-import type { Windowed } from "@blumfeld/flow";
+import type { Windowed } from "../operators/index.ts";
 
-export type { Window, Windowed } from "@blumfeld/flow";
+export type { Window, Windowed } from "../operators/index.ts";
 
 export interface KeyValue<K, V> {
   readonly key: K;

@@ -1,5 +1,5 @@
 // The views of a table whose changes wait in a cache, for the joins that both read the table and get its changes.
-import type { TableView, ViewKind } from "@blumfeld/flow";
+import type { TableView, ViewKind } from "../operators/index.ts";
 import type { ValueAndTimestamp } from "../stores/api.ts";
 import type { BaseStore, CachedKeys } from "../stores/task-store.ts";
 

@@ -1,8 +1,8 @@
 // What a task offers to the operators that it creates.
 
 import type { Serde } from "@blumfeld/client";
-import type { OperatorHost, TableState, TableView, Timers } from "@blumfeld/flow";
 import type { Differences } from "../differences.ts";
+import type { OperatorHost, TableState, TableView, Timers } from "../operators/index.ts";
 import type { StateStore } from "../stores/api.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { StoreSerde } from "../stores/formats.ts";

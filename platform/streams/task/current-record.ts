@@ -1,5 +1,5 @@
 // The record that a task is processing, for the functions and stores that ask where it came from.
-import { noHeaders } from "@blumfeld/flow";
+import { noHeaders } from "../operators/index.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { InputRecord } from "./input-queue.ts";
 

@@ -1,5 +1,5 @@
 // Counts the records that a task has dropped, so that none disappears unnoticed.
-import type { DropReason } from "@blumfeld/flow";
+import type { DropReason } from "../operators/index.ts";
 
 /** One of the dropped records, as it was in its topic. A result that was not written has the topic that it was meant for, and -1 as partition and offset. */
 export interface DroppedSample {

@@ -1,9 +1,9 @@
 // The records of one topic that a task has not processed yet. The first of them is decoded, because its time decides which topic's record comes next.
 
 import { type MessageHeaders, type Serde, type SerdeContext, string } from "@blumfeld/client";
-import type { Headers, Operator } from "@blumfeld/flow";
 import { refusePromise } from "../calls/promises.ts";
 import { decodeChange } from "../codecs/index.ts";
+import type { Headers, Operator } from "../operators/index.ts";
 import type { SourceDefinition } from "../topology/definition.ts";
 
 /** A record as it was fetched. The messages of a consumer are such records. */

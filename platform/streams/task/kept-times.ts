@@ -1,7 +1,8 @@
 // The times that operators keep across restarts. They are committed with the offsets, in the map in which Kafka Streams
 // keeps the times of its final results. An instance in Java ignores the entries that it does not know.
-import type { IdleOptions, KeptTime } from "@blumfeld/flow";
+
 import { murmur3 } from "../codecs/index.ts";
+import type { IdleOptions, KeptTime } from "../operators/index.ts";
 import type { TaskContext } from "./context.ts";
 
 /** Brokers accept 4,096 characters of metadata for an offset by default, which is 3,072 bytes before Base64. */

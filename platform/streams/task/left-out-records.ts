@@ -1,6 +1,6 @@
 // Handles the records that a task drops and those that cause an error: counts the dropped ones, and writes each kind to the topic that the application's
 // options name for it.
-import type { DropReason, Headers } from "@blumfeld/flow";
+import type { DropReason, Headers } from "../operators/index.ts";
 import type { StreamsOptions } from "../options.ts";
 import type { RecordContext } from "../stores/context.ts";
 import { DropCounter, type DroppedRecords } from "./dropped-records.ts";

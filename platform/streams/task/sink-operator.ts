@@ -1,13 +1,13 @@
 // The operator of a sink: encodes records and gives them to the task's collector.
 
 import type { Serde, SerdeContext } from "@blumfeld/client";
-import { type Headers, Operator } from "@blumfeld/flow";
 import { computeBefore, isPromise, refusePromise } from "../calls/promises.ts";
 import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
 import { encodeChange } from "../codecs/index.ts";
 import { refuseIdInHeader, withSerdeHeaders } from "../codecs/serde-headers.ts";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
 import { StreamsError } from "../errors.ts";
+import { type Headers, Operator } from "../operators/index.ts";
 import type { ChangelogRecord, RecordContext } from "../stores/context.ts";
 import type { StreamPartitioner, TopicNameExtractor } from "../topology/extractors.ts";
 import { missingSchemaOf } from "./fetching-serdes.ts";

@@ -1,6 +1,6 @@
 // Lets the stream engine's operators use the store of the operation `suppress` in two ways: as the buffer of the changes that are held back, and as a view of
 // the table that does not show these changes yet.
-import type { ChangeBuffer, Headers, TableView } from "@blumfeld/flow";
+import type { ChangeBuffer, Headers, TableView } from "../operators/index.ts";
 import type { TaskBufferStore } from "../stores/buffer-store.ts";
 import type { TaskContext } from "./context.ts";
 

@@ -1,6 +1,6 @@
 // Lets the stream engine's operators use key-value stores as the state of their tables.
 
-import type { ChangeListener, TableState, TableView, ViewKind, WriteOutcome } from "@blumfeld/flow";
+import type { ChangeListener, TableState, TableView, ViewKind, WriteOutcome } from "../operators/index.ts";
 import type { TimestampedKeyValueStore, ValueAndTimestamp, VersionedKeyValueStore } from "../stores/api.ts";
 import type { TaskStore } from "../stores/context.ts";
 import { viewOf } from "./cached-view.ts";

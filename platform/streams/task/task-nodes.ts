@@ -1,8 +1,8 @@
 // Turns the nodes of a topology into those of the engine's graph. Sources and sinks get the operators by which records come in and go out.
 import type { Serde } from "@blumfeld/client";
-import { type GraphNode, type NodeOutput, PassThrough } from "@blumfeld/flow";
 import { awaiting } from "../calls/awaiting.ts";
 import { TopologyError } from "../errors.ts";
+import { type GraphNode, type NodeOutput, PassThrough } from "../operators/index.ts";
 import type { StreamsOptions } from "../options.ts";
 import { wrappedNode } from "../processors/processor-wrapper.ts";
 import type { RecordContext } from "../stores/context.ts";

@@ -1,5 +1,5 @@
 // The sources of a task. Finds the source that reads a topic, and opens a queue for the topic's records.
-import type { Operator } from "@blumfeld/flow";
+import type { Operator } from "../operators/index.ts";
 import { matchesTopic, type SourceDefinition, type TopologyDefinition } from "../topology/definition.ts";
 import { InputQueue, type QueueHost, type QueueSource } from "./input-queue.ts";
 import type { InputQueues } from "./input-queues.ts";

@@ -1,5 +1,5 @@
 // The stores of a task. Opens them as the topology and the application's settings say, and lets them commit and close together.
-import type { TableState } from "@blumfeld/flow";
+import type { TableState } from "../operators/index.ts";
 import type { StreamsOptions } from "../options.ts";
 import type { StoreContext, TaskStore } from "../stores/context.ts";
 import { type CustomStoreHost, TaskCustomStore } from "../stores/custom-store.ts";

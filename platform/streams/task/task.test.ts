@@ -1,9 +1,9 @@
 import { int64Number, string } from "@blumfeld/client";
 import { DiskError } from "@blumfeld/core/base";
-import { type Headers, noHeaders, type Operator, PassThrough } from "@blumfeld/flow";
 import { MemoryStore, StateWriteError } from "@blumfeld/state";
 import { expect, test } from "vitest";
 import { type KeyValueStore, type Processor, Stores, StreamsBuilder } from "../index.ts";
+import { type Headers, noHeaders, type Operator, PassThrough } from "../operators/index.ts";
 import { RecordCache } from "../stores/record-cache.ts";
 import type { NodeDefinition, TopologyDefinition } from "../topology/definition.ts";
 import { subtopologiesOf } from "../topology/subtopologies.ts";

@@ -8,6 +8,13 @@
 //   task.commit(changelogOffsets);
 
 import type { Serde } from "@blumfeld/client";
+import { type StateStore as ByteStore, StateDamagedError, StateWriteError } from "@blumfeld/state";
+import { outcomeOf } from "../calls/calls.ts";
+import { Hold } from "../calls/hold.ts";
+import { isPromise } from "../calls/promises.ts";
+import { withOrigin } from "../calls/undefined-results.ts";
+import type { Differences } from "../differences.ts";
+import { StreamsError } from "../errors.ts";
 import {
   connectGraph,
   type DropReason,
@@ -16,14 +23,7 @@ import {
   type TableState,
   type TableView,
   Timers,
-} from "@blumfeld/flow";
-import { type StateStore as ByteStore, StateDamagedError, StateWriteError } from "@blumfeld/state";
-import { outcomeOf } from "../calls/calls.ts";
-import { Hold } from "../calls/hold.ts";
-import { isPromise } from "../calls/promises.ts";
-import { withOrigin } from "../calls/undefined-results.ts";
-import type { Differences } from "../differences.ts";
-import { StreamsError } from "../errors.ts";
+} from "../operators/index.ts";
 import { promiseTimeoutOf } from "../options.ts";
 import type { ChangelogRecord, RecordContext, StoreContext } from "../stores/context.ts";
 import { StoreSerde } from "../stores/formats.ts";

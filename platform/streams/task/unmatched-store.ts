@@ -1,6 +1,5 @@
 // The store of a left or outer join of streams, in which records wait for a match.
 
-import type { UnmatchedRecords, UnmatchedStore } from "@blumfeld/flow";
 import {
   decodeOuterJoinKey,
   decodeOuterJoinValue,
@@ -11,6 +10,7 @@ import {
   type JoinSide,
 } from "../codecs/index.ts";
 import { timeOf } from "../codecs/reading.ts";
+import type { UnmatchedRecords, UnmatchedStore } from "../operators/index.ts";
 import type { KeyValueStore } from "../stores/api.ts";
 import type { StoreSerde } from "../stores/formats.ts";
 

@@ -1,6 +1,6 @@
 // Counts the results that are not written: those that brokers have refused, for example as too large, if the program's handler chooses to go on without them,
 // and those for which the program's partitioner has chosen no partition. Makes the records that are written instead.
-import type { Headers } from "@blumfeld/flow";
+import type { Headers } from "../operators/index.ts";
 import type { StreamsOptions } from "../options.ts";
 import { DropCounter, type DroppedRecords, sampleOf } from "./dropped-records.ts";
 import { dropHeader, errorFields, errorHeader, headersOf } from "./left-out-records.ts";

@@ -1,6 +1,5 @@
 // The store in which the records of a stream wait for late changes of a versioned table.
 
-import type { Headers, WaitingRecords } from "@blumfeld/flow";
 import {
   decodeBufferedValue,
   decodeBufferKey,
@@ -8,6 +7,7 @@ import {
   encodeBufferKey,
 } from "../codecs/buffered-value.ts";
 import { timeBytes } from "../codecs/reading.ts";
+import type { Headers, WaitingRecords } from "../operators/index.ts";
 import type { KeyValueStore } from "../stores/api.ts";
 import type { StoreSerde } from "../stores/formats.ts";
 import type { TaskContext } from "./context.ts";

@@ -9,7 +9,7 @@ import type {
   WindowRow,
   WindowState,
   WriteOutcome,
-} from "@blumfeld/flow";
+} from "../operators/index.ts";
 import type { SessionStore, TimestampedWindowStore, ValueAndTimestamp } from "../stores/api.ts";
 import type { RecordContext, TaskStore } from "../stores/context.ts";
 import { viewOf } from "./cached-view.ts";

@@ -1,8 +1,8 @@
 // The topics of a topology's test: the test writes typed records to input topics, and reads typed results from output topics.
 
 import type { Serde } from "@blumfeld/client";
-import { type Headers, type KeyValue, noHeaders } from "@blumfeld/flow";
 import { withSerdeHeaders } from "../codecs/serde-headers.ts";
+import { type Headers, type KeyValue, noHeaders } from "../operators/index.ts";
 import { allOf, type Missing, missingToRead } from "./driver-schemas.ts";
 import { withHeaderLookUp } from "./driver-topics.ts";
 

@@ -1,11 +1,12 @@
 // Random windowed aggregates and joins of streams, each with a plain computation of its results.
-import type { Windowed } from "@blumfeld/flow";
+
 import { EmitStrategy } from "../dsl/emit-strategy.ts";
 import { JoinWindows } from "../dsl/join-windows.ts";
 import type { KTable } from "../dsl/ktable.ts";
 import type { StreamsBuilder } from "../dsl/streams-builder.ts";
 import { Suppressed } from "../dsl/suppressed.ts";
 import { SessionWindows, SlidingWindows, TimeWindows } from "../dsl/windows.ts";
+import type { Windowed } from "../operators/index.ts";
 import {
   added,
   type Chance,

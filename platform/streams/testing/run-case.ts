@@ -2,9 +2,9 @@
 // that they can be compared.
 
 import { bytes, type Serde } from "@blumfeld/client";
-import type { Headers } from "@blumfeld/flow";
 import type { DifferencesOption } from "../differences.ts";
 import { StreamsError, TopologyError } from "../errors.ts";
+import type { Headers } from "../operators/index.ts";
 import type { StreamsOptions } from "../options.ts";
 import { droppedTotal } from "../runtime/metrics.ts";
 import { noTimestamp } from "../stores/context.ts";

@@ -2,9 +2,9 @@
 // Topics and stores have their plain names here; the application's id comes before the names of internal topics when a task starts.
 
 import type { Serde } from "@blumfeld/client";
-import type { ChangelogMode, NodeOutput, Operator } from "@blumfeld/flow";
 import { type Differences, differencesOf } from "../differences.ts";
 import { TopologyError } from "../errors.ts";
+import type { ChangelogMode, NodeOutput, Operator } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import type { StreamPartitioner, TimestampExtractor, TopicNameExtractor } from "./extractors.ts";
 import { checkOffsetReset, type OffsetReset } from "./offset-reset.ts";

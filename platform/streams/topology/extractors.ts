@@ -1,5 +1,5 @@
 // The functions by which a program chooses a record's time and the topic that it is written to.
-import type { Headers } from "@blumfeld/flow";
+import type { Headers } from "../operators/index.ts";
 import type { RecordContext } from "../stores/context.ts";
 
 /** A record as it was read. */

@@ -5,8 +5,8 @@ import {
   type KeyOf,
   TransformElements,
   type WindowAssigner,
-} from "@blumfeld/flow/elements";
-import { Union } from "@blumfeld/flow/rows";
+} from "../../operators/elements/index.ts";
+import { Union } from "../../operators/index.ts";
 import type {
   BroadcastProcessFunction,
   Collector,

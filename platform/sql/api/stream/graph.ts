@@ -1,8 +1,9 @@
 // The steps of a program with data streams as a graph: what each step does, and from which steps it gets its elements. `job.ts` makes the operators for them.
-import type { TimestampOptions } from "@blumfeld/flow/elements";
-import type { RowKind, RowOperator } from "@blumfeld/flow/rows";
+
 import type { ConnectorHost, Sink, SinkHost, Source } from "../../connectors/connector.ts";
 import type { StatementPlan } from "../../jobs/runnable-plan.ts";
+import type { TimestampOptions } from "../../operators/elements/index.ts";
+import type { RowKind, RowOperator } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 
 /** An output of a step: its main output if `tag` is null, otherwise the side output with this name. */

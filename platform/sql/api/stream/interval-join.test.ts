@@ -1,5 +1,5 @@
-import { rowKinds } from "@blumfeld/flow/rows";
 import { expect, test } from "vitest";
+import { rowKinds } from "../../operators/index.ts";
 import { IntervalJoin } from "./interval-join.ts";
 
 test("an element with the time of the watermark is not late yet, as in Flink", () => {

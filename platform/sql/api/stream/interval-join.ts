@@ -1,5 +1,5 @@
 // Joins two streams with keys by event time: each element with those of the other stream that have the same key and are not too much earlier or later.
-import { ElementOperator, type KeyedTimer, type KeyOf } from "@blumfeld/flow/elements";
+import { ElementOperator, type KeyedTimer, type KeyOf } from "../../operators/elements/index.ts";
 import type { Collector } from "./functions.ts";
 
 /** The names of two states, one for the elements of each stream. Each state is a map from event times to lists of elements. */

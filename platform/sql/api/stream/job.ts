@@ -1,7 +1,9 @@
 // Makes the job of a program with data streams. Queries in such a program are part of the same job: they read its streams as tables, and their results are
 // streams. So one checkpoint covers the whole program.
 
-import { AssignTimestamps, AwaitElements, type Element, ElementOperator } from "@blumfeld/flow/elements";
+import type { ConnectedTable } from "../../connectors/connector.ts";
+import type { PlanHost, PlannedSink, PlannedSource, RunnablePlan, StatementPlan } from "../../jobs/runnable-plan.ts";
+import { AssignTimestamps, AwaitElements, type Element, ElementOperator } from "../../operators/elements/index.ts";
 import {
   ApplyChanges,
   endOfInput,
@@ -12,9 +14,7 @@ import {
   type RowOperator,
   restoreStates,
   rowKinds,
-} from "@blumfeld/flow/rows";
-import type { ConnectedTable } from "../../connectors/connector.ts";
-import type { PlanHost, PlannedSink, PlannedSource, RunnablePlan, StatementPlan } from "../../jobs/runnable-plan.ts";
+} from "../../operators/index.ts";
 import { valueForms } from "../../plan/build/object-forms.ts";
 import type { Row as SqlRow } from "../../values/value.ts";
 import { type SinkNode, type SourceNode, type StreamNode, type StreamPort, stepsOf } from "./graph.ts";

@@ -1,5 +1,5 @@
 // Knows which step of a program a stream comes from, and adds further steps that read the stream.
-import type { RowOperator } from "@blumfeld/flow/rows";
+import type { RowOperator } from "../../operators/index.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { StreamNode, StreamPort } from "./graph.ts";
 

@@ -1,5 +1,5 @@
 // Runs the functions that programs pass to `process` of a data stream.
-import { ElementOperator, KeyedStates, type KeyedTimer, type KeyOf } from "@blumfeld/flow/elements";
+import { ElementOperator, KeyedStates, type KeyedTimer, type KeyOf } from "../../operators/elements/index.ts";
 import type { BroadcastContext, Collector, OutputTag, ProcessContext } from "./functions.ts";
 import type { StateDescriptor } from "./state.ts";
 

@@ -1,10 +1,10 @@
 // Where data streams can be written: into topics and files, with the same guarantees as the tables of SQL.
 import type { ProducerRecord, Topic } from "@blumfeld/client";
-import type { Row, RowKind } from "@blumfeld/flow/rows";
 import type { Sink, SinkHost, SinkTransaction } from "../../connectors/connector.ts";
 import { FileSink } from "../../connectors/files/file-sink.ts";
 import { fileTable } from "../../connectors/files/file-table.ts";
 import { KafkaWriter } from "../../connectors/kafka/kafka-writer.ts";
+import type { Row, RowKind } from "../../operators/index.ts";
 import { optionsTable } from "./sources.ts";
 
 /** Something into which `sinkTo` can write a stream. */

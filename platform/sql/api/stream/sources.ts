@@ -1,6 +1,5 @@
 // Where data streams can come from: topics, files, and anything else that a program can read.
 import type { MessageBatch, Topic, TypedMessage } from "@blumfeld/client";
-import { type RowInput, rowKinds } from "@blumfeld/flow/rows";
 import type { ConnectedTable, ConnectorHost, Source } from "../../connectors/connector.ts";
 import { FileSource } from "../../connectors/files/file-source.ts";
 import { fileTable } from "../../connectors/files/file-table.ts";
@@ -10,6 +9,7 @@ import { KafkaSource } from "../../connectors/kafka/kafka-source.ts";
 import type { BatchReader } from "../../connectors/kafka/record-reader.ts";
 import { unlessAborted } from "../../connectors/waiting.ts";
 import { utf8Text } from "../../formats/base/records.ts";
+import { type RowInput, rowKinds } from "../../operators/index.ts";
 
 /** Something from which `fromSource` of the environment can make a stream. */
 export interface StreamSource<T> {

@@ -1,6 +1,6 @@
 // The state that functions of a data stream keep for each key, with Flink's operations. A function gets a state with
 // `context.getState(valueState<number>("count"))`.
-import type { KeyedStates, TimeToLive } from "@blumfeld/flow/elements";
+import type { KeyedStates, TimeToLive } from "../../operators/elements/index.ts";
 
 export type { TimeToLive };
 

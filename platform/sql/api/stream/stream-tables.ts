@@ -1,9 +1,10 @@
 // Tables of SQL whose rows come from data streams. Their connector does not open anything, because the job passes the elements to them itself (`job.ts`).
-import type { Element } from "@blumfeld/flow/elements";
-import { type RowKind, rowKindNames, rowKinds } from "@blumfeld/flow/rows";
+
 import type { CatalogTable, Column } from "../../catalog/table.ts";
 import { type Connector, insertsOnly } from "../../connectors/connector.ts";
 import { SqlError } from "../../errors.ts";
+import type { Element } from "../../operators/elements/index.ts";
+import { type RowKind, rowKindNames, rowKinds } from "../../operators/index.ts";
 import { parseExpression } from "../../syntax/index.ts";
 import { notNull, timestampLtzType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";

@@ -1,8 +1,9 @@
 // Connects data streams with the Table API and SQL: tables become streams, and streams become tables. All of it runs in one job.
-import type { RowKind } from "@blumfeld/flow/rows";
-import { rowKindNames } from "@blumfeld/flow/rows";
+
 import { dataTypeOf } from "../../functions/user/type-of.ts";
 import type { StatementPlan } from "../../jobs/runnable-plan.ts";
+import type { RowKind } from "../../operators/index.ts";
+import { rowKindNames } from "../../operators/index.ts";
 import type { SessionQueryPlan } from "../../session/result.ts";
 import { msOf } from "../../values/calendar.ts";
 import type { Row, Whole } from "../../values/value.ts";

@@ -1,5 +1,5 @@
 // Flink's watermark strategies: how elements get their event times, and how late they may come.
-import type { TimestampOptions } from "@blumfeld/flow/elements";
+import type { TimestampOptions } from "../../operators/elements/index.ts";
 
 export class WatermarkStrategy<T> {
   /** @internal */

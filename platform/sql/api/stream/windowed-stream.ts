@@ -9,7 +9,7 @@ import {
   type TimeWindow,
   type WindowAssigner,
   WindowElements,
-} from "@blumfeld/flow/elements";
+} from "../../operators/elements/index.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { Collector, OutputTag } from "./functions.ts";
 import { derived, type Placed } from "./placed.ts";

@@ -1,6 +1,6 @@
-import { WindowElements } from "@blumfeld/flow/elements";
-import { type Row, rowKinds } from "@blumfeld/flow/rows";
 import { expect, test } from "vitest";
+import { WindowElements } from "../../operators/elements/index.ts";
+import { type Row, rowKinds } from "../../operators/index.ts";
 import { CountTrigger, GlobalWindows, PurgingTrigger } from "./windows.ts";
 
 test("a window of so many elements leaves no state behind when it is full", () => {

@@ -8,7 +8,7 @@ import {
   type TriggerResult,
   type WindowAssigner,
   type WindowElement,
-} from "@blumfeld/flow/elements";
+} from "../../operators/elements/index.ts";
 
 export type { StreamEvictor, StreamTrigger, TimeWindow, TriggerCall, TriggerResult, WindowAssigner, WindowElement };
 

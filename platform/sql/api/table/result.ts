@@ -1,8 +1,8 @@
 // The result of a query or statement, with its rows as objects.
 
-import { rowKindNames } from "@blumfeld/flow/rows";
 import type { AnyType } from "../../functions/user/data-types.ts";
 import { dataTypeOf } from "../../functions/user/type-of.ts";
+import { rowKindNames } from "../../operators/index.ts";
 import type { Execution, ResultChange } from "../../session/execution.ts";
 import type { ResultColumn } from "../../session/result.ts";
 import { printedNull, printerOf } from "../../values/print.ts";

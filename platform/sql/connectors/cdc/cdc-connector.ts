@@ -1,6 +1,6 @@
 // The connectors `postgres-cdc` and `mysql-cdc`: a database's table with its changes, read without Kafka.
 import type { Position, SourceConnector } from "@blumfeld/connect";
-import { rowKinds } from "@blumfeld/flow/rows";
+import { rowKinds } from "../../operators/index.ts";
 import { ConnectSource } from "../connect/connect-source.ts";
 import type { Connector } from "../connector.ts";
 import { type CdcName, cdcTable } from "./cdc-options.ts";

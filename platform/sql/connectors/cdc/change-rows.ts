@@ -1,11 +1,11 @@
 // Turns the records of a connector for change data capture into the row changes of a table.
 import { type Schema, type SourceRecord, schemaOf } from "@blumfeld/connect";
-import { type RowInput, type RowKind, rowKindNames, rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import { changeCounter } from "../../formats/base/changed-values.ts";
 import { decimalReaderOf, timeMeaningOf } from "../../formats/debezium/meanings.ts";
 import { type Convert, converterOf, missingAsNull, type OnMisfit } from "../../formats/debezium/values.ts";
 import { debeziumChanges } from "../../formats/json/debezium-changes.ts";
+import { type RowInput, type RowKind, rowKindNames, rowKinds } from "../../operators/index.ts";
 import { type Field, notNull, type SqlType, stringType, timestampLtzType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedColumn, ConnectedTable, ConnectorHost } from "../connector.ts";

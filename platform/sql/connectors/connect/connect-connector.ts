@@ -1,7 +1,7 @@
 // The connector `connect`: a table that a source or sink connector of Kafka Connect reads or writes. The table's options are the settings of that connector.
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
-import { rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import { type ConnectedTable, type Connector, insertsOnly, type MetadataColumn, sinkOnly } from "../connector.ts";
 import { ConnectSink } from "./connect-sink.ts";
 import { ConnectSource, recordReader } from "./connect-source.ts";

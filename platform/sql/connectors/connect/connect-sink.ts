@@ -3,7 +3,7 @@
 import { type Config, RetriableError, type SinkConnector, type SinkRecord, type SinkTask } from "@blumfeld/connect";
 import { type RunningConnector, startConnector } from "@blumfeld/connect/embedded";
 import type { TimerHandle } from "@blumfeld/core/base";
-import { keyOfColumns, type RowKind, rowKinds } from "@blumfeld/flow/rows";
+import { keyOfColumns, type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { ConnectedTable, Sink, SinkHost } from "../connector.ts";
 import { pause } from "../waiting.ts";

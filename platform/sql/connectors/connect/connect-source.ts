@@ -8,8 +8,8 @@ import {
   type SourceTask,
 } from "@blumfeld/connect";
 import { startConnector } from "@blumfeld/connect/embedded";
-import type { RowInput } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
+import type { RowInput } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, Source, SourceOutput } from "../connector.ts";
 import { pause } from "../waiting.ts";

@@ -2,8 +2,8 @@
 import type { SinkConnector } from "@blumfeld/connect";
 import { UnparsedJson } from "@blumfeld/connect/data";
 import { unversionedSearchSink } from "@blumfeld/connectors/elasticsearch";
-import { rowKinds } from "@blumfeld/flow/rows";
 import { jsonFormat } from "../../formats/json/json-format.ts";
+import { rowKinds } from "../../operators/index.ts";
 import { ConnectSink, type ContentOf } from "../connect/connect-sink.ts";
 import { type ConnectedTable, type Connector, sinkOnly } from "../connector.ts";
 import { TableOptions } from "../table-options.ts";

@@ -3,12 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ContainerWriter } from "@blumfeld/connectors/avro-container";
-import { rowKinds } from "@blumfeld/flow/rows";
 import * as disk from "@blumfeld/host/disk";
 import { parseAvro } from "@blumfeld/schemas";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { avroFormat } from "../../formats/avro/avro-format.ts";
 import type { FormatTable } from "../../formats/format.ts";
+import { rowKinds } from "../../operators/index.ts";
 import {
   arrayType,
   dateType,

@@ -8,12 +8,12 @@ import {
   readHeader,
   readValues,
 } from "@blumfeld/connectors/avro-container";
-import { rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import { schemaTextOf } from "../../formats/avro/avro-format.ts";
 import { blockReader } from "../../formats/avro/block-reader.ts";
 import { FormatOptions } from "../../formats/base/options.ts";
 import type { FormatTable } from "../../formats/format.ts";
+import { rowKinds } from "../../operators/index.ts";
 import type { FileEncoder } from "./file-sink.ts";
 import type { ReadFile } from "./file-source.ts";
 

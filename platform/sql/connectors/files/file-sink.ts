@@ -5,9 +5,9 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { endOfInput, type RowKind } from "@blumfeld/flow/rows";
 import { syncDirectoryLater } from "@blumfeld/host/disk";
 import { SqlError } from "../../errors.ts";
+import { endOfInput, type RowKind } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { Sink, SinkHost } from "../connector.ts";
 import { filesOf } from "./file-source.ts";

@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { endOfInput, rowKinds } from "@blumfeld/flow/rows";
 import { expect, test } from "vitest";
 import { optionsTable } from "../../api/stream/sources.ts";
+import { endOfInput, rowKinds } from "../../operators/index.ts";
 import { withEngine } from "../testing/with-engine.ts";
 import { FileSink, type FileWriting } from "./file-sink.ts";
 import { fileTable } from "./file-table.ts";

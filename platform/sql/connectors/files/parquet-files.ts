@@ -3,13 +3,13 @@ import { type FileHandle, open } from "node:fs/promises";
 import { brotliDecompressSync } from "node:zlib";
 import { ParquetFile, parquetLibrary, parquetSizeOf } from "@blumfeld/connectors/parquet";
 import { codecByName, DecompressionProblem } from "@blumfeld/core/compression";
-import { rowKinds } from "@blumfeld/flow/rows";
 import type { AsyncBuffer, Compressors } from "hyparquet";
 import { SqlError } from "../../errors.ts";
 import type { FormatTable } from "../../formats/format.ts";
 import { parquetOptionsOf } from "../../formats/parquet/parquet-format.ts";
 import { parquetRowReader, withoutMeanings } from "../../formats/parquet/read-values.ts";
 import { parquetRowWriter } from "../../formats/parquet/write-values.ts";
+import { rowKinds } from "../../operators/index.ts";
 import type { FileWriting } from "./file-sink.ts";
 import type { FilePiece, ReadFile } from "./file-source.ts";
 

@@ -1,7 +1,7 @@
 // The connector `jdbc`: tables of PostgreSQL, MySQL, MariaDB and SQLite.
 import type { SinkConnector } from "@blumfeld/connect";
 import { jdbcSource as connectSource, jdbcSink } from "@blumfeld/connectors/jdbc";
-import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
+import { type RowKind, rowKinds } from "../../operators/index.ts";
 import { ConnectSink } from "../connect/connect-sink.ts";
 import type { Connector, TablePlugin } from "../connector.ts";
 import { jdbcTable } from "./jdbc-options.ts";

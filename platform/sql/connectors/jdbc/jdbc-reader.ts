@@ -1,7 +1,7 @@
 // Reads rows of a database's table: all of them, or for a lookup join those with certain values.
 import { parseTable, quoteName, quoteTable, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
-import { keyOfRow, keyOfValue, type RowKey, rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
+import { keyOfRow, keyOfValue, type RowKey, rowKinds } from "../../operators/index.ts";
 import type { SqlType } from "../../types/type.ts";
 import { printerOf } from "../../values/print.ts";
 import { utc as utcZone } from "../../values/time-zone.ts";

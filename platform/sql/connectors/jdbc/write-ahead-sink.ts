@@ -1,7 +1,7 @@
 // Writes the changes of a keyed table only after a checkpoint has stored them. A job that restarts may join and group
 // its input in another order, and would then never correct a row that the failed run wrote after its last checkpoint.
 import { ByteReader, ByteWriter, type TimerHandle } from "@blumfeld/core/base";
-import { isRemoval, keyOfColumns, type RowKind, readValue, rowKinds, writeValue } from "@blumfeld/flow/rows";
+import { isRemoval, keyOfColumns, type RowKind, readValue, rowKinds, writeValue } from "../../operators/index.ts";
 import { valueForms } from "../../plan/build/object-forms.ts";
 import { typeText } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";

@@ -1,7 +1,8 @@
 // The connectors `kafka` and `upsert-kafka`: topics as tables.
-import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
+
 import { SqlError } from "../../errors.ts";
 import type { Format, FormatTable } from "../../formats/format.ts";
+import { type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Abilities, ConnectedTable, Connector, MetadataColumn } from "../connector.ts";
 import { type FormatChoice, type KafkaTableOptions, kafkaTableOptions } from "./kafka-options.ts";
 import { KafkaSink } from "./kafka-sink.ts";

@@ -1,8 +1,8 @@
 // Writes the rows of a table as Kafka records.
 import type { HeadersInput, ProducerRecord } from "@blumfeld/client";
-import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
 import type { Format, RowWriter } from "../../formats/format.ts";
+import { type RowKind, rowKinds } from "../../operators/index.ts";
 import type { MapValue, Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, Sink, SinkHost, SinkTransaction } from "../connector.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";

@@ -1,10 +1,10 @@
 // Turns Kafka records into rows with the columns that a query reads.
 import type { MessageBatch } from "@blumfeld/client";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
-import { asTombstone, type RowInput, type RowKind, rowKinds } from "@blumfeld/flow/rows";
 import { RegistryClient } from "@blumfeld/registry/client";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import type { Format, RowReader } from "../../formats/format.ts";
+import { asTombstone, type RowInput, type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost } from "../connector.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";

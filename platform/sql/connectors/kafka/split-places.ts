@@ -1,6 +1,6 @@
 // Finds the offsets at which a source begins or ends to read its partitions.
 import type { Consumer, TopicPartitionInput } from "@blumfeld/client";
-import { type Subtask, subtaskOf } from "@blumfeld/flow/rows";
+import { type Subtask, subtaskOf } from "../../operators/index.ts";
 import type { Place } from "./kafka-options.ts";
 
 export type Offsets = Map<string, number>;

@@ -1,11 +1,11 @@
 // The format `avro-confluent`: each record begins with the id of the schema that it was written with, which is in a Schema Registry.
 import { registeredData } from "@blumfeld/connect/registered-data";
-import { rowKinds } from "@blumfeld/flow/rows";
 import { type RecordRules, RegistryClient, rulesFor } from "@blumfeld/registry/client";
 import { payloadPrefix, prefixBytes } from "@blumfeld/registry/framing";
 import { avro } from "@blumfeld/registry/serdes";
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import type { Field, SqlType } from "../../types/index.ts";
 import { countedIn, MessageReader } from "../debezium/debezium-confluent.ts";
 import type { Format, FormatTable, RowReader } from "../format.ts";

@@ -1,7 +1,8 @@
 // The format `avro`: records have no schema with them, so they are read and written with the one that follows from the table's columns.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import { FormatOptions } from "../base/options.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { type SchemaStyle, tableSchema } from "./schema-of.ts";

@@ -1,8 +1,8 @@
 // The format `debezium-avro-confluent`: Debezium's messages as Avro records. Each begins with the id of its schema, which is in a Schema Registry.
 import type { Schema } from "@blumfeld/connect";
 import { registeredData } from "@blumfeld/connect/registered-data";
-import { rowKinds } from "@blumfeld/flow/rows";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import { type Field, stringType } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
 import { countedIn, MessageReader } from "../debezium/debezium-confluent.ts";

@@ -1,5 +1,5 @@
 // The format `csv`: a record is a line with a field for each column.
-import { rowKinds } from "@blumfeld/flow/rows";
+import { rowKinds } from "../../operators/index.ts";
 import type { Value } from "../../values/value.ts";
 import { FormatOptions } from "../base/options.ts";
 import { countLeftOver, refuseRecord, sampleOf, utf8Text } from "../base/records.ts";

@@ -2,10 +2,10 @@
 // Registry, in Avro, Protobuf or JSON Schema. Each record is read with its own schema.
 import type { Schema } from "@blumfeld/connect";
 import { type RegisteredData, registeredData } from "@blumfeld/connect/registered-data";
-import { asTombstone, rowKinds } from "@blumfeld/flow/rows";
 import { type RecordRules, RegistryClient, type RegistryConnection, rulesFor } from "@blumfeld/registry/client";
 import { prefixBytes } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
+import { asTombstone, rowKinds } from "../../operators/index.ts";
 import { type Field, typeText } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { changeCounter } from "../base/changed-values.ts";

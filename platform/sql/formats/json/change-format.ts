@@ -1,6 +1,6 @@
 // What the formats of change data capture such as `debezium-json` have in common. Each record is a JSON object, the message, that says whether a row was
 // inserted, updated or deleted, and has the row in one of its fields.
-import { type RowKind, rowKinds } from "@blumfeld/flow/rows";
+import { type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Field, SqlType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { FormatOptions } from "../base/options.ts";

@@ -1,6 +1,7 @@
 // The formats of change data capture with JSON messages: `debezium-json`, `canal-json`, `maxwell-json` and `ogg-json` (Oracle GoldenGate).
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { type Pattern, patternOf } from "../../functions/text/pattern.ts";
+import { rowKinds } from "../../operators/index.ts";
 import {
   arrayType,
   bigintType,

@@ -1,5 +1,5 @@
 // Which row changes a message of Debezium stands for, in any of its encodings.
-import { rowKinds } from "@blumfeld/flow/rows";
+import { rowKinds } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { FormatTable, RowTaker } from "../format.ts";
 import { newRow, oldRow, unknownChange } from "./change-format.ts";

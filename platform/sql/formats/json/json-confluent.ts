@@ -1,5 +1,5 @@
 // The format `json-confluent`: each record is a row as JSON, after the id of its JSON Schema, which is in a Schema Registry.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import {
   RecentMap,
   type RecordRules,
@@ -10,6 +10,7 @@ import {
 } from "@blumfeld/registry/client";
 import { payloadPrefix, prefixBytes, readFrame } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import type { Format, FormatTable, RowReader } from "../format.ts";
 import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/registry-options.ts";
 import { base64Scales } from "./columns-of.ts";

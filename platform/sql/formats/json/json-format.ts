@@ -1,5 +1,5 @@
 // The format `json`: each record is a JSON object with a field for each column, or an array of such objects.
-import { rowKinds } from "@blumfeld/flow/rows";
+import { rowKinds } from "../../operators/index.ts";
 import { FormatOptions } from "../base/options.ts";
 import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker, RowWriter } from "../format.ts";

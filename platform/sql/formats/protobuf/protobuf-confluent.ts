@@ -1,7 +1,8 @@
 // The format `protobuf-confluent`: each record begins with the id of the schema that it was written with, which is in a Schema Registry.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { protobuf } from "@blumfeld/registry/serdes";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { contextOf, noHeaders, registryOptions, type SessionRegistry } from "../registry/registry-options.ts";

@@ -1,7 +1,8 @@
 // The format `protobuf`: records have no schema with them. The schema is in the table's option `protobuf.schema`, or follows from the table's columns.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { ProtobufSchema } from "@blumfeld/schemas";
 import { SqlError } from "../../errors.ts";
+import { rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import { FormatOptions } from "../base/options.ts";
 import { refuseRecord } from "../base/records.ts";

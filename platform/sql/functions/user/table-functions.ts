@@ -1,8 +1,9 @@
 // Functions that users write in TypeScript for whole tables: process table functions, which keep state and set timers for each partition, and table aggregate
 // functions, which give several rows for each group.
-import type { ProcessCall, ProcessFunction, RowKind } from "@blumfeld/flow/rows";
-import { isRemoval, rowKindNames, rowKinds } from "@blumfeld/flow/rows";
+
 import { SqlError } from "../../errors.ts";
+import type { ProcessCall, ProcessFunction, RowKind } from "../../operators/index.ts";
+import { isRemoval, rowKindNames, rowKinds } from "../../operators/index.ts";
 import { type Field, isSameType, orNull, typeText } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { AnyType, DataType, JsOf, RowType } from "./data-types.ts";

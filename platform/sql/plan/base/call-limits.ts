@@ -1,7 +1,8 @@
 // How the asynchronous calls of a query run: lookups in tables, and the asynchronous functions of users. The settings and their defaults are Flink's.
-import type { CallLimits } from "@blumfeld/flow/rows";
+
 import { durationMs } from "../../duration.ts";
 import { SqlError } from "../../errors.ts";
+import type { CallLimits } from "../../operators/index.ts";
 
 export interface AsyncLimits {
   /** The limits for lookup joins, from the settings `table.exec.async-lookup.*`. */

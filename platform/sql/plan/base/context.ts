@@ -1,8 +1,9 @@
 // What the planner needs from the session: its tables, functions and settings, and what their connectors can do.
-import type { LookUpRows, ProcessFunction } from "@blumfeld/flow/rows";
+
 import type { TableLookup } from "../../catalog/table.ts";
 import type { Abilities, ConnectedTable } from "../../connectors/connector.ts";
 import type { AggregateCall, RunContext, Scope, TypedExpression, UserFunction } from "../../expressions/index.ts";
+import type { LookUpRows, ProcessFunction } from "../../operators/index.ts";
 import type { PlacedCall } from "../../syntax/tree.ts";
 import type { Row } from "../../values/value.ts";
 import type { PlanColumn } from "./column.ts";

@@ -1,5 +1,18 @@
 // A running query: operators that are connected with each other. Whoever runs it pushes rows and watermarks into its sources, and gets the rows of its sinks.
 // The query itself does no IO and reads no clock.
+
+import type { StateReader, StateStore } from "@blumfeld/state";
+import type { ConnectedTable } from "../../connectors/connector.ts";
+import { joinedFilters, type ScanFilter } from "../../connectors/scan-filter.ts";
+import type { RunContext } from "../../expressions/index.ts";
+import type {
+  DividedPlan,
+  PlannedSink,
+  PlannedSource,
+  PlannedSubtask,
+  PlanStep,
+  RunnablePlan,
+} from "../../jobs/runnable-plan.ts";
 import {
   type ApplyChanges,
   endOfInput,
@@ -15,19 +28,7 @@ import {
   type SplitMark,
   sendHeldBack,
   takeStateChanges,
-} from "@blumfeld/flow/rows";
-import type { StateReader, StateStore } from "@blumfeld/state";
-import type { ConnectedTable } from "../../connectors/connector.ts";
-import { joinedFilters, type ScanFilter } from "../../connectors/scan-filter.ts";
-import type { RunContext } from "../../expressions/index.ts";
-import type {
-  DividedPlan,
-  PlannedSink,
-  PlannedSource,
-  PlannedSubtask,
-  PlanStep,
-  RunnablePlan,
-} from "../../jobs/runnable-plan.ts";
+} from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { OpenLookUp } from "../base/context.ts";
 import { OperatorShapes } from "../operator-shapes.ts";

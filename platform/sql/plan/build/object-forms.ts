@@ -1,6 +1,6 @@
 // How values that JavaScript has as objects are stored in snapshots: VARIANT, bitmaps and MAP, and the Dates and Sets that programs keep in the state of data
 // streams.
-import { LazyList, type ObjectForms } from "@blumfeld/flow/rows";
+import { LazyList, type ObjectForms } from "../../operators/index.ts";
 import { CountedValues } from "../../values/counted-values.ts";
 import { Bitmap, parseVariant, Variant } from "../../values/index.ts";
 import type { MapValue } from "../../values/value.ts";

@@ -1,6 +1,7 @@
 // Decides which steps of a query run in all subtasks, and which only in the first one. Puts an exchange wherever rows must move to other subtasks.
-import { Exchanges, joinKeyOf, type RowInput } from "@blumfeld/flow/rows";
+
 import type { PlannedSubtask } from "../../jobs/runnable-plan.ts";
+import { Exchanges, joinKeyOf, type RowInput } from "../../operators/index.ts";
 import type { DividingKey } from "../physical/division.ts";
 import { isInsertOnly, type PhysicalNode } from "../physical/node.ts";
 import { valueForms } from "./object-forms.ts";

@@ -1,5 +1,5 @@
 // Tells when a query has all rows that it needs, so that `SELECT * FROM orders LIMIT 10` does not read the whole topic.
-import { Limit, type RowOperator } from "@blumfeld/flow/rows";
+import { Limit, type RowOperator } from "../../operators/index.ts";
 import type { PhysicalNode } from "../physical/node.ts";
 
 /**

@@ -1,6 +1,7 @@
 // The figures of a running query's steps: how many rows each has sent, and how much state it has.
-import type { RowInput, RowKind, RowOperator } from "@blumfeld/flow/rows";
+
 import type { PlanStep } from "../../jobs/runnable-plan.ts";
+import type { RowInput, RowKind, RowOperator } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { PhysicalNode } from "../physical/node.ts";
 

@@ -1,6 +1,7 @@
 // What MATCH_RECOGNIZE looks for, when all names in it are resolved.
-import type { AfterMatch, Pattern, Variables } from "@blumfeld/flow/rows";
+
 import type { AggregateCall, TypedExpression } from "../../expressions/index.ts";
+import type { AfterMatch, Pattern, Variables } from "../../operators/index.ts";
 
 /** A value that is computed from several rows of a match. The expressions in it refer to the columns of a single row. */
 export type MatchedValue =

@@ -1,9 +1,10 @@
 // The logical plan: what a query computes, as a tree of steps on tables. Expressions refer to the columns of a step's input by their indexes. In a join, the
 // columns of the right side follow those of the left.
-import type { ProcessFunction } from "@blumfeld/flow/rows";
+
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import type { Place } from "../../errors.ts";
 import type { AggregateCall, TypedExpression } from "../../expressions/index.ts";
+import type { ProcessFunction } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { LookUpHint } from "../base/call-limits.ts";
 import type { PlanColumn } from "../base/column.ts";

@@ -1,4 +1,7 @@
 // Plans GROUP BY, with and without windows, and window functions such as TUMBLE in FROM.
+
+import { SqlError } from "../../errors.ts";
+import type { AggregateCall, TypedExpression } from "../../expressions/index.ts";
 import {
   AssignSessions,
   AssignWindows,
@@ -13,9 +16,7 @@ import {
   SessionAggregate,
   tumble,
   WindowAggregate,
-} from "@blumfeld/flow/rows";
-import { SqlError } from "../../errors.ts";
-import type { AggregateCall, TypedExpression } from "../../expressions/index.ts";
+} from "../../operators/index.ts";
 import { bigintType, notNull } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import { plainColumn } from "../base/column.ts";

@@ -1,7 +1,8 @@
 // Plans the calls of asynchronous functions. In SELECT and WHERE, a step before the others makes the calls, many at the same time, and adds their results to
 // the rows as columns. In FROM, a step joins each row with those that the function returns for it.
-import { type CallLimits, LookUpJoin, type LookUpRows, type Row } from "@blumfeld/flow/rows";
+
 import type { ScalarFunction, TypedExpression } from "../../expressions/index.ts";
+import { type CallLimits, LookUpJoin, type LookUpRows, type Row } from "../../operators/index.ts";
 import type { Row as SqlRow } from "../../values/value.ts";
 import { plainColumn } from "../base/column.ts";
 import type { RowsLater } from "../base/context.ts";

@@ -1,4 +1,7 @@
 // Chooses the operator of a join: an ordinary one, which has to keep the rows of both sides, or one that can forget rows because of their time or window.
+
+import { SqlError } from "../../errors.ts";
+import type { TypedExpression } from "../../expressions/index.ts";
 import {
   IntervalJoin,
   Join,
@@ -10,9 +13,7 @@ import {
   SemiJoin,
   TemporalJoin,
   WindowJoin,
-} from "@blumfeld/flow/rows";
-import { SqlError } from "../../errors.ts";
-import type { TypedExpression } from "../../expressions/index.ts";
+} from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import { moveColumns } from "../base/expression.ts";
 import { withValues } from "../logical/make.ts";

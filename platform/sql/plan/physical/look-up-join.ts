@@ -1,7 +1,8 @@
 // Plans lookup joins: for each left row, the connector of the right table is asked which rows of the table match at that moment.
-import { LookUpJoin, type LookUpRows } from "@blumfeld/flow/rows";
+
 import { SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/index.ts";
+import { LookUpJoin, type LookUpRows } from "../../operators/index.ts";
 import { hinted } from "../base/call-limits.ts";
 import { allColumns, columnsOf, mapColumns } from "../base/expression.ts";
 import type { JoinNode, LogicalNode } from "../logical/node.ts";

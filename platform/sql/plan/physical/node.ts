@@ -1,7 +1,8 @@
 // The physical plan: which operators compute a query, and what each of them sends to the next one.
-import type { RowOperator, WatermarkPace } from "@blumfeld/flow/rows";
+
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import type { ScanFilter } from "../../connectors/scan-filter.ts";
+import type { RowOperator, WatermarkPace } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";
 import type { MatchPlan } from "../logical/match.ts";

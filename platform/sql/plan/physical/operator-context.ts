@@ -1,4 +1,6 @@
 // What a step needs to make its operator: functions that compute its expressions, and whether the next step wants the old rows of updates.
+
+import { type AggregateCall, compile, type RunContext, type TypedExpression } from "../../expressions/index.ts";
 import {
   Aggregates,
   Calc,
@@ -7,8 +9,7 @@ import {
   projection,
   type RowFunction,
   type RowOrder,
-} from "@blumfeld/flow/rows";
-import { type AggregateCall, compile, type RunContext, type TypedExpression } from "../../expressions/index.ts";
+} from "../../operators/index.ts";
 import { type Comparer, comparerOf } from "../../values/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";

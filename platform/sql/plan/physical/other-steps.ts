@@ -9,7 +9,7 @@ import {
   rowsOf,
   type TakenRow,
   ToChangelog,
-} from "@blumfeld/flow/rows";
+} from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { MatchExpression, MatchedValue } from "../logical/match.ts";
 import type { ChangelogNode, CorrelateNode, MatchPlanNode, ProcessNode } from "../logical/node.ts";

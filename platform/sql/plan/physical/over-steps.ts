@@ -1,4 +1,6 @@
 // Plans functions with OVER.
+
+import { SqlError } from "../../errors.ts";
 import {
   Aggregates,
   type Aggregation,
@@ -10,8 +12,7 @@ import {
   type RowOrder,
   TimeOver,
   ValueOver,
-} from "@blumfeld/flow/rows";
-import { SqlError } from "../../errors.ts";
+} from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { callFunction } from "../base/expression.ts";
 import type { OverCall, OverFrame, OverNode } from "../logical/node.ts";

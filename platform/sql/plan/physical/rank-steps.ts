@@ -1,4 +1,7 @@
 // Plans Top-N, deduplication, ORDER BY and LIMIT.
+
+import { SqlError } from "../../errors.ts";
+import type { TypedExpression } from "../../expressions/index.ts";
 import {
   ArrivalSort,
   KeepFirstArrival,
@@ -9,9 +12,7 @@ import {
   Sort,
   TopN,
   WindowRank,
-} from "@blumfeld/flow/rows";
-import { SqlError } from "../../errors.ts";
-import type { TypedExpression } from "../../expressions/index.ts";
+} from "../../operators/index.ts";
 import { bigintType, notNull } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
 import { callFunction, columnAt } from "../base/expression.ts";

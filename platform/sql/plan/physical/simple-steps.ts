@@ -1,4 +1,6 @@
 // Plans the simple steps: reading, computing columns, filters, watermarks, UNION ALL, and full changelogs for sources that do not send the old rows of updates.
+
+import type { TypedExpression } from "../../expressions/index.ts";
 import {
   AssignWatermarks,
   Calc,
@@ -10,8 +12,7 @@ import {
   rowKinds,
   SendWatermarks,
   Union,
-} from "@blumfeld/flow/rows";
-import type { TypedExpression } from "../../expressions/index.ts";
+} from "../../operators/index.ts";
 import type { TypeKind } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
 import { allColumns, isDeterministic } from "../base/expression.ts";

@@ -1,5 +1,5 @@
 // Event times and window bounds as the operators want them: in milliseconds since 1970.
-import { type RowFunction, sameZone, type WindowZone } from "@blumfeld/flow/rows";
+import { type RowFunction, sameZone, type WindowZone } from "../../operators/index.ts";
 import type { SqlType } from "../../types/index.ts";
 import { msOf } from "../../values/calendar.ts";
 import { timeZone, utc } from "../../values/index.ts";

@@ -1,5 +1,5 @@
 // Resolves MATCH_RECOGNIZE: finds out from which rows of a match each expression in DEFINE and MEASURES takes its values.
-import type { AfterMatch, Variables } from "@blumfeld/flow/rows";
+
 import { type Place, SqlError } from "../../errors.ts";
 import {
   isAggregate,
@@ -8,6 +8,7 @@ import {
   typeAggregate,
   typeExpression,
 } from "../../expressions/index.ts";
+import type { AfterMatch, Variables } from "../../operators/index.ts";
 import type { ExpressionNode, MatchNode, PlacedCall } from "../../syntax/tree.ts";
 import { notNull, orNull, type SqlType } from "../../types/index.ts";
 import type { PlanColumn } from "../base/column.ts";

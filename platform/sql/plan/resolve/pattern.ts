@@ -1,7 +1,8 @@
 // Resolves the PATTERN of MATCH_RECOGNIZE. Choices (A | B) and repeated groups are supported, though Flink refuses them. Other patterns that Flink refuses are
 // refused here too.
-import type { Pattern } from "@blumfeld/flow/rows";
+
 import { type Place, SqlError } from "../../errors.ts";
+import type { Pattern } from "../../operators/index.ts";
 import type { PatternNode } from "../../syntax/tree.ts";
 
 const refusal = (message: string, at: Place): SqlError => new SqlError("plan", message, at);

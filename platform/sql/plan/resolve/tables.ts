@@ -1,8 +1,9 @@
 // Resolves a table of the catalog: reads the columns of its connector, computes the others, and adds its watermark.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import type { CatalogTable, ObjectPath } from "../../catalog/table.ts";
 import { type Place, SqlError } from "../../errors.ts";
 import { columnOf, type Scope, typeExpression } from "../../expressions/index.ts";
+import { rowKinds } from "../../operators/index.ts";
 import { isTimestamp } from "../../types/index.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";

@@ -1,7 +1,8 @@
 // Checks rows before they go to a sink: columns that are NOT NULL, and the lengths of texts and byte strings.
-import { type Row as AnyRow, EnforceRows } from "@blumfeld/flow/rows";
+
 import { SqlError } from "../../errors.ts";
 import { castTo } from "../../functions/cast/convert.ts";
+import { type Row as AnyRow, EnforceRows } from "../../operators/index.ts";
 import { isBinary, isCharacter, lengthOf, type SqlType, unbounded } from "../../types/index.ts";
 import type { MapValue, Row, Value } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";

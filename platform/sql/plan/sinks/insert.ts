@@ -1,9 +1,10 @@
 // Plans INSERT INTO: converts the columns of the query to those of the table, and decides which changes the sink gets.
-import { KeepFirstOfKey, KeepLastOfKey, type RowOperator, rowKinds } from "@blumfeld/flow/rows";
+
 import type { CatalogTable, ObjectPath } from "../../catalog/table.ts";
 import { type Place, SqlError } from "../../errors.ts";
 import { emptyScope, foldConstants, type TypedExpression, typeExpression } from "../../expressions/index.ts";
 import { converted } from "../../functions/cast/convert.ts";
+import { KeepFirstOfKey, KeepLastOfKey, type RowOperator, rowKinds } from "../../operators/index.ts";
 import type { InsertNode } from "../../syntax/statements.ts";
 import { isImplicitCast, isSameType, orNull, type SqlType, typeText } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";

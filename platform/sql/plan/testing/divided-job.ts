@@ -1,5 +1,7 @@
 // Runs the plan of a test case with several subtasks in one thread. Their messages are delivered in a random order, as far as the order is not guaranteed.
 import type { seededRandom } from "@blumfeld/core/base";
+import type { StateReader } from "@blumfeld/state";
+import { dividedOperators, type PlannedSource } from "../../jobs/runnable-plan.ts";
 import {
   divideState,
   type ExchangeMessage,
@@ -8,9 +10,7 @@ import {
   restoreShare,
   sendHeldBack,
   takeShareChanges,
-} from "@blumfeld/flow/rows";
-import type { StateReader } from "@blumfeld/state";
-import { dividedOperators, type PlannedSource } from "../../jobs/runnable-plan.ts";
+} from "../../operators/index.ts";
 import { valueForms } from "../build/object-forms.ts";
 import type { Job, JobHost, Plan } from "../index.ts";
 

@@ -1,4 +1,8 @@
 // Runs a test case that was recorded with Flink. Returns the results in the same form as Flink's recorded ones.
+
+import { MemoryStore } from "@blumfeld/state";
+import { SqlError } from "../../errors.ts";
+import type { PlannedSource } from "../../jobs/runnable-plan.ts";
 import {
   endOfInput,
   isRemoval,
@@ -7,10 +11,7 @@ import {
   type RowInput,
   type RowKind,
   type SplitMark,
-} from "@blumfeld/flow/rows";
-import { MemoryStore } from "@blumfeld/state";
-import { SqlError } from "../../errors.ts";
-import type { PlannedSource } from "../../jobs/runnable-plan.ts";
+} from "../../operators/index.ts";
 import { parseScript } from "../../syntax/index.ts";
 import type { Statement } from "../../syntax/statements.ts";
 import type { SqlType } from "../../types/index.ts";

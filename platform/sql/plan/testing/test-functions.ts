@@ -1,6 +1,7 @@
 // The functions that recorded cases call: those of the oracle's Functions.java, and those of Flink's own test programs.
-import type { ProcessCall, ProcessFunction, RowKind } from "@blumfeld/flow/rows";
+
 import { compile, type TypedExpression, typeExpression, type UserFunction } from "../../expressions/index.ts";
+import type { ProcessCall, ProcessFunction, RowKind } from "../../operators/index.ts";
 import type { PlacedCall } from "../../syntax/tree.ts";
 import { bigintType, notNull, type SqlType, stringType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";

@@ -1,10 +1,11 @@
 // A session for tests that compare the results of queries with those that were recorded from Flink. It has the tables and views of one test case. The tables
 // have the connector `rows`, and their rows are part of the test case.
-import type { RowKind } from "@blumfeld/flow/rows";
+
 import type { CatalogTable, CatalogView, Column, TableLookup } from "../../catalog/table.ts";
 import type { Abilities, ConnectedTable } from "../../connectors/connector.ts";
 import { SqlError } from "../../errors.ts";
 import { type RunContext, typeExpression } from "../../expressions/index.ts";
+import type { RowKind } from "../../operators/index.ts";
 import { parseScript } from "../../syntax/index.ts";
 import type { StatementOf } from "../../syntax/statements.ts";
 import { bigintType, timestampType } from "../../types/index.ts";

@@ -1,6 +1,6 @@
 // Runs the processors of the golden cases, which are tests whose results were recorded from Kafka Streams. Each of these processors is a list of statements.
 // testing/golden/streams/README.md describes them.
-import type { Headers, Timer } from "@blumfeld/flow";
+import type { Headers, Timer } from "../../operators/index.ts";
 import type { ForwardedRecord, ProcessingContext, ProcessorContext, ProcessorRecord } from "../../processors/api.ts";
 import { FixedKeyRecord } from "../../processors/fixed-key-record.ts";
 import type { KeyValueStore, StateStore } from "../../stores/api.ts";

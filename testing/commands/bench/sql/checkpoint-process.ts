@@ -1,8 +1,9 @@
 // The process that `sql-checkpoint` measures. A job fills its state, takes a checkpoint, changes every record, and takes
 // another. The process prints the peak of its memory in percent above what it had before, and the longest turn of its loop.
-import { rowKinds } from "@blumfeld/flow/rows";
+
 import { SqlEngine } from "@blumfeld/sql";
 import { type Connector, sinkOnly } from "../../../../platform/sql/connectors/connector.ts";
+import { rowKinds } from "../../../../platform/sql/operators/index.ts";
 
 export interface CheckpointPlan {
   readonly keyCount: number;

@@ -1,5 +1,5 @@
 // Operators without state, for streams.
-import { type Headers, Operator } from "../operator.ts";
+import { type Headers, Operator } from "./operator.ts";
 
 /** The key and value that the program's own function returns for a new record. */
 export interface KeyValue<Key, Value> {

@@ -1,9 +1,9 @@
 // Joins two tables by their keys. For each side, one operator takes its changes and looks up the other side's row. A third operator takes the results of both
 // sides, and stores them if the joined table is to be stored.
-import { comparableKey } from "../changes-under-way.ts";
-import { type Headers, Operator } from "../operator.ts";
-import { TableOperator } from "../table-operator.ts";
-import type { TableView } from "../table-state.ts";
+import { comparableKey } from "./changes-under-way.ts";
+import { type Headers, Operator } from "./operator.ts";
+import { TableOperator } from "./table-operator.ts";
+import type { TableView } from "./table-state.ts";
 
 export interface TableJoinSide {
   /**

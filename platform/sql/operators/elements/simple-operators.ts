@@ -1,7 +1,7 @@
 // Operators without state, for data streams: functions of single elements, timestamps and watermarks.
-import type { Row, RowKind } from "../rows/base/row.ts";
-import { rowKinds } from "../rows/base/row.ts";
-import { endOfInput, SingleInput } from "../rows/base/row-operator.ts";
+import type { Row, RowKind } from "../base/row.ts";
+import { rowKinds } from "../base/row.ts";
+import { endOfInput, SingleInput } from "../base/row-operator.ts";
 import { elementOf } from "./element.ts";
 
 /** Turns each element into any number of new elements, which have the event time of the original. */

@@ -1,8 +1,8 @@
 // Joins a stream with a table: looks up one row of the table for each record. When the table changes, no result is sent.
-import type { KeptTime } from "../kept-time.ts";
-import { type Headers, Operator } from "../operator.ts";
-import type { TableView } from "../table-state.ts";
+import type { KeptTime } from "./kept-time.ts";
+import { type Headers, Operator } from "./operator.ts";
 import type { RecordFunction } from "./stream.ts";
+import type { TableView } from "./table-state.ts";
 
 export interface LookUpOptions {
   readonly table: TableView;

@@ -1,7 +1,7 @@
 // Aggregates over tumbling, hopping and unlimited windows.
-import type { Headers } from "../operator.ts";
-import type { FixedWindows, WindowRow, WindowState } from "../windows.ts";
+import type { Headers } from "./operator.ts";
 import { WindowedAggregate, type WindowedAggregateOptions } from "./windowed-aggregate.ts";
+import type { FixedWindows, WindowRow, WindowState } from "./windows.ts";
 
 export class AggregateTimeWindows extends WindowedAggregate<WindowState> {
   readonly #windows: FixedWindows;

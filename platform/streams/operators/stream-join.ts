@@ -1,6 +1,6 @@
 // Joins of two streams: records with the same key match if their times are close enough. Both sides keep their records for as long as a match can come.
-import type { KeptTime } from "../kept-time.ts";
-import { type Headers, noHeaders, Operator } from "../operator.ts";
+import type { KeptTime } from "./kept-time.ts";
+import { type Headers, noHeaders, Operator } from "./operator.ts";
 
 /** The stored records of one side of a join, by key and time. */
 export interface JoinRecords {

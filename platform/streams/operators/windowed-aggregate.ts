@@ -3,13 +3,12 @@
 // The time of such an operator is the highest time of the records that it has accepted. A window closes when this time passes the window's end plus the grace
 // period. From then on no record can change the window.
 
-import { IdleClock, type IdleOptions } from "../idle-clock.ts";
-import type { KeptTime } from "../kept-time.ts";
-import { type Headers, interruption, noHeaders } from "../operator.ts";
-import type { TableState } from "../table-state.ts";
-
-import type { Windowed, WindowRow } from "../windows.ts";
 import { Aggregate, type AggregateOptions, type AggregateStep } from "./aggregate.ts";
+import { IdleClock, type IdleOptions } from "./idle-clock.ts";
+import type { KeptTime } from "./kept-time.ts";
+import { type Headers, interruption, noHeaders } from "./operator.ts";
+import type { TableState } from "./table-state.ts";
+import type { Windowed, WindowRow } from "./windows.ts";
 
 /** The options of an operator that sends each window only once, when the window has closed. */
 export interface FinalResults {

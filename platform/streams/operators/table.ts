@@ -1,8 +1,8 @@
 // The operators of tables: those that make a table from records, those that derive one table from another, and one that turns a table's changes back into
 // records.
-import { type Headers, Operator } from "../operator.ts";
-import { TableOperator, type TableOptions } from "../table-operator.ts";
+import { type Headers, Operator } from "./operator.ts";
 import type { KeyValue, RecordFunction, ValueFunction } from "./stream.ts";
+import { TableOperator, type TableOptions } from "./table-operator.ts";
 
 export interface ReadTableOptions extends TableOptions {
   /** Whether a record is ignored if it is older than the table's present row for its key. Needs a stored table. Default: false. */

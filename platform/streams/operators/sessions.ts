@@ -1,8 +1,8 @@
 // Aggregates over sessions: records of a key belong together while the gaps between them are short enough. A record between two sessions may merge them into
 // one.
-import { noHeaders } from "../operator.ts";
-import type { SessionState, WindowRow } from "../windows.ts";
+import { noHeaders } from "./operator.ts";
 import { WindowedAggregate, type WindowedAggregateOptions } from "./windowed-aggregate.ts";
+import type { SessionState, WindowRow } from "./windows.ts";
 
 export interface SessionBounds {
   /** The longest time between two consecutive records of one session. */

@@ -1,8 +1,8 @@
 // Asynchronous functions on a data stream: many calls run at the same time, and their results are sent in the order of the input, or as they come.
-import { type CallLimits, CallQueue } from "../rows/base/call-queue.ts";
-import type { Row, RowKind } from "../rows/base/row.ts";
-import { rowKinds } from "../rows/base/row.ts";
-import { SingleInput } from "../rows/base/row-operator.ts";
+import { type CallLimits, CallQueue } from "../base/call-queue.ts";
+import type { Row, RowKind } from "../base/row.ts";
+import { rowKinds } from "../base/row.ts";
+import { SingleInput } from "../base/row-operator.ts";
 import { elementOf } from "./element.ts";
 
 export interface AwaitOptions extends CallLimits {

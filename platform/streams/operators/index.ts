@@ -1,20 +1,21 @@
 // The stream engine under Kafka Streams' DSL and SQL: pure and synchronous. docs/design/streams.md tells how its parts fit.
+
+export { type AggregateOptions, AggregateRecords, type AggregateStep, AggregateTable } from "./aggregate.ts";
 export { comparableKey, viewBeforeChanges } from "./changes-under-way.ts";
 export { type ChangelogMode, connectGraph, type GraphNode, type NodeOutput } from "./graph.ts";
 export type { IdleOptions } from "./idle-clock.ts";
 export type { KeptTime } from "./kept-time.ts";
-export { type DropReason, type Headers, interruption, noHeaders, Operator, type OperatorHost } from "./operator.ts";
-export { type AggregateOptions, AggregateRecords, type AggregateStep, AggregateTable } from "./operators/aggregate.ts";
 export {
   type DelayedLookUpOptions,
   LookUp,
   LookUpAfterGrace,
   type LookUpOptions,
   type WaitingRecords,
-} from "./operators/look-up.ts";
-export { JoinWithSelf } from "./operators/self-join.ts";
-export { AggregateSessions, type SessionBounds, type SessionMerger } from "./operators/sessions.ts";
-export { AggregateSlidingWindows, type SlidingWindowBounds } from "./operators/sliding-windows.ts";
+} from "./look-up.ts";
+export { type DropReason, type Headers, interruption, noHeaders, Operator, type OperatorHost } from "./operator.ts";
+export { JoinWithSelf } from "./self-join.ts";
+export { AggregateSessions, type SessionBounds, type SessionMerger } from "./sessions.ts";
+export { AggregateSlidingWindows, type SlidingWindowBounds } from "./sliding-windows.ts";
 export {
   FilterRecords,
   FlatMapRecords,
@@ -29,7 +30,7 @@ export {
   SplitRecords,
   type ValueFunction,
   VisitRecords,
-} from "./operators/stream.ts";
+} from "./stream.ts";
 export {
   type JoinRecords,
   JoinStreamSide,
@@ -38,25 +39,25 @@ export {
   type StreamJoinOptions,
   type UnmatchedRecords,
   type UnmatchedStore,
-} from "./operators/stream-join.ts";
-export { type ChangeBuffer, Suppress, type SuppressOptions } from "./operators/suppress.ts";
+} from "./stream-join.ts";
+export { type ChangeBuffer, Suppress, type SuppressOptions } from "./suppress.ts";
 export {
   FilterTable,
   MapTable,
   ReadTable,
   RegroupTable,
   TableToRecords,
-} from "./operators/table.ts";
+} from "./table.ts";
 export {
   JoinedView,
   JoinTableSide,
   MergeTableSides,
   RecentResults,
   type TableJoinSide,
-} from "./operators/table-join.ts";
-export { AggregateTimeWindows } from "./operators/time-windows.ts";
-export type { FinalResults, WindowedAggregateOptions } from "./operators/windowed-aggregate.ts";
+} from "./table-join.ts";
 export { TableOperator, type TableOptions } from "./table-operator.ts";
 export type { ChangeListener, TableState, TableView, ViewKind, WriteOutcome } from "./table-state.ts";
+export { AggregateTimeWindows } from "./time-windows.ts";
 export { type Timer, type TimerCallback, Timers } from "./timers.ts";
+export type { FinalResults, WindowedAggregateOptions } from "./windowed-aggregate.ts";
 export type { FixedWindows, SessionState, Window, Windowed, WindowRow, WindowState } from "./windows.ts";

@@ -1,6 +1,6 @@
 // Windows on a data stream, with triggers, evictors and allowed lateness.
-import { keyOfValue, type RowKey } from "../rows/base/keys.ts";
-import { StateRecord, StateTable } from "../rows/state/state-table.ts";
+import { keyOfValue, type RowKey } from "../base/keys.ts";
+import { StateRecord, StateTable } from "../state/state-table.ts";
 import { ElementOperator, type KeyOf } from "./element-operator.ts";
 import type { KeyedTimer } from "./keyed-timers.ts";
 import { storable } from "./storable.ts";

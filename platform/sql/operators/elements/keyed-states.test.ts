@@ -1,7 +1,7 @@
 import { MemoryStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
-import { restoreStates, takeStateChanges } from "../rows/state/operator-states.ts";
-import { plainOnly } from "../rows/state/value-codec.ts";
+import { restoreStates, takeStateChanges } from "../state/operator-states.ts";
+import { plainOnly } from "../state/value-codec.ts";
 import { KeyedStates } from "./keyed-states.ts";
 
 /** Creates the states of an operator. Their clock shows `owner.now`, which the test sets. */

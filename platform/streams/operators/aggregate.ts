@@ -1,8 +1,8 @@
 // Aggregates by key. For a stream, values are only added. For a table whose rows were grouped by another key, the old values of changed rows are also
 // subtracted.
-import type { Headers } from "../operator.ts";
-import { TableOperator } from "../table-operator.ts";
-import type { TableState } from "../table-state.ts";
+import type { Headers } from "./operator.ts";
+import { TableOperator } from "./table-operator.ts";
+import type { TableState } from "./table-state.ts";
 
 /**
  * Adds a value to the aggregate, or subtracts it, and returns the new aggregate. `aggregate` may be null if the key has none yet. If the result is null, the

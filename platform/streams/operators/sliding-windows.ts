@@ -5,9 +5,9 @@
 //
 // No window begins before 0. So if a record's time is less than the windows' length, no window ends at this record. The record belongs to the window that
 // begins at 0 instead.
-import type { Headers } from "../operator.ts";
-import type { Windowed, WindowRow, WindowState } from "../windows.ts";
+import type { Headers } from "./operator.ts";
 import { WindowedAggregate, type WindowedAggregateOptions } from "./windowed-aggregate.ts";
+import type { Windowed, WindowRow, WindowState } from "./windows.ts";
 
 export interface SlidingWindowBounds {
   readonly timeDifferenceMs: number;

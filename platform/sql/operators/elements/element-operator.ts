@@ -1,7 +1,7 @@
 // The base class of operators that keep state and timers for each key of a data stream.
-import type { Row, RowKind } from "../rows/base/row.ts";
-import { rowKinds } from "../rows/base/row.ts";
-import { endOfInput, SeveralInputs } from "../rows/base/row-operator.ts";
+import type { Row, RowKind } from "../base/row.ts";
+import { rowKinds } from "../base/row.ts";
+import { endOfInput, SeveralInputs } from "../base/row-operator.ts";
 import { elementOf } from "./element.ts";
 import { KeyedStates } from "./keyed-states.ts";
 import { type KeyedTimer, KeyedTimers } from "./keyed-timers.ts";

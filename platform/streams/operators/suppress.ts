@@ -1,8 +1,8 @@
 // Delays the changes of a table, so that only the last change of each key is sent: when the key's window has closed, or after a fixed time.
 
-import { IdleClock, type IdleOptions } from "../idle-clock.ts";
-import type { KeptTime } from "../kept-time.ts";
-import { type Headers, Operator } from "../operator.ts";
+import { IdleClock, type IdleOptions } from "./idle-clock.ts";
+import type { KeptTime } from "./kept-time.ts";
+import { type Headers, Operator } from "./operator.ts";
 
 /** The changes that wait: at most one for each key, in the order of their times and then of their keys. */
 export interface ChangeBuffer {

@@ -1,5 +1,5 @@
 // The join of a stream with itself. The results and their order are those of a join of two streams, but the records are stored only once.
-import { type Headers, Operator } from "../operator.ts";
+import { type Headers, Operator } from "./operator.ts";
 import type { JoinRecords, StreamJoinOptions } from "./stream-join.ts";
 
 export class JoinWithSelf extends Operator {

@@ -1,7 +1,7 @@
 // The state that functions of a data stream keep for each key. A state has a name, and consists of cells: one for a single value, one for each entry of a map
 // or element of a list. A checkpoint writes only the cells that have changed.
-import { keyOfValue, type RowKey } from "../rows/base/keys.ts";
-import { type StateOwner, StateRecord, StateTable } from "../rows/state/state-table.ts";
+import { keyOfValue, type RowKey } from "../base/keys.ts";
+import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
 import { storable } from "./storable.ts";
 
 /** When a value of a state expires, by the wall clock. */
