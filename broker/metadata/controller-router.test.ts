@@ -87,6 +87,13 @@ describe("the way to the active controller", () => {
     expect(asked).toEqual([2, 3, 4]);
   });
 
+  test("is taken with the node's own login when the node creates a topic for itself", async () => {
+    const asked: ApiKey[] = [];
+    const router = routerOf((_to, key) => ({ topics: [], count: asked.push(key) }), { leader: () => node(2) });
+    await router.request(ApiKey.CreateTopics, { topics: [], timeoutMs: 0, validateOnly: false }, ownOrigin(5_000));
+    expect(asked).toEqual([ApiKey.CreateTopics]);
+  });
+
   test("stays open for heartbeats and in-sync replicas while a client's request waits for its answer", async () => {
     // A lane is a connection for one kind of request. A connection answers in order, so each answer here waits for the previous one of the same lane.
     const lastAnswers = new Map<string | undefined, Promise<unknown>>();

@@ -1,5 +1,5 @@
-// Sends requests to the active controller: by a function call if the controller is in this process, otherwise over the network. Requests that only nodes send,
-// such as heartbeats, are sent as they are. All others are sent in an envelope with the principal and address of the client (KIP-590). If the controller
+// Sends requests to the active controller: by a function call if the controller is in this process, otherwise over the network. The node's own requests,
+// such as heartbeats, are sent with its own login. All others are sent in an envelope with the principal and address of the client (KIP-590). If the controller
 // changes, a request is sent again to the new one, until it times out. There is no queue: each request looks for the controller on its own.
 import { type Clock, ipAddressBytes, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import type { Controller } from "@blumfeld/core/controller";
@@ -106,7 +106,7 @@ export class ControllerRouter implements ControllerChannel {
     if (address.id === nodeId)
       throw new ControllerNotHere("this node is the leader of the metadata quorum, but is not ready yet");
     const timeoutMs = Math.max(1, leftMs);
-    return nodeKeys.has(key)
+    return nodeKeys.has(key) || origin.listenerName === ""
       ? this.askDirectly(address, key, request, timeoutMs)
       : this.forward(address, key, request, origin, timeoutMs);
   }
@@ -158,7 +158,7 @@ export class ControllerRouter implements ControllerChannel {
       {
         requestData: frame.subarray(4),
         requestPrincipal: principalBytes(origin.principal),
-        // The node's own requests have no client address. They are sent with the loopback address.
+        // A client without an IP address is sent with the loopback address.
         clientHostAddress: ipAddressBytes(origin.clientAddress) ?? loopback,
       },
       timeoutMs,

@@ -16,7 +16,7 @@ import {
 import type { BrokerWatch } from "../duties/broker-watch.ts";
 import type { MutationAccounts } from "./mutation-allowance.ts";
 
-/** The origin of requests that come from the node itself, not from a client. The node's own controller does not check the rights of such requests. */
+/** The origin of requests that come from the node itself, not from a client. Its own controller does not check them; another checks the node's login. */
 export function ownOrigin(timeoutMs: number): ControllerOrigin {
   return { principal: anonymousPrincipal, clientAddress: "", listenerName: "", clientId: null, timeoutMs };
 }

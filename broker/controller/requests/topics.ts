@@ -1,7 +1,7 @@
 // CreateTopics, DeleteTopics and CreatePartitions at the active controller: checks the principal's rights on each topic, then makes the changes.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { createPartitions, createTopics, deleteTopics } from "@blumfeld/core/controller";
-import { clusterMetadataTopic } from "@blumfeld/core/model";
+import { clusterMetadataTopic, isInternalTopic } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, errorOf, type ResponseInitOf } from "@blumfeld/core/protocol";
 import type { ControllerOrigin } from "../../base/interfaces.ts";
 import { RequestError } from "../../base/request-context.ts";
@@ -39,7 +39,11 @@ export const onCreateTopics: ControllerHandler<typeof ApiKey.CreateTopics> = asy
   const duplicates = duplicatesOf(request.topics.map(({ name }) => name));
   const mayCreateAll = mayOnCluster(parts, origin, AclOperation.Create);
   const mayCreate = (name: string): boolean =>
-    name !== clusterMetadataTopic && (mayCreateAll || mayOnTopic(parts, origin, AclOperation.Create, name));
+    name !== clusterMetadataTopic &&
+    (mayCreateAll ||
+      // A node that is not a super user must still be able to create the coordinators' topics.
+      (isInternalTopic(name) && mayOnCluster(parts, origin, AclOperation.ClusterAction)) ||
+      mayOnTopic(parts, origin, AclOperation.Create, name));
   const topics = request.topics.filter(({ name }) => !duplicates.has(name) && mayCreate(name));
   const allowance = new MutationAllowance(parts.mutations, origin, ApiKey.CreateTopics, strictFrom.createTopics);
   const answer = await parts.controller.execute((context) =>
