@@ -52,7 +52,7 @@ const usage = `npm run bench -- [MEASURE…] [options]
                     registry: Avro and Protobuf beside other libraries, the service beside a bare HTTP server, 100,000 schemas,
                     and producers whose records the broker checks by their schemas; the last alone: validation,
                     mqtt: the MQTT gateway beside Mosquitto, which keeps nothing on disk,
-                    rest: the REST proxy beside this project's client, on records of 1 KiB,
+                    rest: the REST proxy, on JSON records with keys and headers,
                     log: compaction, recovery, a start with many partitions, group commit,
                     connect: a Connect worker that copies files through a topic; its mirror; its sinks for Elasticsearch and S3
                     beside bare scripts; its memory and start with ten connectors,
@@ -314,7 +314,7 @@ async function main(): Promise<void> {
   }
   if (wanted("mqtt")) rows.push(...(await ownRows("mqtt", mqttFigures, rounds, () => measureMqtt(values.quick))));
   if (wanted("rest"))
-    rows.push(...(await ownRows("rest", restFigures, rounds, () => measureRest(values.quick ? 50_000 : 1_000_000))));
+    rows.push(...(await ownRows("rest", restFigures, rounds, () => measureRest(values.quick ? 50_000 : 500_000))));
   if (wanted("console")) {
     const measure = (): Promise<number[]> => measureConsole(values.quick ? 1000 : 10_000, values.quick ? 5 : 60);
     rows.push(...(await ownRows("console", consoleFigures, 1, measure)));
