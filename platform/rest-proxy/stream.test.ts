@@ -229,7 +229,7 @@ test("no more records are sent than the client has asked for", async () => {
   socket.send('{"credit":7}');
   expect(await take(7)).toBe(0);
   socket.send("nonsense");
-  expect(await closed).toEqual([1008, 'The message is no {"credit":N}']);
+  expect(await closed).toEqual([1008, 'The message is not of the form {"credit":N}']);
 });
 
 test("pages of other sites, topics that are not there, requests for other protocols", async () => {

@@ -30,7 +30,7 @@ Examples:
   blum produce images --input whole cat.jpg dog.jpg        each file is one record
   blum consume orders -e --json | blum produce copies --input json
 
-JSON lines are records as \`blum consume --json\` and \`kcat -J\` write them: {"key":"42","value":{"amount":3}}. A value that is no text is stored as
+JSON lines are records as \`blum consume --json\` and \`kcat -J\` write them: {"key":"42","value":{"amount":3}}. A value that is not a string is stored as
 the JSON that stands there; the topic and the offset say where a line comes from, and have no effect. Rows of a table become JSON objects by the
 names in its header, their cells as text.`;
 

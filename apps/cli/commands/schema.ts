@@ -112,7 +112,7 @@ async function list(io: CliIo, prefix: string | undefined, flags: SchemaFlags): 
 function versionOf(text: string): number | "latest" {
   if (text === "latest") return text;
   if (/^[1-9]\d{0,9}$/.test(text)) return Number(text);
-  throw new CliFailure(`${text} is no version`, "write a number from 1 on, or latest", exitCode.usage);
+  throw new CliFailure(`${text} is not a valid version`, "write a number from 1 on, or latest", exitCode.usage);
 }
 
 async function show(io: CliIo, subject: string, version = "latest", flags: SchemaFlags): Promise<void> {

@@ -104,7 +104,7 @@ export function* transactionIndexLines(bytes: Buffer): Generator<string> {
 
 export function* producerLines(path: string, bytes: Buffer): Generator<string> {
   const producers = decodeProducerSnapshotEntries(bytes);
-  if (producers === null) throw new CliFailure(`${path} is no whole snapshot of producers`);
+  if (producers === null) throw new CliFailure(`${path} is not a complete producer snapshot`);
   for (const one of producers) {
     const open = one.transactionFirstOffset < 0 ? "OptionalLong.empty" : `OptionalLong[${one.transactionFirstOffset}]`;
     const head = {

@@ -41,7 +41,7 @@ export function plainDecoder(keyClass?: string | true, valueClass?: string | tru
   const [ofKey, ofValue] = [keyClass, valueClass].map((name) => {
     const decoder = classDecoders[name === undefined || name === true ? "StringDecoder" : name.split(".").at(-1)!];
     if (decoder !== undefined) return decoder;
-    throw new CliFailure(`${name} is no decoder that is known here`, `use ${Object.keys(classDecoders).join(", ")}`);
+    throw new CliFailure(`${name} is not a known decoder`, `use ${Object.keys(classDecoders).join(", ")}`);
   });
   return ({ key, value }) => ({
     key: key === null ? null : ofKey!(key),

@@ -33,7 +33,9 @@ export function dateText(ms: number, pattern: string): string {
     if (quoted !== undefined) return quoted === "" ? "'" : quoted.replaceAll("''", "'");
     const part = parts[letter];
     if (part === undefined)
-      throw usageFailure(`--date-format ${pattern}: ${letter} is none of the letters ${Object.keys(parts).join(" ")}`);
+      throw usageFailure(
+        `--date-format ${pattern}: ${letter} is not one of the letters ${Object.keys(parts).join(" ")}`,
+      );
     return part(at, found.length);
   });
 }

@@ -31,7 +31,8 @@ function placesOf({ o = [] }: KcatFlags): Places {
     else if (time !== null) stopTimestamp = Number(time[2]);
     else if (text === "beginning" || text === "end" || text === "stored") startAt = text;
     else if (/^-?\d+$/.test(text)) startAt = Number(text);
-    else throw usage(`-o ${text} is no place`, "use beginning, end, stored, 5, -5, s@TIMESTAMP or e@TIMESTAMP");
+    else
+      throw usage(`-o ${text} is not a valid offset`, "use beginning, end, stored, 5, -5, s@TIMESTAMP or e@TIMESTAMP");
   }
   return { startAt, stopTimestamp };
 }

@@ -63,7 +63,7 @@ export function topicOf(flags: KcatFlags): string {
 
 export function messageCountMax(flags: KcatFlags): number {
   const count = Number(flags.c ?? 0);
-  if (!Number.isSafeInteger(count) || count < 0) throw usage(`-c ${flags.c} is no count`, "write it as -c 10");
+  if (!Number.isSafeInteger(count) || count < 0) throw usage(`-c ${flags.c} is not a valid count`, "write it as -c 10");
   return count === 0 ? Number.POSITIVE_INFINITY : count;
 }
 

@@ -181,7 +181,7 @@ export class MetadataShell {
   }
 
   private history(count = "Infinity"): void {
-    if (!(Number(count) >= 0)) throw new ShellProblem(`history: ${count} is no number of entries`);
+    if (!(Number(count) >= 0)) throw new ShellProblem(`history: ${count} is not a valid number of entries`);
     for (const [at, line] of [...this.typed.entries()].slice(Math.max(0, this.typed.length - Number(count))))
       this.out(`${String(at).padStart(5)}  ${line}`);
   }

@@ -64,7 +64,8 @@ const typeOf = (path: string): SchemaType | undefined => endings[extname(path).t
 
 export function readSchemaFile(path: string, subject?: string): SchemaFile {
   const type = typeOf(path);
-  if (type === undefined) throw new CliFailure(`${path} is no schema`, "schemas end with .avsc, .json or .proto");
+  if (type === undefined)
+    throw new CliFailure(`${path} is not a schema file`, "schemas end with .avsc, .json or .proto");
   const name = basename(path, extname(path));
   const referencesPath = join(dirname(path), `${name}${referencesEnding}`);
   const references = existsSync(referencesPath) ? readReferences(referencesPath) : [];

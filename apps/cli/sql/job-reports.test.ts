@@ -39,8 +39,8 @@ test("values that do not fit the columns found in a topic are counted in warning
     code: 0,
     out: '{"n":112}\n{"n":1}\n',
     error:
-      "Warning: 1 value changed: n is no BIGINT, and was read as its whole part. The last one: 12.5\n" +
-      'Warning: 2 values changed: n is no BIGINT, and was read as null. The last one: "b"\n',
+      "Warning: 1 value changed: n is not a valid BIGINT, and was read as its whole part. The last one: 12.5\n" +
+      'Warning: 2 values changed: n is not a valid BIGINT, and was read as null. The last one: "b"\n',
   });
 }, 300_000);
 
@@ -87,7 +87,7 @@ test.each([
     "SELECT a.n FROM (SELECT *, PROCTIME() AS p FROM (VALUES (1)) AS t(n)) AS o JOIN away FOR SYSTEM_TIME AS OF o.p AS a ON a.n = o.n",
     "Connection terminated",
   ],
-  ["SELECT * FROM bad", "'x' is no INT"],
+  ["SELECT * FROM bad", "'x' is not a valid INT"],
   ["INSERT INTO nowhere SELECT 1 / (n - n) FROM (VALUES (1), (2)) AS t(n)", "zero"],
 ])(
   "the failure of %s is one sentence",

@@ -107,5 +107,5 @@ INSERT INTO nowhere SELECT city FROM misread`;
   const { id } = (await page.get("api/jobs")).rows.find(({ name }) => name.includes("nowhere"))!;
   await expect
     .poll(async () => (await page.get("api/job", { id })).changedValues, { timeout: 20_000 })
-    .toMatchObject([{ reason: "city is no BOOLEAN, and was read as false" }]);
+    .toMatchObject([{ reason: "city is not a valid BOOLEAN, and was read as false" }]);
 });

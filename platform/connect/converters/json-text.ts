@@ -6,6 +6,6 @@ import { DataError } from "../data/data-error.ts";
 export function textOf(bytes: Buffer, start = 0, end = bytes.length): string {
   const text = bytes.toString("utf8", start, end);
   if (text.includes("\ufffd") && !isUtf8(bytes.subarray(start, end)))
-    throw new DataError("the bytes are no UTF-8, and so no JSON");
+    throw new DataError("the bytes are not valid UTF-8, so they are not valid JSON");
   return text;
 }

@@ -25,7 +25,7 @@ export class Decimal {
     const match = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/.exec(text);
     const digits = `${match?.[2] ?? ""}${match?.[3] ?? ""}`;
     if (match === null || digits === "")
-      throw new TypeError(`${JSON.stringify(text.slice(0, 80))} is no decimal number`);
+      throw new TypeError(`${JSON.stringify(text.slice(0, 80))} is not a valid decimal number`);
     if (digits.length > digitsMax)
       throw new TypeError(`a number has ${digits.length} digits; at most ${digitsMax} are read`);
     const unscaled = BigInt(digits);

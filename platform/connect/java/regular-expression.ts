@@ -19,7 +19,7 @@ export function javaRegExp(source: string, { isWhole = false } = {}): RegExp {
     return boundedRegExp(isWhole ? `^(?:${translated})$` : translated, isWhole ? used.replace("m", "") : used);
   } catch (error) {
     const reason = (error as Error).message.split(": ").at(-1);
-    throw new PatternError(`${JSON.stringify(source)} is no regular expression: ${reason}`);
+    throw new PatternError(`${JSON.stringify(source)} is not a valid regular expression: ${reason}`);
   }
 }
 

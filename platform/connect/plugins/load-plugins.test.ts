@@ -42,7 +42,7 @@ test("folders without a package are left out: Java's configurations name such fo
 
 test.each([
   ["missing", null, "is not installed"],
-  ["./bad-json", "", "is no JSON"],
+  ["./bad-json", "", "is not valid JSON"],
   ["throws.mjs", "throw new Error('no licence');", "no licence"],
   ["nothing.mjs", "export const other = 1;", "exports no plug-ins"],
   ["kind.mjs", "export const plugins = [{ kind: 'cast' }];", "has the kind cast"],

@@ -65,7 +65,7 @@ function packageFile(folder: string): string | null {
   try {
     description = JSON.parse(text) as PackageDescription;
   } catch (error) {
-    throw new Error(`${path} is no JSON: ${(error as Error).message}`);
+    throw new Error(`${path} is not valid JSON: ${(error as Error).message}`);
   }
   return join(folder, mainOf(description.exports) ?? description.main ?? "index.js");
 }

@@ -21,7 +21,7 @@ export class JsonFields {
   text(name: string): string {
     const value = this.#fields[name];
     if (typeof value === "string") return value;
-    throw new TypeError(`the field ${name} is no text`);
+    throw new TypeError(`the field ${name} is not a string`);
   }
 
   textOrNull(name: string): string | null {
@@ -31,7 +31,7 @@ export class JsonFields {
   count(name: string): number {
     const value = this.#fields[name];
     if (typeof value === "number" && Number.isSafeInteger(value)) return value;
-    throw new TypeError(`the field ${name} is no whole number`);
+    throw new TypeError(`the field ${name} is not an integer`);
   }
 
   isTrue(name: string): boolean {
@@ -49,5 +49,5 @@ export function jsonFields(text: string): JsonFields {
 
 function objectOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;
-  throw new TypeError(`${what} is no object`);
+  throw new TypeError(`${what} is not an object`);
 }

@@ -85,7 +85,7 @@ function replaced(schema: Schema | null, value: unknown, replacement: string): u
   try {
     number = Decimal.parse(replacement);
   } catch {
-    throw new DataError(`replacement=${replacement} is no number, and the field is one`);
+    throw new DataError(`replacement=${replacement} is not a valid number, and the field is one`);
   }
   if (value instanceof Decimal) return number;
   const type = schema?.type ?? (typeof value === "bigint" ? "int64" : "float64");

@@ -106,7 +106,7 @@ function formOfValue(value: unknown): Form {
   if (value instanceof Date) return "date";
   if (typeof value === "string") return "string";
   if (typeof value === "bigint") return "unix";
-  throw new DataError(`${typeOfValue(value)} is no time`);
+  throw new DataError(`${typeOfValue(value)} is not a valid time`);
 }
 
 type Precision = "nanoseconds" | "microseconds" | "milliseconds" | "seconds";

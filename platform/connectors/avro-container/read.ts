@@ -20,7 +20,7 @@ export interface ContainerHeader {
 /** `advice` is added to the error if the file is of another kind. */
 export async function readHeader(bytes: ByteQueue, advice: string): Promise<ContainerHeader> {
   if (!(await bytes.take(4)).equals(Buffer.from("Obj\x01", "latin1")))
-    throw new Error(`is no Avro container file; ${advice}`);
+    throw new Error(`is not an Avro container file; ${advice}`);
   const properties = await readProperties(bytes);
   const schema = properties.get("avro.schema")?.toString();
   if (schema === undefined) throw new Error("has no schema in its header");

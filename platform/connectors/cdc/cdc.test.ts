@@ -84,7 +84,7 @@ test("tables and columns are chosen by regular expressions for their whole names
 test("wrong settings are named with what to do", () => {
   const messages = (config: Record<string, string>) => commonProblems(config, "schema").map(({ message }) => message);
   expect(messages({ "table.include.list": "a", "skipped.operations": "none" })).toEqual([]);
-  expect(messages({ "table.include.list": "a(" })[0]).toContain("is no regular expression");
+  expect(messages({ "table.include.list": "a(" })[0]).toContain("is not a valid regular expression");
   expect(messages({ "table.include.list": "a", "table.exclude.list": "b" })[0]).toContain("keep one of them");
   expect(messages({ "message.key.columns": "public.orders" })[0]).toContain("TABLE:COLUMN");
   expect(messages({ "column.mask.with.x.chars": "a" })[0]).toContain("column.mask.with.N.chars");

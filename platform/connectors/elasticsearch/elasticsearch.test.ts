@@ -84,14 +84,14 @@ test("JSON that nobody has parsed becomes the same lines as its value", () => {
     expect(maker(options).operationFor(unparsed)!.lines).toBe(expected);
   }
   const list = make(new UnparsedJson(Buffer.from("[1]"), 3), { key: "k" });
-  expect(() => maker().operationFor(list)).toThrow("is no object");
+  expect(() => maker().operationFor(list)).toThrow("is not an object");
 });
 
 test.each([
   ["no key", recordMaker("t")({ a: 1n }), "has no key"],
   ["a key with fields", recordMaker("t")({ a: 1n }, { key: { id: 1n } }), "ExtractField"],
   ["a key that is too long", recordMaker("t")({ a: 1n }, { key: "x".repeat(513) }), "513 bytes"],
-  ["a value that is no object", recordMaker("t")("text", { key: "k", schema: schemaOf("string") }), "is no object"],
+  ["a value that is no object", recordMaker("t")("text", { key: "k", schema: schemaOf("string") }), "is not an object"],
 ])("a record with %s is no document", (_, record, message) => {
   expect(() => maker().operationFor(record)).toThrow(UnfitRecord);
   expect(() => maker().operationFor(record)).toThrow(message);
@@ -250,7 +250,7 @@ test("a login in connection.url is used, and no error shows it", async () => {
   await sink.task.flush!();
   expect([...logins]).toEqual([`Basic ${btoa("me:s3@cret")}`]);
   await expect(startSink(elasticsearchSink, { "connection.url": "http://me:s3cret@127.0.0.1:port" })).rejects.toThrow(
-    "connection.url=http://[hidden]@127.0.0.1:port is no address",
+    "connection.url=http://[hidden]@127.0.0.1:port is not a valid address",
   );
 });
 

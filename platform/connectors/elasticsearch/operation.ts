@@ -87,7 +87,7 @@ export class OperationMaker {
   #source(record: SinkRecord, kind: Operation["kind"]): string {
     const text = this.#documentOf(record);
     if (!text.startsWith("{"))
-      throw new UnfitRecord("is no object; only structs and maps with strings as keys can be documents");
+      throw new UnfitRecord("is not an object; only structs and maps with strings as keys can be documents");
     if (kind === "update") return `{"doc":${text},"doc_as_upsert":true}`;
     const time = kind === "create" ? timeFor(record, this.#options.dataStream!) : null;
     if (time === null) return text;

@@ -216,7 +216,7 @@ export function problemsOf(own: CommonSettings, config: Config): ConfigProblem[]
     } catch {
       add(
         "connection.url",
-        `=${text.replace(/^(\w+:\/\/)?.*@/s, "$1[hidden]@")} is no address; write one such as http://127.0.0.1:9200`,
+        `=${text.replace(/^(\w+:\/\/)?.*@/s, "$1[hidden]@")} is not a valid address; write one such as http://127.0.0.1:9200`,
       );
     }
   }

@@ -98,7 +98,7 @@ export const commonSettings = definePluginSettings({
   ),
   "compact.map.entries": pluginSetting(
     bool(true, low),
-    'True: a map becomes an object, `{"red": 1}`. False: a list, `[{"key": "red", "value": 1}]`. Maps whose keys are no strings always become lists.',
+    'True: a map becomes an object, `{"red": 1}`. False: a list, `[{"key": "red", "value": 1}]`. Maps whose keys are not strings always become lists.',
     conversion,
   ),
   "drop.invalid.message": pluginSetting(

@@ -256,7 +256,9 @@ test("wrong settings are all named", async () => {
       "connection.user": "u",
       "retry.on.status.codes": "5xx",
     }),
-  ).rejects.toThrow(/http\.api\.url is no URL.*\n.*5xx is no list.*\nauth\.type=BASIC needs connection\.password/);
+  ).rejects.toThrow(
+    /http\.api\.url is not a valid URL.*\n.*5xx is not a valid list.*\nauth\.type=BASIC needs connection\.password/,
+  );
   expect(checkTemplate(`http://\${topic}.example.com/`)).toContain("placeholder in its host");
   expect(checkTemplate("https://me:pw@example.com/")).toContain("login");
   expect(parseStatusCodes("404, 500-")).toEqual([

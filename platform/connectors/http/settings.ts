@@ -237,7 +237,7 @@ export function httpProblems(settings: HttpSettings): ConfigProblem[] {
   if (parseStatusCodes(codes) === null)
     problems.push({
       name: "retry.on.status.codes",
-      message: `retry.on.status.codes=${codes} is no list of statuses; write for example 429,500-599`,
+      message: `retry.on.status.codes=${codes} is not a valid list of status codes; write for example 429,500-599`,
     });
   const type = settings.get("auth.type").toUpperCase();
   for (const name of neededFor[type] ?? [])

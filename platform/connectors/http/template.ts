@@ -14,7 +14,7 @@ const placeholder = /\$\{([^}]*)\}/g;
 export function checkTemplate(template: string): string | null {
   const [, host] = /^https?:\/\/([^/?#]+)/i.exec(template) ?? [];
   if (host === undefined || !URL.canParse(template.replace(placeholder, "x")))
-    return "is no URL; write for example https://api.example.com/orders";
+    return "is not a valid URL; write for example https://api.example.com/orders";
   if (/\$\{/.test(host)) return "has a placeholder in its host; placeholders belong into the path or the query";
   if (host.includes("@"))
     return "has a login in it; set auth.type=BASIC, connection.user and connection.password instead";

@@ -65,7 +65,7 @@ export const connectionSettings = definePluginSettings({
   ),
   "quote.sql.identifiers": pluginSetting(
     string("always", medium, oneOfAnyCase("always", "never")),
-    "Whether names of tables and columns are quoted. never: only those that are no plain words.",
+    "Whether names of tables and columns are quoted. never: only those that are not plain words.",
     display("Database", "Quote Identifiers"),
   ),
   ...needlessSettings({
@@ -105,7 +105,7 @@ export function connectionProblems(
   if (zone === null)
     problems.push({
       name: zoneSetting,
-      message: `${zoneSetting}=${name} is no time zone; write a name such as Europe/Berlin, or an offset such as +02:00`,
+      message: `${zoneSetting}=${name} is not a valid time zone; write a name such as Europe/Berlin, or an offset such as +02:00`,
     });
   else if (isSqlite && zone.name !== "UTC")
     problems.push({

@@ -102,7 +102,7 @@ test("texts of PostgreSQL are read at their limits", () => {
     ["a", "1"],
     ['b "c', null],
   ]);
-  for (const wrong of ["", "x"]) expect(() => timestampUsFrom(wrong)).toThrow("is no timestamp");
+  for (const wrong of ["", "x"]) expect(() => timestampUsFrom(wrong)).toThrow("is not a valid timestamp");
 });
 
 test("types and defaults follow the settings", () => {

@@ -153,6 +153,6 @@ export function placeProblems(own: PlaceSettings, config: Config): ConfigProblem
     );
   const url = own.get("store.url");
   if (url && !/^https?:\/\//.test(url))
-    add("store.url", `=${url} is no address; write one such as http://127.0.0.1:8333`);
+    add("store.url", `=${url} is not a valid address; write one such as http://127.0.0.1:8333`);
   return problems;
 }

@@ -43,7 +43,7 @@ export function decodePacket(
   const flags = firstByte & 0x0f;
   const reader = new ByteReader(buffer, start, end);
   if (version === null) {
-    if (type !== packetType.connect) throw protocolError("the first packet is no CONNECT");
+    if (type !== packetType.connect) throw protocolError("the first packet is not a CONNECT packet");
     if (flags !== 0) throw malformed("CONNECT has flags in its first byte");
     return readConnect(reader);
   }

@@ -76,7 +76,7 @@ export class TopicRules {
           problem(
             "blumfeld.topic.default",
             defaultTopic,
-            "is no name of a Kafka topic",
+            "is not a valid Kafka topic name",
             "use letters, digits, `.`, `_` and `-`",
           ),
         );
@@ -167,7 +167,7 @@ function parseRule(text: string): Rule | string {
     .slice(middle + 1)
     .trim()
     .split(":");
-  if (!kafkaName.test(topic)) return `has \`${topic}\` as the Kafka topic, which is no topic's name`;
+  if (!kafkaName.test(topic)) return `has \`${topic}\` as the Kafka topic, which is not a valid topic name`;
   const variables = [...pattern.matchAll(variable)];
   const restNames = variables.filter((one) => one[2] !== undefined).map((one) => one[1]!);
   const filter = pattern

@@ -58,11 +58,11 @@ test("errors have the registry's code and a next step, and no login", async () =
     nextStep: expect.stringContaining("log in"),
   });
   const page = await serve((_, response) => void response.end("<html>"));
-  expect((await failureOf({ url: page })).message).toContain('"<html>", which is no JSON');
+  expect((await failureOf({ url: page })).message).toContain('"<html>", which is not valid JSON');
   const gone = await failureOf({ url: "http://me:secret@127.0.0.1:1", retryCount: 0 });
   expect(gone).toMatchObject({ status: 0, code: 0, nextStep: expect.stringContaining("whether a registry runs") });
   expect(gone.message).not.toContain("secret");
-  for (const url of ["", "http://", []]) expect(() => new RegistryClient({ url })).toThrow("no URL");
+  for (const url of ["", "http://", []]) expect(() => new RegistryClient({ url })).toThrow("not a valid URL");
 });
 
 test("a registry that never answers, or never ends, costs bounded time and memory", async () => {

@@ -138,7 +138,7 @@ export class RegistryHttp {
 }
 
 const notAnAddress = (): RegistryCallError =>
-  new RegistryCallError("the registry's address is no URL", { nextStep: "write it as http://HOST:8081" });
+  new RegistryCallError("the registry's address is not a valid URL", { nextStep: "write it as http://HOST:8081" });
 
 function addressOf(text: string): URL {
   const url = /^https?:\/\//.test(text) ? text : `http://${text}`;
@@ -204,7 +204,7 @@ function read(text: string, status: number, address: string, request: string): u
   } catch {
     const excerpt = JSON.stringify(text.slice(0, excerptLengthMax));
     throw new RegistryCallError(
-      `${address} answered ${request} with status ${status} and ${excerpt}, which is no JSON`,
+      `${address} answered ${request} with status ${status} and ${excerpt}, which is not valid JSON`,
       {
         status,
         isForeign: true,

@@ -60,7 +60,7 @@ export const unprocessable = (message: string): HttpError => new HttpError(422, 
 /** Converts any error to the response that Confluent's REST Proxy gives. An error of the proxy itself becomes 500, and its text goes only to the log. */
 export function restErrorOf(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
-  if (error instanceof JsonProblem) return new HttpError(400, `The body is no valid JSON: ${error.message}`);
+  if (error instanceof JsonProblem) return new HttpError(400, `The body is not valid JSON: ${error.message}`);
   if (error instanceof ValueError)
     return refusal(restCodes.dataConversion, `The data does not fit its schema: ${error.message}`);
   if (error instanceof SchemaError)

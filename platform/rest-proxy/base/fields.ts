@@ -7,7 +7,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 /** The body as an object. Throws an HttpError with the status 422 for anything else. `known`: the fields that it may have. */
 export function fieldsOf(body: unknown, known: readonly string[], what = "The body"): Fields {
   if (body === undefined) throw unprocessable(`${what} is empty: an object with ${known.join(", ")} is expected`);
-  if (typeof body !== "object" || body === null || Array.isArray(body)) throw unprocessable(`${what} is no object`);
+  if (typeof body !== "object" || body === null || Array.isArray(body)) throw unprocessable(`${what} is not an object`);
   const strange = Object.keys(body).find((name) => !known.includes(name));
   if (strange !== undefined) throw unprocessable(`Unrecognized field: ${strange.slice(0, 100)}`);
   return body as Fields;
@@ -17,7 +17,7 @@ export function fieldsOf(body: unknown, known: readonly string[], what = "The bo
 export function listOf(fields: Fields, name: string, known: readonly string[]): readonly Fields[] | null {
   const list = fields[name] ?? null;
   if (list === null) return null;
-  if (!Array.isArray(list)) throw unprocessable(`${name} is no list`);
+  if (!Array.isArray(list)) throw unprocessable(`${name} is not a list`);
   return list.map((item, index) => fieldsOf(item, known, `${name}[${index}]`));
 }
 
@@ -28,7 +28,7 @@ export function requiredList(fields: Fields, name: string, known: readonly strin
 export function textOf(fields: Fields, name: string): string | null {
   const value = fields[name] ?? null;
   if (value === null || typeof value === "string") return value;
-  throw unprocessable(`${name} is no text`);
+  throw unprocessable(`${name} is not a string`);
 }
 
 export const requiredText = (fields: Fields, name: string): string => textOf(fields, name) ?? missing(name);
@@ -39,7 +39,7 @@ export function integerOf(fields: Fields, name: string, least = 0): number | nul
   if (value === null) return null;
   const number = typeof value === "string" && /^-?\d+$/.test(value) ? Number(value) : value;
   if (typeof number !== "number" || !Number.isSafeInteger(number) || number < least)
-    throw unprocessable(`${name} is no whole number of at least ${least}`);
+    throw unprocessable(`${name} is not an integer of at least ${least}`);
   return number;
 }
 

@@ -292,6 +292,9 @@ function compiled(pattern: string): RE2JS {
   try {
     return RE2JS.compile(pattern);
   } catch (error) {
-    throw refusal(restCodes.kafkaRefuses, `topic_pattern is no regular expression: ${(error as Error).message}`);
+    throw refusal(
+      restCodes.kafkaRefuses,
+      `topic_pattern is not a valid regular expression: ${(error as Error).message}`,
+    );
   }
 }

@@ -69,7 +69,7 @@ export class DataReader {
     }
     const bytes = cursor.buffer.subarray(start, start + length);
     const json = jsonIn(bytes);
-    if (json === null) throw unreadable(place, cursor, "is no JSON");
+    if (json === null) throw unreadable(place, cursor, "is not valid JSON");
     writer.bytes(json, 0, json.length);
   }
 

@@ -165,7 +165,7 @@ export class JsonReader {
     const text = this.bytes.toString("latin1", start, end);
     const number = Number(text);
     if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(number))
-      throw new HttpError(400, `${text.slice(0, 40)} is no whole number (at byte ${this.#before + start})`);
+      throw new HttpError(400, `${text.slice(0, 40)} is not an integer (at byte ${this.#before + start})`);
     return number;
   }
 

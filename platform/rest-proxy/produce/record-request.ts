@@ -129,6 +129,6 @@ function readHeaders(reader: JsonReader): (readonly [string, Buffer | null])[] {
 function timeOf(text: string): number {
   const ms = timeIn(text);
   if (ms === null)
-    throw new HttpError(400, `The timestamp ${text.slice(0, 40)} is no time such as 2026-01-01T00:00:00Z`);
+    throw new HttpError(400, `The timestamp ${text.slice(0, 40)} is not a valid time, such as 2026-01-01T00:00:00Z`);
   return ms;
 }

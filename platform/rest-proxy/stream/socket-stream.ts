@@ -55,7 +55,7 @@ export async function sendRecords(
   socket.onText((text) => {
     const more = creditIn(text);
     if (more !== null) return wanted.add(more);
-    complaint = new HttpError(400, 'The message is no {"credit":N}');
+    complaint = new HttpError(400, 'The message is not of the form {"credit":N}');
     end();
   });
   const writer = new ChunkWriter();

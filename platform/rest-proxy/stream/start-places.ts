@@ -13,7 +13,7 @@ export const placeText = (next: ReadonlyMap<number, number>): string =>
 
 /** Converts a text such as `0:124,1:57` to the offset of the next record for each partition. Throws an HttpError 400 if the text has another form. */
 export function parsePlace(text: string): ReadonlyMap<number, number> {
-  if (!form.test(text)) throw new HttpError(400, `${text.slice(0, 60)} is no place such as 0:124,1:57`);
+  if (!form.test(text)) throw new HttpError(400, `${text.slice(0, 60)} is not a valid position, such as 0:124,1:57`);
   return new Map(text.split(",").map((part) => part.split(":").map(Number) as [number, number]));
 }
 

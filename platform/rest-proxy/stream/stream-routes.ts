@@ -62,7 +62,7 @@ async function events(call: RestCall): Promise<unknown> {
 async function sockets(call: RestCall, socket: TextSocket): Promise<void> {
   const { proxy, query } = call;
   const credit = query.get("credit");
-  if (credit !== null && !/^\d{1,9}$/.test(credit)) throw new HttpError(400, "credit is no number");
+  if (credit !== null && !/^\d{1,9}$/.test(credit)) throw new HttpError(400, "credit is not a valid number");
   const stream = await TopicStream.open(call, query.get("place"));
   const open = proxy.longAnswers.open(readingOf(call));
   try {

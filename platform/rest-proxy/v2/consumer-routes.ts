@@ -48,7 +48,7 @@ export const v2ConsumerRoutes: readonly RestRoute[] = [
         topics !== null &&
         !(Array.isArray(topics) && topics.every((topic) => typeof topic === "string" && topic !== ""))
       )
-        throw unprocessable("topics is no list of names");
+        throw unprocessable("topics is not a list of names");
       if ((topics === null) === (pattern === null)) throw unprocessable("Either topics or topic_pattern is needed");
       return find(call).subscribe(topics as readonly string[] | null, pattern);
     },
@@ -248,7 +248,7 @@ function numberIn(query: URLSearchParams, name: string): number | null {
   const text = query.get(name);
   if (text === null || text === "-1") return null;
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw refusal(404, `${name} is no number`);
+  throw refusal(404, `${name} is not a valid number`);
 }
 
 async function committed(call: RestCall): Promise<unknown> {
@@ -284,5 +284,5 @@ function timeOf(fields: Fields): number {
   const { timestamp } = fields;
   const ms = typeof timestamp === "string" && !/^\d+$/.test(timestamp) ? timeIn(timestamp) : Number(timestamp);
   if (ms !== null && Number.isSafeInteger(ms) && ms >= 0) return ms;
-  throw unprocessable("timestamp is no time such as 2026-01-01T00:00:00Z");
+  throw unprocessable("timestamp is not a valid time, such as 2026-01-01T00:00:00Z");
 }

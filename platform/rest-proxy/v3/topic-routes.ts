@@ -128,7 +128,7 @@ function newTopic(fields: Fields): NewTopic {
   for (const assignment of assignments) {
     const brokers = assignment.broker_ids;
     if (!Array.isArray(brokers) || !brokers.every((id) => Number.isInteger(id)))
-      throw unprocessable("broker_ids is no list of numbers");
+      throw unprocessable("broker_ids is not a list of numbers");
     const id = requiredInteger(assignment, "partition_id");
     if (id >= assignments.length || byPartition[id] !== undefined)
       throw refusal(

@@ -64,7 +64,10 @@ function checkDefault({ name, type, defaultValue }: Field, path: string): void {
   if (defaultValue === undefined || fitsDefault(type, defaultValue)) return;
   const text = writeJson(defaultValue);
   const shown = text.length > 100 ? `${text.slice(0, 100)}…` : text;
-  throw new SchemaError(`the default ${shown} of the field ${name} is no value of its type, ${branchName(type)}`, path);
+  throw new SchemaError(
+    `the default ${shown} of the field ${name} is not a valid value of its type, ${branchName(type)}`,
+    path,
+  );
 }
 
 /** Whether two definitions are the same in everything that Avro's Java library compares. Documentation, aliases and an enum's default do not count. */

@@ -12,7 +12,7 @@ export function compileDecoder(step: Step): Decoder | null {
   return SourceBuilder.compile<Decoder>(library, (builder) => `(t) => ${new DecoderSource(builder).value(step)}`);
 }
 
-const badBytes = new BadBytes("the bytes are no value of the schema");
+const badBytes = new BadBytes("the bytes are not a valid value of the schema");
 const library = {
   bad: (): never => {
     throw badBytes;

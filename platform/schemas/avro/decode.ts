@@ -192,6 +192,6 @@ export function logicalOf({ logical }: Extract<Step, { op: "logical" }>, stored:
     source.spend(scale >>> 3);
   }
   const value = fromStored(logical, stored);
-  if (value === null) throw new BadBytes(`${stored} is no value of the logical type ${logical.name}`);
+  if (value === null) throw new BadBytes(`${stored} is not a valid value of the logical type ${logical.name}`);
   return value;
 }

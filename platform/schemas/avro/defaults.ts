@@ -201,7 +201,7 @@ class DefaultWriter {
   private expect(isFit: boolean, type: AvroType | undefined, value: Json): void {
     if (isFit) return;
     throw new SchemaError(
-      `the default ${writeJson(value).slice(0, 100)} is no ${type === undefined ? "number" : branchName(type)}`,
+      `the default ${writeJson(value).slice(0, 100)} is not a valid ${type === undefined ? "number" : branchName(type)}`,
     );
   }
 }

@@ -83,7 +83,7 @@ class TypeParser {
     if (typeof json === "string") this.named(json, namespace, path, use);
     else if (isJsonArray(json)) use(this.union(json, namespace, path));
     else if (isJsonObject(json)) this.described(json, namespace, path, use);
-    else throw new SchemaError(`${writeJson(json)} is no type: a name, an object or a list is expected`, path);
+    else throw new SchemaError(`${writeJson(json)} is not a valid type: a name, an object or a list is expected`, path);
   }
 
   private named(name: string, namespace: string | null, path: string, use: Use): void {
@@ -97,7 +97,10 @@ class TypeParser {
   private described(json: JsonObject, namespace: string | null, path: string, use: Use): void {
     const kind = json.get("type");
     if (typeof kind !== "string")
-      throw new SchemaError('a type has no "type", or one that is no text. A type inside a type needs no object', path);
+      throw new SchemaError(
+        'a type has no "type", or one that is not a string. A type inside a type needs no object',
+        path,
+      );
     if (isPrimitiveKind(kind)) {
       const attributes = attributesOf(json, typeReserved);
       return use({ kind, attributes, logical: logicalTypeOf(kind, 0, attributes) });
@@ -159,7 +162,8 @@ class TypeParser {
   }
 
   private field(json: Json, namespace: string | null, path: string): Field {
-    if (!isJsonObject(json)) throw new SchemaError(`${writeJson(json)} is no field: an object is expected`, path);
+    if (!isJsonObject(json))
+      throw new SchemaError(`${writeJson(json)} is not a valid field: an object is expected`, path);
     const name = json.get("name");
     if (typeof name !== "string") throw new SchemaError("a field has no name", path);
     this.checkName(name, "field", path);
@@ -194,14 +198,14 @@ class TypeParser {
     const seen = new Set<string>();
     for (const symbol of symbols) {
       if (typeof symbol !== "string")
-        throw new SchemaError(`the enum ${name} has the symbol ${writeJson(symbol)}, which is no text`, path);
+        throw new SchemaError(`the enum ${name} has the symbol ${writeJson(symbol)}, which is not a string`, path);
       this.checkName(symbol, "symbol", path);
       if (seen.has(symbol)) throw new SchemaError(`the enum ${name} has the symbol ${symbol} twice`, path);
       seen.add(symbol);
     }
     const defaultSymbol = textOf(json, "default");
     if (defaultSymbol !== null && !seen.has(defaultSymbol))
-      throw new SchemaError(`the default ${defaultSymbol} of the enum ${name} is none of its symbols`, path);
+      throw new SchemaError(`the default ${defaultSymbol} of the enum ${name} is not one of its symbols`, path);
     const parts = this.nameParts(json, name, path);
     return this.define({ kind: "enum", ...parts, symbols: [...seen], defaultSymbol }, json, path);
   }

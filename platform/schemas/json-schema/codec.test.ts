@@ -60,7 +60,7 @@ describe("values", () => {
     const bytes = Buffer.from('{"id":"x"}');
     expect(order.codec().decode(bytes)).toEqual({ id: "x" });
     expect(complaintOf(() => order.codec({ isDecodedValueChecked: true }).decode(bytes))[0]).toBe("id");
-    expect(complaintOf(() => order.codec().decode(Buffer.from([0xff])))[1]).toBe("the bytes are no UTF-8");
+    expect(complaintOf(() => order.codec().decode(Buffer.from([0xff])))[1]).toBe("the bytes are not valid UTF-8");
   });
 
   it("of an older writer get the reader's defaults", () => {

@@ -34,7 +34,7 @@ function textOf(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch {
-    throw new ValueError("the bytes are no UTF-8");
+    throw new ValueError("the bytes are not valid UTF-8");
   }
 }
 

@@ -15,7 +15,7 @@ const exponentMax = 1e9;
 /** Parses a number as JSON and JavaScript write it. */
 export function decimalOf(text: string): Decimal {
   const found = form.exec(text);
-  if (found === null) throw new RangeError(`${text} is no decimal number`);
+  if (found === null) throw new RangeError(`${text} is not a valid decimal number`);
   const [, sign, whole, fraction = "", power = "0"] = found;
   const all = whole + fraction;
   let end = all.length;

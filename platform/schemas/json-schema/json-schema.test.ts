@@ -25,8 +25,8 @@ describe("texts", () => {
   });
 
   it.each([
-    ["", "the schema is no JSON: the text ends too early (line 1, column 1)", "1:1"],
-    ['{"a":1,}', "the schema is no JSON: a key in double quotes is expected (line 1, column 8)", "1:8"],
+    ["", "the schema is not valid JSON: the text ends too early (line 1, column 1)", "1:1"],
+    ['{"a":1,}', "the schema is not valid JSON: a key in double quotes is expected (line 1, column 8)", "1:8"],
     ["3", "the schema is neither an object nor true or false", ""],
     [
       '{"properties":{"a/b":{"type":"strin"}}}',
@@ -47,7 +47,7 @@ describe("texts", () => {
     ],
     [
       `${'{"not":'.repeat(1000)}true${"}".repeat(1000)}`,
-      `the schema is no JSON: arrays and objects are nested deeper than ${jsonSchemaLimits.depthMax} levels (line 1, column 3501)`,
+      `the schema is not valid JSON: arrays and objects are nested deeper than ${jsonSchemaLimits.depthMax} levels (line 1, column 3501)`,
       "1:3501",
     ],
   ])("%s is refused", (text, message, path) => {

@@ -95,7 +95,7 @@ function read(text: string, name: string): Json {
     json = parseJson(text);
   } catch (error) {
     if (!(error instanceof JsonProblem)) throw error;
-    throw new SchemaError(`${name} is no JSON: ${error.message}`, `${error.line}:${error.column}`);
+    throw new SchemaError(`${name} is not valid JSON: ${error.message}`, `${error.line}:${error.column}`);
   }
   if (typeof json === "boolean" || isJsonObject(json)) return json;
   throw new SchemaError(`${name} is neither an object nor true or false`);

@@ -13,7 +13,7 @@ export function parseValue(text: string): unknown {
     return isLongNumber.test(text) ? plainValue(parseJson(text)) : JSON.parse(text);
   } catch (error) {
     if (error instanceof JsonProblem || error instanceof SyntaxError)
-      throw new ValueError(`the bytes are no JSON: ${error.message}`);
+      throw new ValueError(`the bytes are not valid JSON: ${error.message}`);
     throw error;
   }
 }

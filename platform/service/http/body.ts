@@ -113,7 +113,7 @@ export function parseJson(bytes: Buffer): unknown {
   try {
     return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
   } catch (error) {
-    throw new HttpError(400, `The body is no JSON: ${(error as Error).message}`, { cause: error });
+    throw new HttpError(400, `The body is not valid JSON: ${(error as Error).message}`, { cause: error });
   }
 }
 

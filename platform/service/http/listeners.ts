@@ -61,7 +61,12 @@ export function listenersFrom(
     if (scheme === "http" || scheme === "https") schemes.set(name, scheme);
     else
       problems.push(
-        problem("listener.protocol.map", entry, "is no NAME:PROTOCOL", "write http or https as the protocol"),
+        problem(
+          "listener.protocol.map",
+          entry,
+          "is not of the form NAME:PROTOCOL",
+          "write http or https as the protocol",
+        ),
       );
   }
   const listeners: Listener[] = [];
@@ -74,7 +79,7 @@ export function listenersFrom(
         problem(
           "listeners",
           text,
-          "is no address to listen at",
+          "is not a valid listener address",
           `write it as ${protocol.plain}://HOST:PORT or ${protocol.secure}://HOST:PORT`,
         ),
       );
@@ -188,8 +193,8 @@ function reachable(host: string): string {
 const complaints: Readonly<Record<string, string>> = {
   EADDRINUSE: "is taken: another process listens there",
   EACCES: "may not be bound by this user",
-  EADDRNOTAVAIL: "is no address of this machine",
-  ENOTFOUND: "is no address of this machine",
+  EADDRNOTAVAIL: "is not an address of this machine",
+  ENOTFOUND: "is not an address of this machine",
 };
 
 function addressRefused(error: unknown, address: string, setting: string): unknown {

@@ -133,7 +133,7 @@ function arranged(columns: readonly Column[], nodes: readonly ColumnNode[]): Col
     }
     const after = simpleName(position.after);
     const index = result.findIndex(({ name }) => name === after);
-    if (index < 0) throw invalid(`AFTER names ${after}, which is no column.`, position.after.at);
+    if (index < 0) throw invalid(`AFTER names ${after}, which is not a column.`, position.after.at);
     result.splice(index + 1, 0, column!);
   }
   return result;

@@ -96,7 +96,7 @@ export function checkWatermark(
   const [name] = column;
   if (!columns.some((each) => each.name === name)) {
     const known = columns.map((each) => each.name).join(", ");
-    throw invalid(`The watermark is for ${column.join(".")}, which is no column. There are ${known}.`, at);
+    throw invalid(`The watermark is for ${column.join(".")}, which is not a column. There are ${known}.`, at);
   }
   if (column.length > 1)
     throw invalid(
@@ -135,7 +135,7 @@ export function primaryKeyOf(
   for (const [i, { at }] of key.columns.entries()) {
     const name = names[i]!;
     const column = columns.find((each) => each.name === name);
-    if (column === undefined) throw invalid(`The primary key has ${name}, which is no column.`, at);
+    if (column === undefined) throw invalid(`The primary key has ${name}, which is not a column.`, at);
     if (column.computed !== undefined || column.metadata !== undefined)
       throw invalid(`The primary key cannot have ${name}, which is not stored in the table.`, at);
     if (names.indexOf(name) !== i) throw invalid(`The primary key has ${name} twice.`, at);
@@ -156,7 +156,7 @@ export function distributionOf(
   if (node === null) return null;
   for (const { path, at } of node.columns) {
     if (!columns.some((column) => column.name === path[0] && isStored(column))) {
-      throw invalid(`The table is distributed by ${path.join(".")}, which is no stored column.`, at);
+      throw invalid(`The table is distributed by ${path.join(".")}, which is not a stored column.`, at);
     }
   }
   return { kind: node.kind, buckets: node.buckets, columns: node.columns.map(({ path }) => path.join(".")) };
@@ -165,7 +165,7 @@ export function distributionOf(
 export function partitionKeysOf(names: readonly ObjectName[], columns: readonly Column[]): string[] {
   for (const { path, at } of names) {
     if (!columns.some(({ name }) => name === path[0]))
-      throw invalid(`The table is partitioned by ${path.join(".")}, which is no column.`, at);
+      throw invalid(`The table is partitioned by ${path.join(".")}, which is not a column.`, at);
   }
   return names.map(({ path }) => path.join("."));
 }

@@ -37,7 +37,7 @@ const timestampForm = /^(\d{4})-(\d{1,2})-(\d{1,2}) [^.]*(?:\.(\d*))?$/;
 export function dateTimeLiteral(node: ExpressionNode & { readonly kind: "dateTime" }): TypedExpression {
   const { at, text, type } = node;
   const wrong = (form: string): SqlError =>
-    new SqlError("validate", `'${text}' is no ${type}; write it like ${type} '${form}'`, at);
+    new SqlError("validate", `'${text}' is not a valid ${type}; write it like ${type} '${form}'`, at);
   if (type === "DATE") {
     const [year = 0, month = 0, day = 0] = text.split("-").map(Number);
     if (!/^\d{4}-\d{1,2}-\d{1,2}$/.test(text) || !isDate(year, month, day)) throw wrong("2020-02-29");
@@ -90,7 +90,8 @@ export function intervalLiteral(node: ExpressionNode & { readonly kind: "interva
   const names = first === last ? [first] : order.slice(order.indexOf(first), order.indexOf(last) + 1);
   const digits = names.map((name, index) => (index === 0 ? "(\\d+)" : `${separators[name]}(\\d+)`)).join("");
   const found = new RegExp(`^([+-]?)${digits}${last === "SECOND" ? "(?:\\.(\\d+))?" : ""}$`).exec(text.trim());
-  if (found === null || names.length === 0) throw new SqlError("validate", `'${text}' is no interval of ${unit}`, at);
+  if (found === null || names.length === 0)
+    throw new SqlError("validate", `'${text}' is not a valid interval of ${unit}`, at);
   const values = found.slice(2, 2 + names.length).map(Number);
   if (found[2]!.replace(/^0+(?=\d)/, "").length > (precision ?? 2))
     throw new SqlError(

@@ -86,7 +86,7 @@ export class GatewayClient {
     const { versions } = (await findOut(options, "/api_versions")) as { readonly versions?: readonly string[] };
     if (versions?.includes("V2") !== true) {
       throw new GatewayFailure(
-        `${options.url} is no SQL gateway of Flink 1.17 or later`,
+        `${options.url} is not a SQL gateway of Flink 1.17 or later`,
         "name the address of the gateway, not that of the cluster",
       );
     }

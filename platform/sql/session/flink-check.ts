@@ -90,7 +90,7 @@ class ScriptCheck {
       found.push(
         fails(
           at,
-          `The script does not create ${name}, and a topic is no table on Flink. SHOW CREATE TABLE ${name} prints the statement to add.`,
+          `The script does not create ${name}, and a topic is not a table on Flink. SHOW CREATE TABLE ${name} prints the statement to add.`,
         ),
       );
     if (known?.table.kind !== "table") return null;

@@ -235,7 +235,7 @@ export function showCreate({ catalogs }: SessionState, { name, object }: Stateme
   if (object === "connection") throw invalid("There are no connections.", name.at);
   const { isTemporary, table } = tableOf(catalogs, name);
   if (object === "materializedTable" && (table.kind === "table" || table.isMaterialized !== true))
-    throw runError(`${pathText(path)} is no materialized table.`);
+    throw runError(`${pathText(path)} is not a materialized table.`);
   if (object !== "materializedTable" && table.kind !== object)
     throw runError(`${pathText(path)} is a ${table.kind}. Write SHOW CREATE ${table.kind.toUpperCase()}.`);
   return answer(

@@ -101,7 +101,7 @@ test("what is wrong with a function is said, with its place", async () => {
     message: "the function takes INT, STRING, not CHAR(1)",
     at: { column: 8 },
   });
-  await expect(rowsOf("SELECT discount(5, 'half')")).rejects.toThrow("2.5 is no INT");
+  await expect(rowsOf("SELECT discount(5, 'half')")).rejects.toThrow("2.5 is not a valid INT");
   await expect(rowsOf("SELECT words('a b')")).rejects.toThrow(/words returns rows: it stands in FROM/i);
   await expect(rowsOf(`CREATE FUNCTION f AS '${file}#number'`)).rejects.toThrow("exports no number");
   await expect(rowsOf(`CREATE FUNCTION f AS '${file}'`)).rejects.toThrow("Write the file and its export");

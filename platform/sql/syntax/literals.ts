@@ -51,7 +51,11 @@ function unescapeC(value: string, token: Token): string {
         return octal === undefined ? (plainEscapes[other!] ?? other!) : String.fromCharCode(Number.parseInt(octal, 8));
       const point = Number.parseInt(code, 16);
       if (point > 0x10ffff)
-        throw new SqlError("parse", `\\U${code} is no character: the last one is \\U0010FFFF.`, placeOf(token, token));
+        throw new SqlError(
+          "parse",
+          `\\U${code} is not a valid character: the last one is \\U0010FFFF.`,
+          placeOf(token, token),
+        );
       return String.fromCodePoint(point);
     },
   );

@@ -200,7 +200,7 @@ function writeBits(bytes: Buffer, offset: number, ranges: readonly number[]): vo
 function readRanges(view: DataView): number[] {
   const cookie = view.getUint32(0, true);
   const hasRuns = (cookie & 0xffff) === cookieWithRuns;
-  if (!hasRuns && cookie !== cookieWithoutRuns) throw new RangeError("the bytes are no Roaring bitmap");
+  if (!hasRuns && cookie !== cookieWithoutRuns) throw new RangeError("the bytes are not a valid Roaring bitmap");
   const count = hasRuns ? (cookie >>> 16) + 1 : view.getUint32(4, true);
   if (count > 65_536) throw new RangeError(`a Roaring bitmap has at most 65536 containers, not ${count}`);
   const flagsAt = 4;

@@ -16,7 +16,7 @@ export function newPlugIn(
 ): void {
   if (!packageName.test(name) || name.length > nameCharactersMax)
     throw new CliFailure(
-      `${name} is no name for an npm package`,
+      `${name} is not a valid npm package name`,
       "use small letters, digits and hyphens, such as order-source",
       exitCode.usage,
     );

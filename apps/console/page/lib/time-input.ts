@@ -23,7 +23,7 @@ export function readTime(text: string, zone: string, now: number): TimeInput {
 
   if (/^\d{4}-\d\d-\d\dt.*(z|[+-]\d\d:?\d\d)$/.test(input)) {
     const at = Date.parse(input.toUpperCase());
-    return Number.isNaN(at) ? { error: `"${text}" is no time` } : { at };
+    return Number.isNaN(at) ? { error: `"${text}" is not a valid time` } : { at };
   }
   return readWallTime(input, text, zone, now);
 }
@@ -31,15 +31,16 @@ export function readTime(text: string, zone: string, now: number): TimeInput {
 function readWallTime(input: string, text: string, zone: string, now: number): TimeInput {
   const parts =
     /^(?:(today|yesterday|\d{4}-\d\d-\d\d)[t\s]*)?(?:(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d{1,3}))?)?)?$/.exec(input);
-  if (parts === null) return { error: `"${text}" is no time. Understood are ${examples}` };
+  if (parts === null) return { error: `"${text}" is not a valid time. Examples: ${examples}` };
   const [, day, hourText, minuteText, secondText, fraction] = parts;
   const hour = Number(hourText ?? 0);
   const minute = Number(minuteText ?? 0);
   const second = Number(secondText ?? 0);
-  if (hour > 23 || minute > 59 || second > 59) return { error: `"${text}" is no time of a day: 00:00 to 23:59:59` };
+  if (hour > 23 || minute > 59 || second > 59)
+    return { error: `"${text}" is not a valid time of day: 00:00 to 23:59:59` };
 
   const date = dateOf(day, zone, now);
-  if (date === null) return { error: `"${day}" is no day of the calendar` };
+  if (date === null) return { error: `"${day}" is not a valid date` };
   const ms = Number((fraction ?? "0").padEnd(3, "0"));
   const found = instantsOf({ ...date, hour, minute, second, ms }, zone);
   if (found.length > 1) return { choices: found };

@@ -43,9 +43,9 @@ test("typed times are understood", () => {
   expect(read("1766498587123")).toBe("2025-12-23T14:03:07.123Z");
   expect(read("2026-12-20 08:15:30.5")).toBe("2026-12-20T07:15:30.500Z");
   expect(read("2026-12-20T08:15:30Z")).toBe("2026-12-20T08:15:30.000Z");
-  expect(read("2026-02-30")).toContain("no day of the calendar");
-  expect(read("25:00")).toContain("no time of a day");
-  expect(read("soon")).toContain("Understood are");
+  expect(read("2026-02-30")).toContain("not a valid date");
+  expect(read("25:00")).toContain("not a valid time of day");
+  expect(read("soon")).toContain("Examples:");
 });
 
 test("an hour that is there twice asks which, and one that is left out says so", () => {

@@ -122,7 +122,7 @@ export function ShownPart({ place, part, shown, none, others, decode, onDecode, 
       </header>
       {shown.trouble !== null && <Notice level="warn">{shown.trouble}</Notice>}
       {shown.trouble === null && shown.form === "bytes" && decode === undefined && (
-        <p class="muted small">It is no text, and names no schema.</p>
+        <p class="muted small">It is not text, and names no schema.</p>
       )}
       {shown.form === "empty" ? (
         <i class="muted">(empty)</i>

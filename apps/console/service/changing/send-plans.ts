@@ -21,7 +21,7 @@ const numbers: Readonly<Record<string, (text: string) => Buffer>> = {
   float32: (text) => sized(4, (bytes) => bytes.writeFloatBE(Number(text))),
   float64: (text) => sized(8, (bytes) => bytes.writeDoubleBE(Number(text))),
   uuid: (text) => {
-    if (!/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text)) throw new RangeError("it is no UUID");
+    if (!/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text)) throw new RangeError("it is not a valid UUID");
     return Buffer.from(text.replaceAll("-", ""), "hex");
   },
 };

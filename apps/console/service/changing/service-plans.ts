@@ -30,7 +30,8 @@ const writeFile = (name: string, text: string): string => `printf '%s' ${shellWo
 const curlAddress = ({ url }: Target, path: string): string => `\${BLUM_REGISTRY:-${shellWord(url)}}${shellWord(path)}`;
 
 export const planSchema: Planner<"schema.register"> = async (asked, { references = [], subject, text, type }) => {
-  if (!isType(type)) throw badRequest(`${type} is no type of schema`, `use ${Object.keys(extensions).join(", ")}`);
+  if (!isType(type))
+    throw badRequest(`${type} is not a valid schema type`, `use ${Object.keys(extensions).join(", ")}`);
   const registry = registryOf(asked);
   const schema = { type, text, references };
   const { differences, level, refusedBy, warnings } = await checkSchema(registry, subject, schema);
@@ -79,7 +80,8 @@ const levels = ["NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_T
 
 export const planCompatibility: Planner<"schema.setCompatibility"> = async (asked, { level, subject }) => {
   const target = targetOf(asked);
-  if (level !== null && !levels.includes(level)) throw badRequest(`${level} is no level`, `use ${levels.join(", ")}`);
+  if (level !== null && !levels.includes(level))
+    throw badRequest(`${level} is not a valid level`, `use ${levels.join(", ")}`);
   if (level === null && subject === null)
     throw badRequest("the registry always has a level of its own", `use ${levels.join(", ")}`);
   const path = subject === null ? "/config" : `/config/${encodeURIComponent(subject)}`;

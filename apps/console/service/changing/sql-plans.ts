@@ -45,7 +45,7 @@ export const planStatements: Planner<"sql.run"> = async (asked, { statements: sc
 
 export const planStopJob: Planner<"job.stop"> = async (asked, { id, name }) => {
   const target = gatewayOf(asked);
-  if (!/^[0-9a-f]{32}$/.test(id)) throw badRequest(`${id} is no job`);
+  if (!/^[0-9a-f]{32}$/.test(id)) throw badRequest(`${id} is not a valid job ID`);
   const statement = `STOP JOB '${id}'`;
   return {
     sheet: sheet(`Stop ${name}`, {

@@ -36,7 +36,7 @@ export class Downloads {
   /** Rejects if a partition cannot be read now. The page can show this reason, but not the reason why the browser has failed to fetch the file. */
   async name(view: ClusterView, request: DownloadRequest, session: string): Promise<Download> {
     if (!Object.hasOwn(downloadTypes, request.format))
-      throw badRequest(`${request.format} is no format`, "use jsonl or csv");
+      throw badRequest(`${request.format} is not a valid format`, "use jsonl or csv");
     checkedRequest({ ...request, limit: undefined });
     await wholeScope(view, request);
     const id = Buffer.from(this.#ports.random.bytes(16)).toString("hex");

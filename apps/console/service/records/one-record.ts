@@ -24,7 +24,7 @@ const decodings = [...Object.keys(plainDecodings), "schema", "kafka", "auto"] as
 export function decodingOf(text: string | null): Decoding | undefined {
   if (text === null) return undefined;
   if (decodings.includes(text as Decoding)) return text as Decoding;
-  throw badRequest(`${text} is no way to show a value`, `use ${decodings.join(", ")}`);
+  throw badRequest(`${text} is not a valid decoding`, `use ${decodings.join(", ")}`);
 }
 
 /** Reads one record with its whole key, value and headers. */

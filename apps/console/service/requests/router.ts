@@ -168,7 +168,7 @@ export function needed(query: URLSearchParams, name: string): string {
 export function neededNumber(query: URLSearchParams, name: string): number {
   const number = Number(needed(query, name));
   if (!Number.isSafeInteger(number) || number < 0)
-    throw badRequest(`${name} is ${query.get(name)}, which is no number from 0 on`);
+    throw badRequest(`${name} is ${query.get(name)}, which is not a number of 0 or more`);
   return number;
 }
 

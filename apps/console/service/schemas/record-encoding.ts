@@ -38,7 +38,7 @@ function encoded(schema: Schema, id: number, text: string): Buffer {
   try {
     value = parseExact(text);
   } catch (error) {
-    throw badRequest(`the text is no JSON: ${(error as Error).message}`);
+    throw badRequest(`invalid JSON: ${(error as Error).message}`);
   }
   const payload =
     schema instanceof AvroSchema ? schema.codec().encodeStrictly(withBytes(value)) : schema.codec().encode(value);

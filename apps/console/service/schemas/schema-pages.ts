@@ -176,7 +176,7 @@ const types: ReadonlySet<string> = new Set(["AVRO", "JSON", "PROTOBUF"]);
  */
 export async function schemaCheck(registry: RegistryClient, candidate: SchemaCandidate): Promise<SchemaVerdict> {
   const { references = [], subject, text, type } = candidate;
-  if (!types.has(type)) throw badRequest(`${type} is no type of schema`, `use ${[...types].join(", ")}`);
+  if (!types.has(type)) throw badRequest(`${type} is not a valid schema type`, `use ${[...types].join(", ")}`);
   const schema = { type: type as SchemaType, text, references };
   try {
     const { differences: broken } = await checkSchema(registry, subject, schema);

@@ -63,7 +63,7 @@ export async function jobList(asked: Asked): Promise<JobList> {
 
 export async function jobPage(asked: Asked): Promise<JobPage> {
   const id = needed(asked.query, "id");
-  if (!/^[0-9a-f]{32}$/.test(id)) throw badRequest(`${id} is no job`);
+  if (!/^[0-9a-f]{32}$/.test(id)) throw badRequest(`${id} is not a valid job ID`);
   const job = (await jobAnswer(gatewayOf(asked), `/jobs/${id}`, asked.signal)) as FlinkJobDetails;
   const nodes = new Map(job.plan.nodes.map((node) => [node.id, node]));
   return {

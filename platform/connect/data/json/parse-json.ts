@@ -154,7 +154,7 @@ class Parser {
   refuse(): never {
     const found = this.#text[this.at];
     const what = found === undefined ? "the text ends" : `${JSON.stringify(found)} is wrong`;
-    throw new DataError(`the text is no JSON: ${what} at character ${this.at}`);
+    throw new DataError(`invalid JSON: ${what} at character ${this.at}`);
   }
 }
 

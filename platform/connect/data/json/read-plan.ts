@@ -180,7 +180,7 @@ function mapReader(schema: Schema, options: JsonOptions, depth: number): JsonRea
       return isObject(json)
         ? new Map(Object.entries(json).map(([key, value]) => [key, readValue(value)]))
         : misfit("an object, because the map's keys are strings", json);
-    if (!Array.isArray(json)) return misfit("an array of pairs, because the map's keys are no strings", json);
+    if (!Array.isArray(json)) return misfit("an array of pairs, because the map's keys are not strings", json);
     const map = new Map<unknown, unknown>();
     for (const entry of json as readonly Json[]) {
       const pair = hasEntryObjects && isObject(entry) ? [entry.key, entry.value] : entry;
@@ -206,7 +206,8 @@ function structReader(schema: Schema, options: JsonOptions, depth: number): Json
     const struct: Fields = {};
     for (const { find, isRequired, name, read, type } of fields) {
       const value = read(find(json));
-      if (value === null && isRequired) throw new DataError(`the field ${name} is no ${type}, and is not optional`);
+      if (value === null && isRequired)
+        throw new DataError(`the field ${name} is not of type ${type}, and is not optional`);
       if (name === "__proto__") setField(struct, name, value);
       else struct[name] = value;
     }

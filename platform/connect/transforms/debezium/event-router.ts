@@ -207,5 +207,5 @@ function millisOf({ name, schema, value }: Field & { readonly value: unknown }):
   } else if (schema.name === "io.debezium.time.MicroTimestamp") return Math.floor(Number(value) / 1000);
   else if (schema.name === "io.debezium.time.NanoTimestamp") return Number((value as bigint) / 1_000_000n);
   else if (typeof value === "bigint" || typeof value === "number") return Number(value);
-  throw new DataError(`the column ${name} is no timestamp; correct table.field.event.timestamp`);
+  throw new DataError(`the column ${name} is not a valid timestamp; correct table.field.event.timestamp`);
 }

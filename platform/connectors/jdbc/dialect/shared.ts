@@ -37,7 +37,7 @@ function tlsOf(mode: string, certificateFile: string | undefined): ConnectionOpt
       return false;
     default:
       throw new TypeError(
-        `${JSON.stringify(mode)} is no TLS mode; write disable, prefer, require, verify-ca or verify-full`,
+        `${JSON.stringify(mode)} is not a valid TLS mode; write disable, prefer, require, verify-ca or verify-full`,
       );
   }
 }

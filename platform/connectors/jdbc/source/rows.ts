@@ -206,7 +206,7 @@ function readInt64(value: Exclude<SqlValue, null>): bigint {
 
 function readDecimal(value: Exclude<SqlValue, null>): Decimal {
   if (value === "NaN" || /Infinity/.test(String(value)))
-    throw new TypeError(`${value} is no decimal; read the column as text, with a query that casts it`);
+    throw new TypeError(`${value} is not a valid decimal; read the column as text, with a query that casts it`);
   return Decimal.parse(String(value));
 }
 
@@ -215,7 +215,9 @@ export function readInstant(value: Exclude<SqlValue, null>, zone: Zone): Instant
   if (typeof value === "number" || typeof value === "bigint") return instantOf(Number(value));
   const instant = parseInstant(String(value), zone);
   if (instant === null)
-    throw new TypeError(`${JSON.stringify(value)} is no date; read the column as text, with a query that casts it`);
+    throw new TypeError(
+      `${JSON.stringify(value)} is not a valid date; read the column as text, with a query that casts it`,
+    );
   return instant;
 }
 
@@ -229,7 +231,7 @@ function readTime(value: Exclude<SqlValue, null>): Date {
   const ms = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
   if (Number.isNaN(ms) || ms >= dayMs)
     throw new TypeError(
-      `${JSON.stringify(value)} is no time of a day; read the column as text, with a query that casts it`,
+      `${JSON.stringify(value)} is not a valid time of day; read the column as text, with a query that casts it`,
     );
   // A time with an offset is converted to UTC.
   const [, sign, ...parts] = /([+-])(\d\d)(?::(\d\d))?(?::(\d\d))?$/.exec(value) ?? [];

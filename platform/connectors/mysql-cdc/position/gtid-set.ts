@@ -29,7 +29,7 @@ class MariadbGtids implements GtidSet {
 
   add(gtid: string): void {
     const [, domain, server, number] = /^(\d+)-(\d+)-(\d+)$/.exec(gtid) ?? [];
-    if (domain === undefined) throw new GtidProblem(`${gtid} is no GTID of MariaDB, such as 0-1-27`);
+    if (domain === undefined) throw new GtidProblem(`${gtid} is not a valid GTID of MariaDB, such as 0-1-27`);
     this.#last.set(domain, { server: server!, number: BigInt(number!) });
   }
 
@@ -60,7 +60,7 @@ export class MysqlGtids implements GtidSet {
   #addSource(text: string): void {
     const [uuid, ...parts] = text.toLowerCase().split(":");
     if (!/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(uuid!) || parts.length === 0)
-      throw new GtidProblem(`${text} is no GTID of MySQL, such as be11a057-ff88-11f1-a160-02fc00000001:1-27`);
+      throw new GtidProblem(`${text} is not a valid GTID of MySQL, such as be11a057-ff88-11f1-a160-02fc00000001:1-27`);
     let key = uuid!;
     for (const part of parts) {
       const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(part) ?? [];

@@ -27,8 +27,8 @@ describe("sets of GTIDs", () => {
   });
 
   test("that cannot be read name the text", () => {
-    expect(() => parseGtids("0-1-27", false)).toThrow("0-1-27 is no GTID of MySQL");
-    expect(() => parseGtids(`${one}:1-5`, true)).toThrow("is no GTID of MariaDB");
+    expect(() => parseGtids("0-1-27", false)).toThrow("0-1-27 is not a valid GTID of MySQL");
+    expect(() => parseGtids(`${one}:1-5`, true)).toThrow("is not a valid GTID of MariaDB");
   });
 });
 

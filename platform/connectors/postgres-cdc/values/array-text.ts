@@ -6,7 +6,7 @@ export type TextArray = (string | null | TextArray)[];
 /** Reads the text of an array, such as `{1,NULL,"a b"}`. `delimiter` is a comma, except for arrays of the type box. */
 export function arrayFrom(text: string, delimiter = ","): TextArray {
   let at = text.indexOf("{");
-  if (at < 0) throw new TypeError(`${JSON.stringify(text.slice(0, 80))} is no array`);
+  if (at < 0) throw new TypeError(`${JSON.stringify(text.slice(0, 80))} is not a valid array`);
   const read = (): TextArray => {
     const elements: TextArray = [];
     at++;

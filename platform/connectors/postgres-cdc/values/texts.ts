@@ -23,7 +23,7 @@ export function daysFrom(text: string): number {
   if (text === "infinity") return int32Max;
   if (text === "-infinity") return -int32Max - 1;
   const match = /^(\d+)-(\d\d)-(\d\d)( BC)?/.exec(text);
-  if (match === null) throw new TypeError(`${JSON.stringify(text)} is no date`);
+  if (match === null) throw new TypeError(`${JSON.stringify(text)} is not a valid date`);
   const year = match[4] === undefined ? Number(match[1]) : 1 - Number(match[1]);
   return daysOf(year, Number(match[2]), Number(match[3]));
 }
@@ -50,7 +50,7 @@ export function timestampUsFrom(text: string): bigint {
   if (space < 0) {
     if (text === "infinity") return infinityUs;
     if (text === "-infinity") return minusInfinityUs;
-    throw new TypeError(`${JSON.stringify(text)} is no timestamp`);
+    throw new TypeError(`${JSON.stringify(text)} is not a valid timestamp`);
   }
   const date = text.slice(0, space);
   const days = daysFrom(text.endsWith(" BC") ? `${date} BC` : date);
@@ -60,7 +60,7 @@ export function timestampUsFrom(text: string): bigint {
 /** A time with a time zone, such as `12:34:56.789+02`, in UTC and with the same digits after the point: `10:34:56.789Z`. */
 export function utcTimeFrom(text: string): string {
   const match = /^(\d\d):(\d\d)(:\d\d(?:\.\d+)?)([+-])(\d\d)(?::?(\d\d))?/.exec(text);
-  if (match === null) throw new TypeError(`${JSON.stringify(text)} is no time with a time zone`);
+  if (match === null) throw new TypeError(`${JSON.stringify(text)} is not a valid time with a time zone`);
   const [, hour, minute, rest, sign, hours, minutes = "0"] = match;
   const offset = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);
   const minuteOfDay = (Number(hour) * 60 + Number(minute) - offset + 2880) % 1440;
@@ -75,7 +75,7 @@ export function durationFrom(text: string): Duration {
   if (match === null) {
     if (/^-?infinity$/.test(text))
       return { months: 0, days: 0, micros: text.startsWith("-") ? -(2n ** 63n) : 2n ** 63n - 1n };
-    throw new TypeError(`${JSON.stringify(text)} is no interval`);
+    throw new TypeError(`${JSON.stringify(text)} is not a valid interval`);
   }
   const [years, months, days, hours, minutes] = match.slice(1, 6).map((part) => Number(part ?? 0));
   const seconds = BigInt(match[7] ?? 0) * 1_000_000n + BigInt((match[8] ?? "").padEnd(6, "0").slice(0, 6));

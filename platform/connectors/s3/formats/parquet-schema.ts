@@ -26,7 +26,7 @@ const columns: Readonly<Partial<Record<Schema["type"], Column>>> = {
 
 /** The elements of a file's schema in the order in which Parquet stores them: each before those inside it. */
 export function parquetSchema(schema: Schema): SchemaElement[] {
-  if (schema.type !== "struct") throw new UnfitValue("is no struct, which Parquet needs");
+  if (schema.type !== "struct") throw new UnfitValue("is not a struct, which Parquet needs");
   const fields = schema.fields ?? [];
   if (fields.length === 0) throw new UnfitValue("has no fields, and Parquet needs at least one");
   const name = schema.name?.replaceAll(".", "_") ?? "ConnectDefault";

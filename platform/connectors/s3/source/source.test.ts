@@ -134,7 +134,7 @@ test("an object of another format is named", async () => {
   await using bucket = await BucketDouble.start();
   bucket.objects.set("topics/orders/partition=0/orders+0+0000000000.avro", Buffer.from("no Avro"));
   await using source = await startSource(s3Source, { ...bucket.settings, "format.class": "AvroFormat" });
-  await expect(source.read(1)).rejects.toThrow("orders+0+0000000000.avro is no Avro container file");
+  await expect(source.read(1)).rejects.toThrow("orders+0+0000000000.avro is not an Avro container file");
 });
 
 test("a proxy's page is taken neither for a stored object nor for an object's content", async () => {

@@ -57,7 +57,7 @@ function convertOneof(plan: TypePlan, oneof: string, value: unknown, plain: Plai
   }
   const field = plan.properties.get(String(chosen.case));
   if (typeof field !== "object" || field.oneof !== oneof)
-    throw new ValueError(`${JSON.stringify(chosen.case)} is no field of the oneof.`, `${oneof}.case`);
+    throw new ValueError(`${JSON.stringify(chosen.case)} is not a field of the oneof.`, `${oneof}.case`);
   if (chosen.value === undefined || chosen.value === null)
     throw new ValueError("The field has no value.", `${oneof}.value`);
   setField(field, chosen.value, plain, oneof);

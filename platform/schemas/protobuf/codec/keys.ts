@@ -34,7 +34,9 @@ export function keyOf(name: string, { key }: FieldPlan): string | number | bigin
   if (type === ScalarType.BOOL && (name === "true" || name === "false")) return name === "true";
   if (type !== ScalarType.BOOL && /^-?\d{1,20}$/.test(name))
     return typeof zero === "bigint" ? BigInt(name) : Number(name);
-  throw new ValueError(`${JSON.stringify(name)} is no ${ScalarType[type]!.toLowerCase()}, as the keys of the map are.`);
+  throw new ValueError(
+    `${JSON.stringify(name)} is not a valid ${ScalarType[type]!.toLowerCase()}, as the keys of the map are.`,
+  );
 }
 
 /** Sets a property of any name. An assignment to `__proto__` would change the object's prototype. */

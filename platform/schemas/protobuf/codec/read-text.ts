@@ -36,7 +36,7 @@ export function readText(buffer: Buffer, start: number, end: number): string {
     try {
       decoder.decode(buffer.subarray(start, end));
     } catch {
-      throw new ValueError("A string is no valid UTF-8.");
+      throw new ValueError("A string is not valid UTF-8.");
     }
   }
   return text;

@@ -37,7 +37,7 @@ const mapKeyTypes: ReadonlySet<Type> = new Set([
 const numbersOfLibraries = [19_000, 19_999] as const;
 
 export function checkShape(file: FileDescriptorProto, sources: Sources): void {
-  if (!packageName.test(file.package)) sources.fail(`${JSON.stringify(file.package)} can be no package.`);
+  if (!packageName.test(file.package)) sources.fail(`${JSON.stringify(file.package)} is not a valid package name.`);
   const imports = new Set<string>();
   for (const path of [...file.dependency, ...file.optionDependency]) {
     if (imports.has(path)) sources.fail(`"${path}" is imported twice.`);
@@ -55,7 +55,7 @@ export function checkShape(file: FileDescriptorProto, sources: Sources): void {
 }
 
 function checkName(name: string, part: object, sources: Sources): void {
-  if (!identifier.test(name)) sources.fail(`${JSON.stringify(name)} can be no name.`, part);
+  if (!identifier.test(name)) sources.fail(`${JSON.stringify(name)} is not a valid name.`, part);
 }
 
 function checkMessage(message: DescriptorProto, depth: number, sources: Sources): void {

@@ -89,7 +89,7 @@ function checkField(field: DescField | DescExtension, file: DescFile, sources: S
     fail(`"${name}" has no presence, so its enum must be open. "${field.enum.typeName}" is closed.`);
   }
   if (isProto3 && field.enum !== undefined && !field.enum.open)
-    fail(`"${field.enum.typeName}" is no open enum, which proto3 needs.`);
+    fail(`"${field.enum.typeName}" is not an open enum, which proto3 needs.`);
   if (field.presence === Presence.IMPLICIT && Object.hasOwn(proto, "defaultValue"))
     fail("A field without presence has no default.");
   const isRepeated = field.fieldKind === "list";

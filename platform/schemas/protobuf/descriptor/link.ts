@@ -27,7 +27,7 @@ export function linkFile(file: BuiltFile, symbols: Symbols, visible: ReadonlySet
     if (found.onlyIn !== undefined && found.onlyIn !== proto.name)
       sources.fail(`"${found.name}" is local to "${found.onlyIn}".`, part);
     if (found.kind !== "message" && (found.kind !== "enum" || what === "message"))
-      sources.fail(`"${name}" is no ${what}.`, part);
+      sources.fail(`"${name}" is not a valid ${what}.`, part);
     return found;
   };
 
@@ -38,7 +38,7 @@ export function linkFile(file: BuiltFile, symbols: Symbols, visible: ReadonlySet
       const found = find(field.typeName, from, "type", field);
       field.typeName = `.${found.name}`;
       const isGroup = (field.type as number) === Type.GROUP;
-      if (isGroup && found.kind !== "message") sources.fail(`"${found.name}" is no message.`, field);
+      if (isGroup && found.kind !== "message") sources.fail(`"${found.name}" is not a message.`, field);
       if (!isGroup) field.type = found.kind === "enum" ? Type.ENUM : Type.MESSAGE;
     }
     const option = defaults.get(field);

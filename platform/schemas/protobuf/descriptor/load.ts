@@ -163,7 +163,7 @@ class Loader {
     if (text === undefined)
       throw sources.inFile(
         new SchemaError(
-          `The import "${path}" is no reference of this schema and no file that every registry has.`,
+          `The import "${path}" is neither a reference of this schema nor a file that every registry has.`,
           "",
           path,
         ),

@@ -75,7 +75,7 @@ function writeOption(
   let message: DescMessage | undefined = schema;
   let key = "";
   for (const part of option.name) {
-    if (message === undefined) return fail(`"${written}" has no field "${part.name}", because it is no message.`);
+    if (message === undefined) return fail(`"${written}" has no field "${part.name}", because it is not a message.`);
     const field: OptionField | undefined = part.isExtension
       ? extensionOf(message, part.name, scope, context)
       : message.fields.find(({ name }) => name === part.name);

@@ -66,7 +66,7 @@ export class Cursor extends Tokens {
   text(what: string): string {
     const { at } = this.current;
     const text = textOf(this.bytes(what));
-    return text ?? this.fail("The string is no valid UTF-8.", at);
+    return text ?? this.fail("The string is not valid UTF-8.", at);
   }
 
   /** Parses a whole number from 0 to `max`. */

@@ -198,7 +198,7 @@ function parseReserved(cursor: Cursor, dialect: Dialect, max: number, mayBeNegat
   do {
     const name = isBare ? cursor.word("a name") : cursor.text("a name in quotes");
     if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name))
-      cursor.fail(`The reserved name ${JSON.stringify(name)} can be no name.`);
+      cursor.fail(`The reserved name ${JSON.stringify(name)} is not a valid name.`);
     names.push(name);
   } while (cursor.takes(","));
   cursor.end();

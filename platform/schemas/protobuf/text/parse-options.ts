@@ -45,7 +45,7 @@ function parseScalar(cursor: Cursor): OptionValue {
     return { kind: "number", text: minus + text };
   }
   const word = cursor.word("the value of an option");
-  if (minus !== "" && !/^(inf|infinity|nan)$/i.test(word)) cursor.fail(`"-${word}" is no number.`);
+  if (minus !== "" && !/^(inf|infinity|nan)$/i.test(word)) cursor.fail(`"-${word}" is not a valid number.`);
   return { kind: "word", text: minus + word };
 }
 

@@ -134,9 +134,7 @@ export class ExpressionBuilder {
   // biome-ignore lint/suspicious/noThenProperty: Flink calls the method so. It throws if it is called as that of a promise.
   then(yes: unknown, no: unknown): ExpressionBuilder {
     if (typeof yes === "function")
-      throw new TypeError(
-        "an expression is no promise: leave out `await`, and return it from no asynchronous function",
-      );
+      throw new TypeError("an expression is not a promise: omit `await`, and do not return it from an async function");
     const whens = [{ condition: this.node, result: nodeOf(yes) }];
     return new ExpressionBuilder({ kind: "case", operand: null, whens, otherwise: nodeOf(no), at });
   }
@@ -273,7 +271,7 @@ export function interval(
   const text = String(Math.abs(count));
   if (!/^\d+(\.\d{1,3})?$/.test(text) || (text.includes(".") && unit !== "SECOND"))
     throw new TypeError(
-      `${count} ${unit} is no interval: the number must be whole, or have up to 3 digits after the point for seconds`,
+      `${count} ${unit} is not a valid interval: the number must be whole, or have up to 3 digits after the point for seconds`,
     );
   const digits = text.replace(/\..*/, "").length;
   return built({

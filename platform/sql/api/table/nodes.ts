@@ -22,7 +22,7 @@ export function literalNode(value: unknown): ExpressionNode {
     case "bigint":
       return { kind: "number", text: String(value), at };
     case "number": {
-      if (!Number.isFinite(value)) throw new TypeError(`${value} is no number of SQL`);
+      if (!Number.isFinite(value)) throw new TypeError(`${value} is not a valid SQL number`);
       const text = Object.is(value, -0) ? "0" : String(value);
       return { kind: "number", text: Number.isSafeInteger(value) || /e/.test(text) ? text : `${text}e0`, at };
     }

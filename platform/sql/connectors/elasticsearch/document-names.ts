@@ -55,9 +55,9 @@ export function indexMaker(
       return () => format(host.now());
     }
     const column = columns.findIndex((each) => each.name === name);
-    const type = columns[column]?.type ?? refuse(`names ${name}, which is no column of the table`);
+    const type = columns[column]?.type ?? refuse(`names ${name}, which is not a column of the table`);
     if (pattern !== undefined && !isTimestamp(type) && type.kind !== "DATE")
-      refuse(`has a pattern for ${name}, which is no date or timestamp`);
+      refuse(`has a pattern for ${name}, which is not a date or timestamp`);
     const format = pattern === undefined ? textOf(type) : formatter(type, pattern);
     return (row) => (row[column] === null ? "null" : format(row[column]!));
   });

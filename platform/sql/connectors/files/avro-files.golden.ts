@@ -96,7 +96,7 @@ describe.skipIf(missingGolden("sql/avro-files.jsonl"))("Flink's Avro files", () 
   test("are refused if they are damaged", async () => {
     const file = filesOf(recorded.find(({ codec }) => codec === "snappy")!)[0]!;
     await expect(jsonOf("id INT", [file.subarray(0, -1)])).rejects.toThrow("part-0: ends too early");
-    await expect(jsonOf("id INT", [file.subarray(1)])).rejects.toThrow("is no Avro container file");
+    await expect(jsonOf("id INT", [file.subarray(1)])).rejects.toThrow("is not an Avro container file");
     // The checksum of the last block ends just before the marker of 16 bytes.
     file[file.length - 17]! ^= 1;
     await expect(jsonOf("id INT", [file])).rejects.toThrow("a block does not have its checksum");

@@ -122,16 +122,22 @@ const smallint: SqlType = { kind: "SMALLINT", nullable: true };
 
 test.each<[unknown, unknown, SqlType, Value, string[]]>([
   ["int", -128, tinyint, -128, []],
-  ["int", 300, tinyint, 44, ["v is no TINYINT, and was read as its lowest bits: 300"]],
-  ["int", 32_768, smallint, -32_768, ["v is no SMALLINT, and was read as its lowest bits: 32768"]],
+  ["int", 300, tinyint, 44, ["v is not a valid TINYINT, and was read as its lowest bits: 300"]],
+  ["int", 32_768, smallint, -32_768, ["v is not a valid SMALLINT, and was read as its lowest bits: 32768"]],
   [cents, Buffer.of(0x03, 0xe7), decimalType(3, 2), 999, []],
-  [cents, Buffer.of(0xfc, 0x18), decimalType(3, 2), null, ["v is no DECIMAL(3, 2), and was read as null: -10.00"]],
+  [
+    cents,
+    Buffer.of(0xfc, 0x18),
+    decimalType(3, 2),
+    null,
+    ["v is not a valid DECIMAL(3, 2), and was read as null: -10.00"],
+  ],
   [
     { type: "array", items: cents },
     [Buffer.alloc(100, 1)],
     arrayType(decimalType(3, 2)),
     [null],
-    ["v[] is no DECIMAL(3, 2), and was read as null: a number of 100 bytes"],
+    ["v[] is not a valid DECIMAL(3, 2), and was read as null: a number of 100 bytes"],
   ],
 ])(
   "a number at or past the end of its column's range is read as Flink reads it (%#)",

@@ -88,7 +88,9 @@ function csvLines(format: Format, table: FormatTable, wanted: readonly number[],
       if (line.startsWith("#")) return "To skip lines that begin with #, set 'csv.allow-comments' = 'true'";
       if (hasNames(line) && !isFirst) return "A header can only be the first line of a file";
       if (isFirst && header === "none") return "If this line is a header, set 'csv.header' = 'true'";
-      return reason.includes(": '' is no") ? "To read empty fields as NULL, set 'csv.null-literal' = ''" : null;
+      return reason.includes(": '' is not a valid")
+        ? "To read empty fields as NULL, set 'csv.null-literal' = ''"
+        : null;
     },
   };
 }

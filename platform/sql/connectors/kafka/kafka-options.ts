@@ -120,7 +120,7 @@ function keyFieldsOf(options: TableOptions, table: ConnectedTable, isUpsert: boo
   if (isUpsert && fields.length === 0)
     options.problem("the table needs a PRIMARY KEY, which becomes the key of its records");
   for (const field of fields) {
-    if (!physical.has(field)) options.problem(`'key.fields' names ${field}, which is no column of the table`);
+    if (!physical.has(field)) options.problem(`'key.fields' names ${field}, which is not a column of the table`);
     else if (!field.startsWith(prefix))
       options.problem(`the key's column ${field} does not begin with 'key.fields-prefix' = '${prefix}'`);
   }

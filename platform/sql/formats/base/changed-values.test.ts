@@ -33,22 +33,22 @@ test("json counts each value that does not fit, with the path of its column", ()
   expect(read("json", '{"id": 12.5, "paid": "yes", "price": 100, "box": {"sizes": [1, {"a": 2}]}}')).toEqual({
     rows: [[12, false, null, [[1, null]]]],
     changed: [
-      "id is no BIGINT, and was read as its whole part: 12.5",
-      "paid is no BOOLEAN, and was read as false: yes",
-      "price is no DECIMAL(3, 1), and was read as null: 100",
-      'box.sizes[] is no BIGINT, and was read as null: {"a": 2}',
+      "id is not a valid BIGINT, and was read as its whole part: 12.5",
+      "paid is not a valid BOOLEAN, and was read as false: yes",
+      "price is not a valid DECIMAL(3, 1), and was read as null: 100",
+      'box.sizes[] is not a valid BIGINT, and was read as null: {"a": 2}',
     ],
   });
 });
 
 test("the formats of change data capture and csv count them too", () => {
   expect(read("debezium-json", '{"op": "c", "after": {"id": "x"}}').changed).toEqual([
-    'id is no BIGINT, and was read as null: "x"',
+    'id is not a valid BIGINT, and was read as null: "x"',
   ]);
   expect(read("csv", "12.5,yes,100,").changed).toEqual([
-    "id is no BIGINT, and was read as null: 12.5",
-    "paid is no BOOLEAN, and was read as false: yes",
-    "price is no DECIMAL(3, 1), and was read as null: 100",
+    "id is not a valid BIGINT, and was read as null: 12.5",
+    "paid is not a valid BOOLEAN, and was read as false: yes",
+    "price is not a valid DECIMAL(3, 1), and was read as null: 100",
   ]);
 });
 

@@ -20,7 +20,7 @@ export function changeCounter(
   type: SqlType,
   replacement: Replacement,
 ): (text: string) => void {
-  const reason = `${column} is no ${typeText(type)}, and was read as ${replacement}`;
+  const reason = `${column} is not a valid ${typeText(type)}, and was read as ${replacement}`;
   return (text) => changed?.(reason, ownText(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text));
 }
 

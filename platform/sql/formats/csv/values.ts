@@ -115,7 +115,7 @@ export function fieldReader(type: SqlType, options: CsvValueOptions, column: str
     if (text === nullText || (isEmptyNull && text === "")) return null;
     const value = parse(text);
     if (value !== undefined) return value;
-    if (!ignoresErrors) throw new BadCsv(`${column}: '${text.slice(0, 60)}' is no ${typeText(type)}`);
+    if (!ignoresErrors) throw new BadCsv(`${column}: '${text.slice(0, 60)}' is not a valid ${typeText(type)}`);
     // An empty field is how CSV writes null, so no value is lost.
     if (text !== "") countNull(text);
     return null;

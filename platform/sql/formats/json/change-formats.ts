@@ -123,7 +123,7 @@ function selection(
   if (text === null) return {};
   const pattern = patternOf(text);
   if (pattern !== null) return { [name]: selected(read, pattern) };
-  options.problem(`'canal-json.${name}.include' = '${text}' is no regular expression`);
+  options.problem(`'canal-json.${name}.include' = '${text}' is not a valid regular expression`);
   return {};
 }
 

@@ -60,7 +60,7 @@ function fromScalar(type: SqlType, read: ReadText): ReadJson {
     const start = scanner.at;
     const text = scalar(scanner);
     const value = text === null ? undefined : read(text);
-    if (value === undefined) throw new BadValue(`${shown(scanner, start)} is no ${typeText(type)}`);
+    if (value === undefined) throw new BadValue(`${shown(scanner, start)} is not a valid ${typeText(type)}`);
     return value;
   };
 }
@@ -186,7 +186,7 @@ function constructedReader(type: SqlType, options: JsonReadOptions, column: stri
 function typed(type: SqlType, first: number, read: ReadJson): ReadJson {
   return (scanner) => {
     if (scanner.peek() === first) return read(scanner);
-    throw new BadValue(`${shown(scanner, scanner.at)} is no ${typeText(type)}`);
+    throw new BadValue(`${shown(scanner, scanner.at)} is not a valid ${typeText(type)}`);
   };
 }
 

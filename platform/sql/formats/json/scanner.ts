@@ -50,7 +50,7 @@ export class JsonScanner {
 
   fail(expected: string): never {
     const found = this.at < this.text.length ? `'${this.text.slice(this.at, this.at + 10)}'` : "the end";
-    throw new BadJson(`the text is no JSON: ${expected} is expected at character ${this.at + 1}, not ${found}`);
+    throw new BadJson(`invalid JSON: ${expected} is expected at character ${this.at + 1}, not ${found}`);
   }
 
   isNull(): boolean {

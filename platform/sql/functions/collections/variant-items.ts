@@ -11,7 +11,10 @@ import { Variant } from "../../values/variant.ts";
 export function itemOfVariant({ json }: Variant, index: string | Whole): Value {
   const isName = typeof index === "string";
   if (!(isName ? isJsonObject(json) : isJsonArray(json)))
-    throw new SqlError("run", `a VARIANT that is no JSON ${isName ? "object has no fields" : "array has no elements"}`);
+    throw new SqlError(
+      "run",
+      `a VARIANT that is not a JSON ${isName ? "object has no fields" : "array has no elements"}`,
+    );
   const found = isName ? (json as JsonObject).get(index) : (json as readonly Json[])[Number(index) - 1];
   return found === undefined ? null : new Variant(found);
 }

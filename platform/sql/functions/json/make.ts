@@ -17,7 +17,7 @@ const isJson = (arg: TypedExpression): boolean => arg.kind === "call" && jsonMak
 const embedded: ToJson = (text) => {
   const parsed = parsedJson(text as string);
   if ("problem" in parsed)
-    throw new SqlError("run", `'${String(text).slice(0, 60)}' is no JSON: ${parsed.problem.message}`);
+    throw new SqlError("run", `'${String(text).slice(0, 60)}' is not valid JSON: ${parsed.problem.message}`);
   return parsed.json;
 };
 
@@ -131,7 +131,8 @@ function parsedVariant(text: string, allowsRepeatedKeys?: boolean): Value {
   try {
     return parseVariant(text, allowsRepeatedKeys);
   } catch (error) {
-    if (error instanceof JsonProblem) throw new SqlError("run", `'${text.slice(0, 60)}' is no JSON: ${error.message}`);
+    if (error instanceof JsonProblem)
+      throw new SqlError("run", `'${text.slice(0, 60)}' is not valid JSON: ${error.message}`);
     throw error;
   }
 }
@@ -211,7 +212,7 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
   simpleFunction("TRY_PARSE_JSON", {
     group: "json",
     forms: ["TRY_PARSE_JSON(text[, allowsRepeatedKeys])"],
-    about: "Like PARSE_JSON, but null if the text is no JSON.",
+    about: "Like PARSE_JSON, but null if the string is not valid JSON.",
     takes: [takes([textOrNull, booleanOrNull], 1)],
     gives: variantType,
     nullable: "always",

@@ -235,7 +235,7 @@ class PathReader {
   }
 
   #fail(): never {
-    throw new PathProblem(`'${this.#text}' is no JSON path: character ${this.#at + 1} does not fit`);
+    throw new PathProblem(`'${this.#text}' is not a valid JSON path: character ${this.#at + 1} does not fit`);
   }
 }
 

@@ -37,8 +37,7 @@ const queryOf = (): ((text: string) => Query) =>
 function find(text: string, { isLax, path }: Query): Found {
   if (path instanceof PathProblem) return { error: path.message };
   const parsed = parsedJson(text);
-  if ("problem" in parsed)
-    return isLax ? { isEmpty: true } : { error: `the text is no JSON: ${parsed.problem.message}` };
+  if ("problem" in parsed) return isLax ? { isEmpty: true } : { error: `invalid JSON: ${parsed.problem.message}` };
   const followed = follow(path, parsed.json);
   // A path such as `lax $.b[*]` may lead to several values. If it leads to none, the result is an empty list.
   const json = followed === missing && isLax && !path.isDefinite ? [] : followed;
@@ -104,7 +103,7 @@ const jsonValue = (returning: SqlType, onEmpty: string, onError: string): Scalar
       if ("json" in found && isScalar(found.json)) {
         const value = cast?.(scalarText(found.json));
         if (value !== undefined) return value;
-        error = `${scalarText(found.json)} is no ${typeText(returning)}`;
+        error = `${scalarText(found.json)} is not a valid ${typeText(returning)}`;
       }
       const behaviour = isEmpty ? onEmpty : onError;
       if (behaviour === "ERROR") return fail("JSON_VALUE", isEmpty ? "the path leads to no value" : error);

@@ -32,7 +32,7 @@ function fromBytes(bytes: Uint8Array): Value {
   try {
     return Bitmap.fromBytes(bytes);
   } catch (error) {
-    if (error instanceof RangeError) throw new SqlError("run", `the bytes are no BITMAP: ${error.message}`);
+    if (error instanceof RangeError) throw new SqlError("run", `the bytes are not a valid BITMAP: ${error.message}`);
     throw error;
   }
 }

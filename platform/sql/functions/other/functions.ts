@@ -97,7 +97,7 @@ function elementOf(call: Call): TypedExpression {
   const isAlike = types.every(isCharacter) || types.every(isBinary);
   if (index === undefined || values.length === 0 || !isInteger(index.type) || !isAlike) throw misfit(call, eltForms);
   if (index.kind === "literal" && index.value !== null && (index.value as Whole) < 0)
-    throw new SqlError("validate", `ELT counts from 1, so ${index.value} is no index`, call.at);
+    throw new SqlError("validate", `ELT counts from 1, so ${index.value} is not a valid index`, call.at);
   const type = orNull(commonType(types)!);
   return {
     kind: "call",

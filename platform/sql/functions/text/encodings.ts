@@ -105,7 +105,7 @@ function charsetOf(name: string): Charset {
 
 function fromBase64(value: string): string {
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(value) || value.replace(/=+$/, "").length % 4 === 1)
-    throw new SqlError("run", `'${value.slice(0, 60)}' is no base64`);
+    throw new SqlError("run", `'${value.slice(0, 60)}' is not valid base64`);
   return Buffer.from(value, "base64").toString("utf8");
 }
 

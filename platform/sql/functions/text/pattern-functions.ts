@@ -16,7 +16,7 @@ type Test = (pattern: string, escaping: string | null) => (value: string) => boo
 
 function similarMatcher(source: string, escaping: string | null): (value: string) => boolean {
   const pattern = patternOf(similarPattern(source, escaping));
-  if (pattern === null) throw new SqlError("run", `'${source}' is no pattern of SIMILAR TO`);
+  if (pattern === null) throw new SqlError("run", `'${source}' is not a valid SIMILAR TO pattern`);
   return (value) => pattern.matchesWhole(value);
 }
 
@@ -97,7 +97,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
   define("REGEXP_REPLACE", {
     forms: ["REGEXP_REPLACE(text, pattern, replacement)"],
     about:
-      "The text with all parts replaced that fit the pattern. The replacement stands for itself: `$1` is no group.",
+      "The text with all parts replaced that fit the pattern. The replacement stands for itself: `$1` is not a group reference.",
     takes: [takes([text, text, text])],
     gives: stringType,
     make: () => {

@@ -59,7 +59,9 @@ const plain = <Js, Name extends TypeName>(type: types.SqlType, name: string): Da
 });
 
 const misfit = (js: unknown, type: types.SqlType): TypeError =>
-  new TypeError(`${typeof js === "string" ? `'${js}'` : String(js)} is no ${types.typeText(types.orNull(type))}`);
+  new TypeError(
+    `${typeof js === "string" ? `'${js}'` : String(js)} is not a valid ${types.typeText(types.orNull(type))}`,
+  );
 
 function integer(type: types.SqlType, bits: number): DataType<number, "INT"> {
   const limit = 2 ** (bits - 1);

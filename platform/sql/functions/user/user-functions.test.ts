@@ -67,5 +67,5 @@ test("an aggregate function keeps a state with a type", () => {
 test("errors of a user's function have a place", () => {
   const failing = scalarFunction({ takes: [], returns: sql.int, call: () => 1.5 });
   const typed = typeExpression(parse("failing()"), { ...emptyScope, function: () => failing });
-  expect(() => compile(typed, context)([])).toThrow("1.5 is no INT");
+  expect(() => compile(typed, context)([])).toThrow("1.5 is not a valid INT");
 });

@@ -48,7 +48,7 @@ export class FromChangelog extends SingleInput {
     const kind = this.#kinds.get(text);
     if (kind === undefined)
       throw new RowError(
-        `FROM_CHANGELOG: '${text}' is no operation. It knows ${[...this.#kinds.keys()].join(", ")}; op_mapping adds others`,
+        `FROM_CHANGELOG: '${text}' is not a valid operation. It knows ${[...this.#kinds.keys()].join(", ")}; op_mapping adds others`,
       );
     this.output.onRow(
       kind,

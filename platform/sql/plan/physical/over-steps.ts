@@ -110,7 +110,7 @@ function streamingOver(node: OverNode, input: PhysicalNode, { context }: Planner
     });
   }
   if (retracts)
-    throw new SqlError("plan", "OVER by a column that is no time attribute must begin with UNBOUNDED PRECEDING", at);
+    throw new SqlError("plan", "OVER by a column that is not a time attribute must begin with UNBOUNDED PRECEDING", at);
   const isNumbered = calls.some((call) => call.kind === "place" && call.name === "ROW_NUMBER");
   return physicalNode({
     ...described(node, input),

@@ -64,7 +64,7 @@ function namesOf(
       const name = part.trim();
       const operation = isReverse ? value : name;
       if (!operations.includes(operation))
-        throw new SqlError("validate", `op_mapping: '${operation}' is none of ${operations.join(", ")}`, mapping.at);
+        throw new SqlError("validate", `op_mapping: '${operation}' is not one of ${operations.join(", ")}`, mapping.at);
       names.set(name, value);
     }
   }

@@ -69,7 +69,7 @@ function withWatermark(node: LogicalNode, table: CatalogTable, context: PlanCont
   const timeColumn = node.columns.findIndex(({ name }) => name === column[0]);
   const found = node.columns[timeColumn];
   if (found === undefined || column.length > 1 || !isTimestamp(found.type))
-    throw new SqlError("validate", `WATERMARK FOR ${column.join(".")}: this is no column with a timestamp`, at);
+    throw new SqlError("validate", `WATERMARK FOR ${column.join(".")}: this is not a column with a timestamp`, at);
   // In batch mode there are no watermarks, and the time column is a column like any other.
   if (!context.settings.isStreaming) return node;
   const isFromSource = expression.kind === "call" && expression.path.at(-1)?.toUpperCase() === "SOURCE_WATERMARK";

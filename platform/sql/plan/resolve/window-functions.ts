@@ -34,7 +34,7 @@ export function resolveWindowFunction(name: string, call: PlacedCall, environmen
   if (environment.context.settings.isStreaming && column.time === null)
     throw new SqlError(
       "plan",
-      `${column.name} is no time attribute: use the column with the WATERMARK, or window_time of another window`,
+      `${column.name} is not a time attribute: use the column with the WATERMARK, or window_time of another window`,
       time.at,
     );
   return makeWindowTable(node, { kind, timeColumn, partitionBy, ...sizesOf(kind, args, call, environment) });

@@ -151,7 +151,7 @@ function checkSizes({ kind, sizeMs, stepMs }: WindowSpec): void {
   if ((kind !== "HOP" && kind !== "CUMULATE") || sizeMs % stepMs === 0) return;
   throw new SqlError(
     "plan",
-    `${kind}: the size of ${sizeMs} ms is no multiple of the ${kind === "HOP" ? "slide" : "step"} of ${stepMs} ms, which aggregates need`,
+    `${kind}: the size of ${sizeMs} ms is not a multiple of the ${kind === "HOP" ? "slide" : "step"} of ${stepMs} ms, which aggregates need`,
   );
 }
 

@@ -134,7 +134,7 @@ export function checkMysql(server: Server, file: (name: string) => string, isMar
     const zeros = (query: string) => read(withUrl(config, query), "SELECT * FROM zeros");
     expect(await zeros("zeroDateTimeBehavior=CONVERT_TO_NULL")).toEqual([{ day: null }]);
     expect(await zeros("zeroDateTimeBehavior=round")).toEqual([{ day: new Date("0001-01-01T00:00:00Z") }]);
-    await expect(zeros("")).rejects.toThrow("is no date");
+    await expect(zeros("")).rejects.toThrow("is not a valid date");
     expect(await read(withUrl(config, "sessionVariables=@a='x;y';@b=2"), "SELECT CONCAT(@a, @b) AS v")).toEqual([
       { v: "x;y2" },
     ]);

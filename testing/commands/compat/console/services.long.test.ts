@@ -38,7 +38,7 @@ describe("schemas and connectors in the console", { timeout: testMsMax }, () => 
     await expect
       .poll(() => values(page), patiently)
       .toEqual(["9c f3 e1 00 7b", '{"city":"Graz"}', '{"id":7,"total":1.5,"currency":"CZK"}', '{"plain":true}']);
-    await page.getByText("It is no text, and names no schema.").waitFor();
+    await page.getByText("It is not text, and names no schema.").waitFor();
     for (const label of ["Protobuf, parcels-value v1", "Avro, mixed-value v1", "JSON"]) {
       await page.getByRole("button", { name: "Record below" }).click();
       await page.getByTitle("Value: read it as").filter({ hasText: label }).waitFor();
