@@ -92,7 +92,7 @@ test("a server.properties with faults fails with all of them, and no stack", asy
   const { code, error } = await blum("start", "--config", path);
   rmSync(folder, { recursive: true });
   expect(code).toBe(1);
-  expect(error).toContain("node.id=x is not a whole number");
+  expect(error).toContain("node.id=x is not an integer");
   expect(error).toContain("controller.listener.names is required");
   expect(error).not.toContain("    at ");
 });

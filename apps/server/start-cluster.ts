@@ -79,7 +79,7 @@ export interface RunningCluster {
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   const { brokers = 3, host = defaultHost, port = 0, properties = {}, storage = "memory" } = options;
   if (!Number.isInteger(brokers) || brokers < 1 || brokers > clusterBrokersMax)
-    throw new RangeError(`brokers=${brokers} is not a whole number from 1 to ${clusterBrokersMax}`);
+    throw new RangeError(`brokers=${brokers} is not an integer from 1 to ${clusterBrokersMax}`);
   const portsOf = options.portsOf ?? machinePorts(storage);
   const logger = options.logger ?? silentLogger;
   const portsById = new Map(Array.from({ length: brokers }, (_, index) => [index + 1, portsOf(index + 1)]));

@@ -125,7 +125,7 @@ export interface ResolvedClientOptions {
 }
 
 /**
- * Returns the number, or `fallback` if it is missing. Throws if it is not a whole number within the bounds; the error names the option, the value and the
+ * Returns the number, or `fallback` if it is missing. Throws if it is not an integer within the bounds; the error names the option, the value and the
  * bound.
  */
 export function checkedNumber(
@@ -138,7 +138,7 @@ export function checkedNumber(
   if (value === undefined) return fallback;
   if (!Number.isInteger(value) || value < minimum || value > maximum) {
     const bound = maximum === Number.MAX_SAFE_INTEGER ? `${minimum} or more` : `${minimum} to ${maximum}`;
-    throw clientError("CLIENT_INVALID_OPTION", `${name}=${value} is not a whole number of ${bound}`);
+    throw clientError("CLIENT_INVALID_OPTION", `${name}=${value} is not an integer of ${bound}`);
   }
   return value;
 }

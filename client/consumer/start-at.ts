@@ -24,11 +24,11 @@ export function checkStartAt(startAt: StartAt | OffsetWithEpoch): void {
 /** Checks an offset and its leader epoch. Throws CLIENT_INVALID_ARGUMENT if one of them is invalid. */
 export function checkOffset({ leaderEpoch = -1, offset }: OffsetWithEpoch): void {
   if (!Number.isSafeInteger(offset) || offset < 0)
-    throw clientError("CLIENT_INVALID_ARGUMENT", `offset ${offset} is not a whole number of 0 or more`);
+    throw clientError("CLIENT_INVALID_ARGUMENT", `offset ${offset} is not an integer of 0 or more`);
   if (!Number.isInteger(leaderEpoch) || leaderEpoch < -1)
     throw clientError(
       "CLIENT_INVALID_ARGUMENT",
-      `leaderEpoch ${leaderEpoch} is not a whole number of 0 or more, or -1 for none`,
+      `leaderEpoch ${leaderEpoch} is not an integer of 0 or more, or -1 for none`,
     );
 }
 

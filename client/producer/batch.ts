@@ -224,7 +224,7 @@ export class ProducerBatch {
     };
     const firstReserved = Math.ceil(this.reservedBytes / 2);
     const first = half(builders[0], this.order, firstReserved);
-    // The order of an unsplit batch is a whole number, and each split adds a smaller fraction. So even after repeated splits, the halves come before the next
+    // The order of an unsplit batch is an integer, and each split adds a smaller fraction. So even after repeated splits, the halves come before the next
     // batch.
     const secondOrder = this.order + 2 ** -(this.splitDepth + 1);
     const second = half(builders[1], secondOrder, this.reservedBytes - firstReserved);

@@ -13,7 +13,7 @@ export function topicless(record: unknown): KafkaError {
 }
 
 export function malformed(topic: string, part: "key" | "value" | "headers"): KafkaError {
-  const wanted = part === "headers" ? "names, each with text, bytes or null" : "text, bytes or null";
+  const wanted = part === "headers" ? "names, each with a string, bytes or null" : "a string, bytes or null";
   return clientError("CLIENT_INVALID_ARGUMENT", `the ${part} of a record for topic ${topic}: not ${wanted}`);
 }
 
@@ -29,7 +29,7 @@ export function tooLarge(topic: string, bytes: number, options: ResolvedProducer
 export function badTimestamp(timestamp: number): KafkaError {
   return clientError(
     "CLIENT_INVALID_ARGUMENT",
-    `timestamp ${timestamp} is not a whole number of milliseconds of 0 or more`,
+    `timestamp ${timestamp} is not an integer number of milliseconds of 0 or more`,
   );
 }
 

@@ -64,7 +64,7 @@ function checkOptions(options: SaslOptions): void {
     for (const name of ["serviceName", "principal", "keytab", "ticketCache"] as const) {
       const value: unknown = options[name];
       if (value !== undefined && (typeof value !== "string" || value === "" || value.includes("\0")))
-        throw clientError("CLIENT_INVALID_OPTION", `sasl.${name} is not text, or contains a NUL character`);
+        throw clientError("CLIENT_INVALID_OPTION", `sasl.${name} is not a string, or contains a NUL character`);
     }
     return;
   }

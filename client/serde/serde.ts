@@ -194,7 +194,7 @@ function refuseNumber(name: string, value: unknown): never {
   if (typeof value !== "number" && typeof value !== "bigint") refuse(`a number of ${name}`, value);
   const isFraction = typeof value === "number" && !Number.isInteger(value);
   const reason =
-    typeof value === "bigint" ? "n" : isFraction ? ", which is not a whole number" : ", which is out of its range";
+    typeof value === "bigint" ? "n" : isFraction ? ", which is not an integer" : ", which is out of its range";
   throw new TypeError(`not a number of ${name} but ${value}${reason}`);
 }
 

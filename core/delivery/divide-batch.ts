@@ -92,7 +92,7 @@ function dueOf(headers: readonly RawRecordHeader[], { delayMsMax, nowMs }: Delay
   const text = header.value?.toString("latin1") ?? "";
   if (!/^\d{1,15}$/.test(text)) {
     const shown = text.length > 40 ? `${text.slice(0, 40)}…` : text;
-    return `its header ${deliverAtHeader} is "${shown}"; it must be milliseconds since 1970 as text, such as ${nowMs + 60_000}`;
+    return `its header ${deliverAtHeader} is "${shown}"; it must be milliseconds since 1970 as a string, such as ${nowMs + 60_000}`;
   }
   const dueMs = Number(text);
   if (dueMs - nowMs <= delayMsMax) return dueMs;

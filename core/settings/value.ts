@@ -9,9 +9,9 @@ const longMax = 2n ** 63n - 1n;
 export const longUnbounded = longMax;
 
 const wholeBounds = {
-  SHORT: { minimum: -32768n, maximum: 32767n, what: "a whole number from -32768 to 32767" },
-  INT: { minimum: -(2n ** 31n), maximum: 2n ** 31n - 1n, what: "a whole number from -2147483648 to 2147483647" },
-  LONG: { minimum: longMin, maximum: longMax, what: "a whole number of 64 bits" },
+  SHORT: { minimum: -32768n, maximum: 32767n, what: "an integer from -32768 to 32767" },
+  INT: { minimum: -(2n ** 31n), maximum: 2n ** 31n - 1n, what: "an integer from -2147483648 to 2147483647" },
+  LONG: { minimum: longMin, maximum: longMax, what: "a 64-bit integer" },
 } as const;
 
 /** Converts a bigint to a number: exact if it is a safe integer, otherwise the nearest safe integer. */

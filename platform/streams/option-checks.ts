@@ -36,7 +36,7 @@ const rules = {
   otherPartitioner: call,
   otherValue: serde,
   partitioner: call,
-  partitions: ["a whole number of at least 1", (value) => Number.isSafeInteger(value) && (value as number) >= 1],
+  partitions: ["an integer of at least 1", (value) => Number.isSafeInteger(value) && (value as number) >= 1],
   processorName: text,
   recordsMax: number,
   retainDuplicates: flag,

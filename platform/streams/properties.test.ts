@@ -48,7 +48,7 @@ test("settings that would change results are refused, and the message says what 
   expect(convert("processing.exception.handler=org.acme.Handler")).toThrow(
     "write it as the option processingErrorHandler",
   );
-  expect(convert("commit.interval.ms=soon")).toThrow("commit.interval.ms=soon must be a whole number");
+  expect(convert("commit.interval.ms=soon")).toThrow("commit.interval.ms=soon must be an integer");
 });
 
 test("of two settings for the same thing, the one counts that Kafka Streams uses, whatever their order", () => {

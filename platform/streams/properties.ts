@@ -25,7 +25,7 @@ type Convert = (text: string, name: string) => unknown;
 
 const wholeNumber: Convert = (text, name) => {
   if (/^\s*-?\d+\s*$/.test(text)) return Number(text);
-  throw new TypeError(`${name}=${text} must be a whole number`);
+  throw new TypeError(`${name}=${text} must be an integer`);
 };
 /** Java programs write the largest long for "never". A timer of Node.js waits for 24 days at most. */
 const timerMs: Convert = (text, name) => Math.min(wholeNumber(text, name) as number, 2 ** 31 - 1);

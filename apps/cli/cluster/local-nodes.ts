@@ -57,7 +57,7 @@ export async function localNodes(options: LocalClusterOptions): Promise<readonly
   const { brokerCount } = options;
   if (!Number.isInteger(brokerCount) || brokerCount < 1 || brokerCount > clusterBrokersMax)
     throw new CliFailure(
-      `--brokers ${brokerCount} is not a whole number from 1 to ${clusterBrokersMax}`,
+      `--brokers ${brokerCount} is not an integer from 1 to ${clusterBrokersMax}`,
       "one broker per core is best",
       exitCode.usage,
     );

@@ -13,7 +13,7 @@ export function collect(value: string, earlier: readonly string[]): string[] {
 export function parseWhole(flag: string, text: string, minimum: number): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value >= minimum) return value;
-  throw new CliFailure(`${flag} ${text} is not a whole number of ${minimum} or more`, "correct it", exitCode.usage);
+  throw new CliFailure(`${flag} ${text} is not an integer of ${minimum} or more`, "correct it", exitCode.usage);
 }
 
 /** Parses `name=value` pairs. A value may contain equals signs. */

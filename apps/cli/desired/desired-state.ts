@@ -101,7 +101,7 @@ class Reader {
     return this.list(value, at).map((one, index) =>
       typeof one === "string"
         ? one
-        : this.#fail(`${at}[${index}] should be text, as: allow User:alice read topic:orders`),
+        : this.#fail(`${at}[${index}] should be a string, such as: allow User:alice read topic:orders`),
     );
   }
 

@@ -147,7 +147,7 @@ export async function placesTo(
 
 export function shiftOf(text: string): number {
   if (/^[+-]?\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw usageFailure(`--shift-by ${text} is not a whole number, such as 10 or -10`);
+  throw usageFailure(`--shift-by ${text} is not an integer, such as 10 or -10`);
 }
 
 /**
@@ -191,7 +191,7 @@ export function readOffsetFile(path: string): FileOffset[] {
     if (cells.length < 3 || cells.length > 4 || !isNumber(partition) || !isNumber(offset))
       throw new CliFailure(
         `${path}, line ${index + 1}: ${row.join(",")} is not topic,partition,offset`,
-        "partitions and offsets are whole numbers from 0; for several groups, each line begins with the group",
+        "partitions and offsets are integers of at least 0; for several groups, each line begins with the group",
       );
     const place = { topic: topic!, partition: Number(partition), offset: Number(offset) };
     return [cells.length === 4 ? { groupId: cells[0]!, ...place } : place];

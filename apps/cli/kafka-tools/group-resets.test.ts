@@ -67,7 +67,7 @@ test.each([
   [["--from-file", "nope,0,1\n"], "the partitions nope-0 do not exist"],
   [["--from-file", "t1,0,-5\n"], "line 1: t1,0,-5 is not topic,partition,offset"],
   [["--topic", "t1:7", "--to-earliest"], "topic t1 has no partition 7"],
-  [["--topic", "t1", "--shift-by", "some"], "--shift-by some is not a whole number"],
+  [["--topic", "t1", "--shift-by", "some"], "--shift-by some is not an integer"],
   [["--topic", "t1", "--to-earliest", "--to-latest"], "requires one of"],
   [["--topic", "t1", "--to-earliest", "--dry-run"], "only accepts one of --execute and --dry-run"],
 ])("%j is refused, and nothing is committed", async (args, message) => {

@@ -38,7 +38,7 @@ export function wholeNumberOption(option: string, text: string | undefined, mini
   const number = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(number) && number >= minimum) return number;
   throw new CliFailure(
-    `${option} ${text} is not a whole number from ${minimum}`,
+    `${option} ${text} is not an integer of at least ${minimum}`,
     `write it as ${option} ${minimum + 1}`,
     exitCode.usage,
   );

@@ -155,5 +155,5 @@ function headersOf(
 function numberOf(text: string | undefined, name: string, minimum: number, refuse: Refuse): number | undefined {
   if (text === undefined || text === "null") return undefined;
   const number = text.startsWith('"') ? Number.NaN : Number(text);
-  return Number.isSafeInteger(number) && number >= minimum ? number : refuse(`${name} is not a whole number from 0`);
+  return Number.isSafeInteger(number) && number >= minimum ? number : refuse(`${name} is not an integer of at least 0`);
 }

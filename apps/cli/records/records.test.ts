@@ -109,8 +109,8 @@ describe("JSON lines", () => {
     ["{", /line 7: not JSON/],
     ["[1]", /a JSON list, not an object/],
     ['{"value":{"base64":"?"}}', /value is not valid base 64/],
-    ['{"partition":-1}', /partition is not a whole number/],
-    ['{"timestamp":1.5}', /timestamp is not a whole number/],
+    ['{"partition":-1}', /partition is not an integer/],
+    ['{"timestamp":1.5}', /timestamp is not an integer/],
     ['{"headers":[["a"]]}', /headers are not pairs/],
   ])("%s is refused with its line", (line, complaint) => {
     expect(() => recordFromJson(Buffer.from(line), "t", { line: 7 })).toThrow(complaint);

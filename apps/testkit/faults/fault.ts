@@ -120,8 +120,7 @@ function checkNames(filter: FaultFilter): void {
 }
 
 function positive(name: string, value: number): number {
-  if (!Number.isInteger(value) || value < 1)
-    throw new RangeError(`${name}=${value} is not a whole number of 1 or more`);
+  if (!Number.isInteger(value) || value < 1) throw new RangeError(`${name}=${value} is not an integer of 1 or more`);
   return value;
 }
 

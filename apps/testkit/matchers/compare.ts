@@ -150,7 +150,7 @@ export function shownBytes(bytes: Uint8Array | null): string {
 
 export function shown(value: unknown): string {
   if (value instanceof Uint8Array) return shownBytes(value);
-  if (value instanceof RegExp) return `text that fits ${value}`;
+  if (value instanceof RegExp) return `a string that matches ${value}`;
   if (typeof value === "function") return value.name === "" ? "what a function takes" : `what ${value.name} takes`;
   if (isAsymmetric(value)) return String(value);
   return cut(JSON.stringify(value) ?? "undefined");

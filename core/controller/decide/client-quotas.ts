@@ -24,8 +24,8 @@ const integerMax: Readonly<Record<QuotaType, number>> = {
   DOUBLE: Number.POSITIVE_INFINITY,
 };
 /**
- * Some quotas must be whole numbers, but requests have all quota values as floating-point numbers. Because these may be inexact, a value that differs from a
- * whole number by at most this much is accepted.
+ * Some quotas must be integers, but requests have all quota values as floating-point numbers. Because these may be inexact, a value that differs from a
+ * integer by at most this much is accepted.
  */
 const fractionMax = 1e-6;
 

@@ -33,7 +33,7 @@ describe("a problem names the setting, the value, the bound and the next step", 
     ],
     [
       { "retention.ms": "1d" },
-      "retention.ms=1d is not a whole number of 64 bits; write only digits, without a unit or a fraction",
+      "retention.ms=1d is not a 64-bit integer; write only digits, without a unit or a fraction",
     ],
     [{ "retnetion.ms": "1" }, "retnetion.ms=1 is not a known setting; did you mean retention.ms?"],
     [

@@ -22,7 +22,7 @@ export interface ConnectRecord {
 }
 
 /**
- * A source partition or a source offset. Both are stored as JSON. When they are read back, whole numbers up to 2^53 are JavaScript numbers, and larger ones are
+ * A source partition or a source offset. Both are stored as JSON. When they are read back, integers up to 2^53 are JavaScript numbers, and larger ones are
  * bigints.
  */
 export type Position = Readonly<Record<string, unknown>>;

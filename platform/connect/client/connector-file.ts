@@ -40,7 +40,7 @@ export function connectorIn(
 function settingsOf(given: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> {
   const settings: Record<string, string> = Object.create(null);
   for (const [name, value] of Object.entries(given)) {
-    if (typeof value === "object" && value !== null) throw new SyntaxError(`the setting ${name} has to be a text`);
+    if (typeof value === "object" && value !== null) throw new SyntaxError(`the setting ${name} has to be a string`);
     if (value !== null) settings[name] = String(value);
   }
   return settings;

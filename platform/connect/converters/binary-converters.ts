@@ -32,7 +32,7 @@ function binaryConverter({ byteLength, name, read, type, write }: BinaryForm): C
         if (own !== null && own.type !== type)
           throw new DataError(`${name} writes only data of type ${type}, and this has a schema of type ${own.type}`);
         if (value === null || value === undefined) return null;
-        // Without a schema, every whole number is a bigint. Integers of up to 32 bits are written from a JavaScript number, so the bigint is converted to one.
+        // Without a schema, every integer is a bigint. Integers of up to 32 bits are written from a JavaScript number, so the bigint is converted to one.
         const converted = isWhole && own === null && typeof value === "bigint" ? Number(value) : value;
         if (!isOfType(schema, converted))
           throw new DataError(`${name} writes only ${formOf(schema)}, and got ${typeOfValue(value)}`);

@@ -7,9 +7,9 @@ import { logicalNames, type Schema, type SchemaType } from "./schema.ts";
 
 /** What the values of each type look like, for error messages. */
 const forms: Readonly<Record<SchemaType, string>> = {
-  int8: "a whole number from -128 to 127",
-  int16: "a whole number from -32768 to 32767",
-  int32: "a whole number from -2147483648 to 2147483647",
+  int8: "an integer from -128 to 127",
+  int16: "an integer from -32768 to 32767",
+  int32: "an integer from -2147483648 to 2147483647",
   int64: "a bigint of 64 bits, such as 5n",
   float32: "a number",
   float64: "a number",

@@ -14,7 +14,7 @@
 //   Decimal                   Decimal                       Decimal
 //   Date, Time, Timestamp     Date                          Date
 //
-// Without a schema, whole numbers are bigints so that 3 and 3.0 stay apart.
+// Without a schema, integers are bigints so that 3 and 3.0 stay apart.
 
 export type SchemaType =
   | "int8"

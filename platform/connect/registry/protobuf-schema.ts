@@ -176,7 +176,7 @@ class ProtoWriter {
   #mapKey(schema: Schema): string {
     if (!isLogical(schema) && /^(int|string|boolean)/.test(schema.type)) return scalarOf(schema);
     throw new DataError(
-      `Protobuf has no maps whose keys are ${schema.name ?? schema.type}, only those with whole numbers, strings and booleans`,
+      `Protobuf has no maps whose keys are ${schema.name ?? schema.type}, only those with integers, strings and booleans`,
     );
   }
 

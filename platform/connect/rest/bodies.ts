@@ -21,7 +21,7 @@ export function settingsIn(body: unknown, what = "The configuration"): Record<st
     if (typeof value === "object" && value !== null)
       throw new HttpError(
         400,
-        `The setting ${name} is ${Array.isArray(value) ? "a list" : "an object"} and has to be a text`,
+        `The setting ${name} is ${Array.isArray(value) ? "a list" : "an object"} and has to be a string`,
       );
     settings[name] = value === null ? null : String(value);
   }
@@ -72,7 +72,7 @@ export function newConnectorIn(body: unknown): NewConnector {
   const [unknown] = Object.keys(others);
   if (unknown !== undefined)
     throw new HttpError(400, `The field ${unknown} is unknown; there are name, config and initial_state`);
-  if (typeof name !== "string") throw new HttpError(400, "The field name has to be a text");
+  if (typeof name !== "string") throw new HttpError(400, "The field name has to be a string");
   const target = initialState === null ? null : initialStates[String(initialState).toUpperCase()];
   if (target === undefined)
     throw new HttpError(

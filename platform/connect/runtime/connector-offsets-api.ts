@@ -126,13 +126,13 @@ function sinkOffset({ offset, partition }: SourceOffset): SinkOffset {
       "The partition for a sink connector offset must contain the keys 'kafka_topic' and 'kafka_partition'",
     );
   }
-  if (number === null) throw wrongRequest(`The partition ${String(partition.kafka_partition)} is not a whole number`);
+  if (number === null) throw wrongRequest(`The partition ${String(partition.kafka_partition)} is not an integer`);
   const where = { topic, partition: number };
   if (offset === null) return { where, offset: null };
   if (offset.kafka_offset === undefined)
     throw wrongRequest("The offset for a sink connector should either be null or contain the key 'kafka_offset'");
   const position = wholeNumber(offset.kafka_offset);
-  if (position === null) throw wrongRequest(`The offset ${String(offset.kafka_offset)} is not a whole number`);
+  if (position === null) throw wrongRequest(`The offset ${String(offset.kafka_offset)} is not an integer`);
   return { where, offset: position };
 }
 

@@ -26,7 +26,7 @@ export function castValue(schema: Schema | null, value: unknown, target: CastTyp
   if (target === "float32") return Math.fround(floatOf(plain, target));
   if (target === "float64") return floatOf(plain, target);
   const whole = wholeAs(plain, target);
-  // Without a schema, whole numbers are bigints, so that 3 and 3.0 stay different values.
+  // Without a schema, integers are bigints, so that 3 and 3.0 stay different values.
   return schema === null ? BigInt(whole) : whole;
 }
 
@@ -45,7 +45,7 @@ function wholeAs(value: unknown, target: keyof typeof bits): number | bigint {
   if (typeof value === "string") {
     const whole = /^[+-]?\d{1,20}$/.test(value) ? BigInt(value.replace("+", "")) : null;
     if (whole === null || BigInt.asIntN(size, whole) !== whole)
-      throw new DataError(`Cast cannot change the text ${JSON.stringify(value.slice(0, 80))} into an ${target}`);
+      throw new DataError(`Cast cannot change the string ${JSON.stringify(value.slice(0, 80))} into an ${target}`);
     return size === 64 ? whole : Number(whole);
   }
   // Java converts a floating-point number to an int32, and from that to an int16 or int8. A number outside the range of int32 becomes the nearest end of that
@@ -74,5 +74,5 @@ function floatOf(value: unknown, target: string): number {
   const text = value.trim();
   if (/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?[fFdD]?$/.test(text)) return Number(text.replace(/[fFdD]$/, ""));
   if (/^[+-]?(NaN|Infinity)$/.test(text)) return text.endsWith("NaN") ? Number.NaN : Number(text);
-  throw new DataError(`Cast cannot change the text ${JSON.stringify(value.slice(0, 80))} into a ${target}`);
+  throw new DataError(`Cast cannot change the string ${JSON.stringify(value.slice(0, 80))} into a ${target}`);
 }

@@ -15,8 +15,8 @@ const settings = definePluginSettings({
   "partition.field": name("the partition"),
   "offset.field": name("the offset, which only sinks have"),
   "timestamp.field": name("the timestamp"),
-  "static.field": name("the text of `static.value`"),
-  "static.value": pluginSetting(string(null, medium), "The text for `static.field`."),
+  "static.field": name("the value of `static.value`"),
+  "static.value": pluginSetting(string(null, medium), "The string for `static.field`."),
   "replace.null.with.default": nullReplaced,
 });
 

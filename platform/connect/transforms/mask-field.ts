@@ -13,7 +13,7 @@ const settings = definePluginSettings({
   fields: pluginSetting(list(required, high, distinctSome), "The fields to mask."),
   replacement: pluginSetting(
     string(null, low, nonEmptyString),
-    "The text or number for these fields. Default: an empty text, 0, false, or an empty list.",
+    "The string or number for these fields. Default: an empty string, 0, false, or an empty list.",
   ),
   "replace.null.with.default": nullReplaced,
 });

@@ -16,11 +16,11 @@ const settings = definePluginSettings({
   field: pluginSetting(string("", high), "The field with the time. Empty: the whole key or value."),
   "target.type": pluginSetting(
     string(required, high, oneOf("string", "unix", "Date", "Time", "Timestamp")),
-    "What the time becomes: a text, a number, or one of Connect's types.",
+    "What the time becomes: a string, a number, or one of Connect's types.",
   ),
   format: pluginSetting(
     string("", medium),
-    "The form of texts, as a pattern of Java's SimpleDateFormat such as `yyyy-MM-dd HH:mm:ss`. The time is in UTC.",
+    "The format of strings, as a pattern of Java's SimpleDateFormat such as `yyyy-MM-dd HH:mm:ss`. The time is in UTC.",
   ),
   "unix.precision": pluginSetting(
     string("milliseconds", low, oneOf("nanoseconds", "microseconds", "milliseconds", "seconds")),
@@ -120,11 +120,11 @@ function converter(target: TargetType, pattern: string, precision: Precision): (
     if (form === "date") return (value as Date).getTime();
     if (form === "unix") return msOfUnix(value as bigint, precision);
     if (pattern === "")
-      throw new DataError("the time is a text, and the setting format is missing, which says how to read it");
+      throw new DataError("the time is a string, and the setting format is missing, which says how to read it");
     const ms = parse(value as string);
     if (ms !== null) return ms;
     throw new DataError(
-      `the text ${JSON.stringify((value as string).slice(0, 80))} does not fit the format ${pattern}`,
+      `the string ${JSON.stringify((value as string).slice(0, 80))} does not fit the format ${pattern}`,
     );
   };
   return (value, form) => {

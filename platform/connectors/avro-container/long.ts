@@ -1,7 +1,7 @@
-// Encodes whole numbers for Avro's container files.
+// Encodes integers for Avro's container files.
 
 /**
- * Encodes a number that is not negative in Avro's form of whole numbers: seven bits in each byte, the lowest bits first. The lowest bit of all is for the sign.
+ * Encodes a number that is not negative in Avro's form of integers: seven bits in each byte, the lowest bits first. The lowest bit of all is for the sign.
  */
 export function long(value: number): Buffer {
   const bytes: number[] = [];

@@ -11,7 +11,7 @@ test("a map with a null among its names is valid JSON", () => {
   expect(JSON.parse(jsonText(map, schema))).toEqual({ null: 1, a: 2 });
 });
 
-test("doubles and floats are written as Java writes them, so that 3.0 does not look like a whole number", () => {
+test("doubles and floats are written as Java writes them, so that 3.0 does not look like an integer", () => {
   expect(jsonText({ a: 3, b: 3n, c: 0.1, d: 1e10, e: Number.NaN }, null)).toBe(
     '{"a":3.0,"b":3,"c":0.1,"d":1.0E10,"e":"NaN"}',
   );

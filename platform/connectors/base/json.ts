@@ -1,4 +1,4 @@
-// Writes Connect's data as JSON text, for systems that take documents. All digits of whole numbers and decimals are kept. The functions that write a schema's
+// Writes Connect's data as JSON text, for systems that take documents. All digits of integers and decimals are kept. The functions that write a schema's
 // values are made once for each schema.
 import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { dayMs, isLogical, jsonDouble, jsonFloat } from "@blumfeld/connect/data";
@@ -123,8 +123,8 @@ export class JsonText {
 }
 
 /**
- * Writes data without a schema. Its numbers are doubles, since whole numbers are bigints. So 3 is written as 3.0, as by Kafka Connect: a system that derives a
- * field's type from its first value would otherwise take the field for one of whole numbers.
+ * Writes data without a schema. Its numbers are doubles, since integers are bigints. So 3 is written as 3.0, as by Kafka Connect: a system that derives a
+ * field's type from its first value would otherwise take the field for one of integers.
  */
 function plainText(value: unknown): string {
   return typeof value === "number" ? jsonDouble(value) : scalarText(value);

@@ -127,7 +127,7 @@ export class OperationMaker {
     const value = headers.findLast((header) => header.name === name)?.value;
     const text = String(value ?? "");
     if (!/^\d{1,19}$/.test(text))
-      throw new UnfitRecord(`has the version ${JSON.stringify(text)} in its header ${name}; it must be a whole number`);
+      throw new UnfitRecord(`has the version ${JSON.stringify(text)} in its header ${name}; it must be an integer`);
     return text;
   }
 }
@@ -147,7 +147,7 @@ function idOfKey({ key, keySchema }: SinkRecord): string {
       : scalarKeys.includes(keySchema.type) && !(key instanceof Date);
   if (!isScalar)
     throw new UnfitRecord(
-      "has a key that is neither a string nor a whole number; take one field of it with the transform ExtractField$Key, or set key.ignore=true",
+      "has a key that is neither a string nor an integer; take one field of it with the transform ExtractField$Key, or set key.ignore=true",
     );
   const id = String(key);
   const bytes = Buffer.byteLength(id);

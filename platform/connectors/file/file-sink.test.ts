@@ -5,7 +5,7 @@ import { date, runSink, struct, timestamp } from "@blumfeld/connect";
 import { expect, test } from "vitest";
 import { fileStreamSink } from "./file-sink.ts";
 
-test("objects are written as JSON, with whole numbers as numbers", async () => {
+test("objects are written as JSON, with integers as numbers", async () => {
   const folder = mkdtempSync(join(tmpdir(), "connect-file-"));
   const file = join(folder, "out.txt");
   try {

@@ -157,7 +157,7 @@ export const httpSettings = definePluginSettings({
   "batch.max.size": batch(int(1, high, atLeast(1)), "The most records of one request.", "Maximum batch size"),
   "batch.key.pattern": batch(
     string("someKey", low),
-    "Records share a request only if this text is the same for them, with placeholders as in the URL.",
+    "Records share a request only if this string is the same for them, with placeholders as in the URL.",
     "Batch key pattern",
   ),
   "batch.prefix": batch(string("", high), "What stands before the first record.", "Batch prefix"),
@@ -170,7 +170,7 @@ export const httpSettings = definePluginSettings({
   ),
   "request.body.format": body(
     string("string", medium, oneOfAnyCase("string", "json")),
-    "string: text is sent as it is. json: text gets quotes. Everything else is JSON in both.",
+    "string: a string is sent as it is. json: a string gets quotes. Everything else is JSON in both.",
     "Request Body Format",
   ),
   "regex.patterns": body(string(null, low), "Patterns to replace in the text of each record.", "Regex patterns"),

@@ -122,7 +122,7 @@ class Fields {
   text(): string {
     const length = this.int16();
     const start = this.#skip(length);
-    if (this.#position > this.#bytes.length) throw new RangeError("the record ends within a text");
+    if (this.#position > this.#bytes.length) throw new RangeError("the record ends within a string");
     return this.#bytes.toString("utf8", start, start + length);
   }
 

@@ -28,7 +28,7 @@ export function checkFilled(list: readonly unknown[], what: string): void {
 
 export function checkText(value: unknown, what: string, isOptional = false): void {
   if (typeof value === "string" || (isOptional && value === undefined)) return;
-  throw new KafkaJSNonRetriableError(`Invalid ${what} ${String(value)}: it must be text`);
+  throw new KafkaJSNonRetriableError(`Invalid ${what} ${String(value)}: it must be a string`);
 }
 
 export function checkValue(enumeration: Readonly<Record<string, number>>, value: unknown, what: string): void {

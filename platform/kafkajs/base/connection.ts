@@ -216,6 +216,6 @@ function pemOf(name: string, given: unknown): string | undefined {
   const parts = (Array.isArray(given) ? given : [given]) as unknown[];
   const text = parts.map((part) => (typeof part === "string" || Buffer.isBuffer(part) ? part.toString() : null));
   if (text.includes(null) || !text.every((part) => part!.includes("-----BEGIN")))
-    throw new KafkaJSNonRetriableError(`ssl.${name} is not PEM text or a list of PEM texts`);
+    throw new KafkaJSNonRetriableError(`ssl.${name} is not a PEM string or a list of PEM strings`);
   return text.join("\n");
 }

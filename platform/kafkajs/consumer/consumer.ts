@@ -113,7 +113,7 @@ export class ConsumerCore {
     const topics = given.map(({ metadata, ...where }) => {
       const { offset, partition, topic } = checkedPlace(where, 0);
       if (metadata != null && typeof metadata !== "string")
-        throw new KafkaJSNonRetriableError(`metadata=${String(metadata)} of ${topic}-${partition} is not text`);
+        throw new KafkaJSNonRetriableError(`metadata=${String(metadata)} of ${topic}-${partition} is not a string`);
       return { topic, partitions: [{ partition, offset: String(offset), metadata }] };
     });
     await this.#running("commitOffsets").commit({ topics });
@@ -278,7 +278,7 @@ function checkedPlace({ offset, partition, topic }: TopicPartitionOffset, offset
   const next = offset === "" || offset === null ? Number.NaN : Number(offset);
   if (!Number.isSafeInteger(next))
     throw new KafkaJSNonRetriableError(
-      `Invalid offset ${String(offset)} of ${topic}-${partition}: it is not a whole number`,
+      `Invalid offset ${String(offset)} of ${topic}-${partition}: it is not an integer`,
     );
   if (next < offsetMin)
     throw new KafkaJSNonRetriableError(`Invalid offset ${offset} of ${topic}-${partition}: it is negative`);

@@ -72,7 +72,7 @@ function resourceFrom(body: unknown, { isDryRun }: AssociateOptions): Resource {
   const text = (name: string, fallback: string | null): string => {
     const value = fields[name] ?? fallback;
     if (typeof value === "string" && value !== "") return value;
-    throw refusals.invalidAssociation(`the body needs the text ${name}`);
+    throw refusals.invalidAssociation(`the body needs the string ${name}`);
   };
   const resourceType = text("resourceType", "topic");
   if (resourceType !== "topic") throw refusals.invalidAssociation(`resourceType ${resourceType} is not topic`);

@@ -24,7 +24,7 @@ export function schemaRequestOf(body: unknown): SchemaRequest {
     throw refusals.invalidSchema(String(type), "no such type. Valid types are AVRO, JSON and PROTOBUF");
   }
   const text = body.schema ?? "";
-  if (typeof text !== "string") throw refusals.invalidSchema(type, "the field schema must be a text");
+  if (typeof text !== "string") throw refusals.invalidSchema(type, "the field schema must be a string");
   const references = body.references ?? [];
   if (!isReferenceList(references)) {
     throw refusals.invalidSchema(type, "references must be a list of objects with name, subject and version");
@@ -33,7 +33,7 @@ export function schemaRequestOf(body: unknown): SchemaRequest {
   if (!isMetadata(metadata)) {
     throw refusals.invalidSchema(
       type,
-      "metadata must have tags (lists of texts), properties (texts) and sensitive (names)",
+      "metadata must have tags (lists of strings), properties (strings) and sensitive (names)",
     );
   }
   const ruleSet = body.ruleSet ?? null;
@@ -54,12 +54,12 @@ export function schemaRequestOf(body: unknown): SchemaRequest {
 }
 
 /**
- * The whole number in a field of the body. Null if the field is absent or its number is less than `least`, the lowest valid value: clients send 0 or -1 when
+ * The integer in a field of the body. Null if the field is absent or its number is less than `least`, the lowest valid value: clients send 0 or -1 when
  * they mean no value.
  */
 function numberOf(body: Json, field: string, least: number): number | null {
   const value = body[field] ?? null;
   if (value === null) return null;
-  if (!Number.isInteger(value)) throw refusals.invalidBody(`The field ${field} must be a whole number`);
+  if (!Number.isInteger(value)) throw refusals.invalidBody(`The field ${field} must be an integer`);
   return (value as number) >= least ? (value as number) : null;
 }

@@ -24,7 +24,8 @@ const done: null = null;
 
 export function createKek(keys: KeyState, body: unknown, { countMax, isTested, nowMs }: KekOptions): KeyDecision<Kek> {
   const kek = isObject(body) ? kekFrom(body, nowMs) : null;
-  if (kek === null) throw refusals.invalidKey("a KEK needs the texts name, kmsType and kmsKeyId; kmsProps holds texts");
+  if (kek === null)
+    throw refusals.invalidKey("a KEK needs the strings name, kmsType and kmsKeyId; kmsProps holds strings");
   if (isTested) throw refusals.invalidKey(noKeyService);
   const known = keys.kek(kek.name);
   if (known === null) {
@@ -58,7 +59,7 @@ export function changeKek(
     ["kmsProps", "doc", "shared"].flatMap((field) => (given[field] === undefined ? [] : [[field, given[field]]])),
   );
   const kek = kekFrom({ ...known, ...changes }, nowMs);
-  if (kek === null) throw refusals.invalidKey("kmsProps must hold texts, and doc be a text");
+  if (kek === null) throw refusals.invalidKey("kmsProps must hold strings, and doc be a string");
   if (isTested) throw refusals.invalidKey(noKeyService);
   return { records: [put(kek)], answer: kek };
 }

@@ -114,7 +114,7 @@ function newDek(call: Call, subject: string) {
   const { encryptedKeyMaterial = null } = body;
   const version = versionNumberOf(String(body.version ?? 1));
   if (encryptedKeyMaterial !== null && typeof encryptedKeyMaterial !== "string")
-    throw refusals.invalidKey("encryptedKeyMaterial must be a text in base64");
+    throw refusals.invalidKey("encryptedKeyMaterial must be a base64 string");
   const request = {
     kekName: call.param("name"),
     subject,

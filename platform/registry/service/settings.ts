@@ -88,7 +88,7 @@ export const registrySettings = defineServiceSettings({
   ),
   "schema.cache.size": setting(
     int(1_000, low, atLeast(1)),
-    "How many parsed schemas are kept in memory. Texts always are.",
+    "How many parsed schemas are kept in memory. Their source strings always are.",
   ),
   "blumfeld.schema.size.max": setting(int(1_048_576, medium, atLeast(1)), "The most characters of a schema."),
   ...confluentHttpSettings,

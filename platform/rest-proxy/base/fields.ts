@@ -33,7 +33,7 @@ export function textOf(fields: Fields, name: string): string | null {
 
 export const requiredText = (fields: Fields, name: string): string => textOf(fields, name) ?? missing(name);
 
-/** Reads a whole number of at least `least`. It may also be written as text, which Confluent's proxy accepts too. Null if the field is absent or null. */
+/** Reads an integer of at least `least`. It may also be written as text, which Confluent's proxy accepts too. Null if the field is absent or null. */
 export function integerOf(fields: Fields, name: string, least = 0): number | null {
   const value = fields[name] ?? null;
   if (value === null) return null;

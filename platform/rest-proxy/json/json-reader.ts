@@ -48,7 +48,7 @@ export class JsonReader {
     this.#end = bytes.length;
     // Skips a byte order mark, which some programs write in front of their files.
     this.at = bytes.length >= 3 && bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? 3 : 0;
-    if (!isUtf8(bytes)) throw new JsonProblem("the text is not valid UTF-8", before);
+    if (!isUtf8(bytes)) throw new JsonProblem("the input is not valid UTF-8", before);
   }
 
   /** A view of `bytes`, for reading and writing several bytes at once. */
@@ -138,7 +138,7 @@ export class JsonReader {
   }
 
   /** Reads a string. Throws an HttpError 400 with the message `otherwise` if there is another kind of value here. */
-  text(otherwise = "a text is expected"): string {
+  text(otherwise = "a string is expected"): string {
     if (this.peek() !== quote) this.#refuseKind(otherwise);
     return this.textAt({ start: this.at, end: this.#skipString() });
   }
@@ -159,7 +159,7 @@ export class JsonReader {
     return this.#parsed(start, end);
   }
 
-  /** Reads a whole number that JavaScript represents exactly. Throws an HttpError 400 if there is another value here. */
+  /** Reads an integer that JavaScript represents exactly. Throws an HttpError 400 if there is another value here. */
   integer(): number {
     const { end, start } = this.skip();
     const text = this.bytes.toString("latin1", start, end);
@@ -178,7 +178,7 @@ export class JsonReader {
     const { bytes } = this;
     const start = this.at;
     const last = bytes.indexOf(quote, start + 1);
-    if (last < 0) this.fail("a text has no end", this.#end);
+    if (last < 0) this.fail("a string is not terminated", this.#end);
     if (this.#backslashAt < start || this.#backslashFrom > start) {
       const found = bytes.indexOf(backslash, start);
       this.#backslashFrom = start;
@@ -295,9 +295,9 @@ export class JsonReader {
         return this.at;
       }
       if (byte === backslash) at = this.#escapeEnd(at);
-      else if (byte < space) this.fail("a control character in a text is not escaped", at);
+      else if (byte < space) this.fail("a control character in a string is not escaped", at);
     }
-    this.fail("a text has no end", end);
+    this.fail("a string is not terminated", end);
   }
 
   /** Returns the last position of the escape that begins at `at`. */
@@ -354,7 +354,7 @@ export class JsonReader {
     try {
       return JSON.parse(`"${text}"`) as string;
     } catch {
-      return this.fail("a text has a character or an escape that JSON does not allow", start);
+      return this.fail("a string has a character or an escape that JSON does not allow", start);
     }
   }
 }

@@ -41,7 +41,7 @@ export function readRecordRequest(reader: JsonReader): RecordRequest {
       case "timestamp":
         record.timestamp = reader.takeNull()
           ? undefined
-          : timeOf(reader.text("the timestamp is a text such as 2026-01-01T00:00:00Z"));
+          : timeOf(reader.text("the timestamp is a string such as 2026-01-01T00:00:00Z"));
         break;
       case "headers":
         // A record may have the field `headers` twice, first with headers and then with `null`. The result is then an empty list instead of undefined: decoding
@@ -117,7 +117,7 @@ function readHeaders(reader: JsonReader): (readonly [string, Buffer | null])[] {
       else if (reader.takeNull()) value = null;
       else {
         value = reader.peek() === 0x22 ? decodeBase64(reader, reader.place()) : null;
-        if (value === null) throw new HttpError(400, "The value of a header is a text in base64");
+        if (value === null) throw new HttpError(400, "The value of a header is a base64 string");
       }
     });
     if (headerName === null) throw new HttpError(400, "A header has no name");

@@ -55,7 +55,7 @@ test("a header that is no base64 is refused after a record with the decoded byte
     return records.read(new JsonReader(Buffer.from(text)), text.length);
   };
   read("ISE");
-  expect(() => read("!!E")).toThrow("The value of a header is a text in base64");
+  expect(() => read("!!E")).toThrow("The value of a header is a base64 string");
 });
 
 test("data that are no JSON are refused after a record of the same form too", () => {

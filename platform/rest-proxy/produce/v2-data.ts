@@ -60,7 +60,7 @@ function binaryAt(reader: JsonReader, place: JsonPlace): Buffer {
   if (bytes === null)
     throw refusal(
       restCodes.dataConversion,
-      "Binary data is a text in base64; for other JSON send the type application/vnd.kafka.json.v2+json",
+      "Binary data is a base64 string; for other JSON send the type application/vnd.kafka.json.v2+json",
     );
   return bytes;
 }

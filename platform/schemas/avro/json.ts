@@ -178,7 +178,7 @@ class JsonReader {
     const before = this.text.slice(0, this.position);
     const line = before.split("\n").length;
     const column = this.position - before.lastIndexOf("\n");
-    return new SchemaError(`not a JSON text: ${message} (line ${line}, column ${column})`, `${line}:${column}`);
+    return new SchemaError(`invalid JSON: ${message} (line ${line}, column ${column})`, `${line}:${column}`);
   }
 }
 

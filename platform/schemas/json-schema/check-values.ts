@@ -25,7 +25,7 @@ const types: ReadonlyMap<Json, readonly [name: string, IsType]> = new Map<Json, 
   ["boolean", ["true or false", (value) => typeof value === "boolean"]],
   ["integer", ["an integer", (value) => Number.isInteger(value) || typeof value === "bigint"]],
   ["number", ["a number", isNumber]],
-  ["string", ["text", (value) => typeof value === "string"]],
+  ["string", ["a string", (value) => typeof value === "string"]],
   ["array", ["an array", Array.isArray]],
   ["object", ["an object", isObject]],
 ]);

@@ -18,7 +18,7 @@ export function checkSchema(resources: Resources): void {
     for (const keyword of referenceKeywords) {
       const reference = schema.get(keyword);
       if (reference === undefined) continue;
-      if (typeof reference !== "string") throw new SchemaError(`${keyword} is not text`, `${path}/${keyword}`);
+      if (typeof reference !== "string") throw new SchemaError(`${keyword} is not a string`, `${path}/${keyword}`);
       try {
         resources.resolve(reference, resource);
       } catch (error) {

@@ -48,7 +48,7 @@ describe("values", () => {
     [{ order: { items: [{ price: -1 }] } }, "order.items[0].price", "is -1, but must be at least 0"],
     [{ order: { items: [{ sku: "C" }] } }, "order.items[0].sku", 'is "C", but must be "A" or "B"'],
     [{ order: {} }, "order.items", "is missing"],
-    [{ payment: 3 }, "payment", "is 3, but must be null, or be text"],
+    [{ payment: 3 }, "payment", "is 3, but must be null, or be a string"],
     [{ "e-mail": "  " }, '["e-mail"]', 'is "  ", but must match the pattern ^(?!\\s*$).+'],
     [{ ordre: {} }, "ordre", "is an object, but must not be there"],
     [{ id: Number.NaN }, "id", "is NaN, which JSON does not have"],

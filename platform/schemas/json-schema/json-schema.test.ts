@@ -25,7 +25,7 @@ describe("texts", () => {
   });
 
   it.each([
-    ["", "the schema is not valid JSON: the text ends too early (line 1, column 1)", "1:1"],
+    ["", "the schema is not valid JSON: the input ends too early (line 1, column 1)", "1:1"],
     ['{"a":1,}', "the schema is not valid JSON: a key in double quotes is expected (line 1, column 8)", "1:8"],
     ["3", "the schema is neither an object nor true or false", ""],
     [
@@ -33,7 +33,7 @@ describe("texts", () => {
       'type is "strin", but must be one or several of null, boolean, integer, number, string, array, object',
       "#/properties/a~1b/type",
     ],
-    ['{"items":{"maxLength":-1}}', "maxLength is -1, but must be a whole number from 0 on", "#/items/maxLength"],
+    ['{"items":{"maxLength":-1}}', "maxLength is -1, but must be an integer of at least 0", "#/items/maxLength"],
     [
       '{"exclusiveMinimum":true}',
       "exclusiveMinimum is true, but must be a number; true and false belong to draft 4",

@@ -144,7 +144,7 @@ class JsonReader {
     numberForm.lastIndex = this.#at;
     const text = numberForm.exec(this.#text)?.[0];
     if (text === undefined)
-      return this.#fail(this.#at < this.#text.length ? "a JSON value is expected" : "the text ends too early");
+      return this.#fail(this.#at < this.#text.length ? "a JSON value is expected" : "the input ends too early");
     if (text.length > limits.numberLengthMax)
       this.#fail(`a number has ${text.length} characters, ${limits.numberLengthMax} are allowed`);
     this.#at += text.length;

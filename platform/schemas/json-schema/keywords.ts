@@ -136,11 +136,11 @@ function complaint(content: Content, value: Json, draft: Draft): string | null {
     case "names by name":
       return isMapOf(value, isNameList) ? null : "an object of lists of properties";
     case "text":
-      return typeof value === "string" ? null : "text";
+      return typeof value === "string" ? null : "a string";
     case "texts":
       return isNameList(value) ? null : "a list of properties";
     case "count":
-      return value instanceof JsonNumber && isCount(value) ? null : "a whole number from 0 on";
+      return value instanceof JsonNumber && isCount(value) ? null : "an integer of at least 0";
     case "number":
       return value instanceof JsonNumber ? null : "a number";
     case "positive number":

@@ -39,7 +39,7 @@ export class Pattern {
     const points = Array.from(text, (character) => character.codePointAt(0)!);
     const work = this.#programs.length * points.length;
     if (work > limits.patternWorkMax)
-      throw new PatternWorkProblem(`a pattern takes too long on a text of ${points.length} characters`);
+      throw new PatternWorkProblem(`a pattern takes too long on a string of ${points.length} characters`);
     const looks: Uint8Array[] = [];
     for (const [index, program] of this.#programs.entries()) {
       const isMain = index === this.#programs.length - 1;
@@ -210,7 +210,7 @@ class Walk {
       this.#reachedAt[index] = position;
       const step = this.#program.steps[index]!;
       if (++this.#work > limits.patternWorkMax)
-        throw new PatternWorkProblem(`a pattern takes too long on a text of ${this.#points.length} characters`);
+        throw new PatternWorkProblem(`a pattern takes too long on a string of ${this.#points.length} characters`);
       if (step.kind === "set") this.#waiting[this.#waitingCount++] = index;
       else if (step.kind === "match") this.#matches[position] = 1;
       else if (step.kind === "fork") for (const next of step.next) pending.push(next);

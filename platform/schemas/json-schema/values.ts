@@ -1,4 +1,4 @@
-// Converts JSON to JavaScript's values and back. Whole numbers beyond 2^53 are bigints, so that 64-bit integers keep their digits.
+// Converts JSON to JavaScript's values and back. Integers beyond 2^53 are bigints, so that 64-bit integers keep their digits.
 import { ValueError } from "../schema.ts";
 import { isJsonArray, type Json, JsonNumber, type JsonObject, JsonProblem, parseJson } from "./json-text.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";

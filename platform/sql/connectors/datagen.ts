@@ -78,7 +78,7 @@ class Columns {
     const isText = type.kind === "VARCHAR" || type.kind === "CHAR";
     const scale = type.kind === "DECIMAL" ? 10n ** BigInt(type.scale) : 1n;
     if (!isText && wholeRanges[type.kind] === undefined && !["DECIMAL", "FLOAT", "DOUBLE"].includes(type.kind))
-      this.#options.problem(`'${prefix}.kind' = 'sequence' needs a column of numbers or text`);
+      this.#options.problem(`'${prefix}.kind' = 'sequence' needs a column of numbers or strings`);
     return {
       generate: (row) => {
         const value = start + BigInt(row);
@@ -177,7 +177,7 @@ class Columns {
     const value = this.#options.text(name);
     if (value === null) return otherwise;
     if (/^\s*-?\d+\s*$/.test(value)) return BigInt(value.trim());
-    this.#options.problem(`'${name}' = '${value}' is not a whole number`);
+    this.#options.problem(`'${name}' = '${value}' is not an integer`);
     return otherwise;
   }
 

@@ -82,7 +82,7 @@ export class TableOptions {
     const number = Number(value.trim());
     if (value.trim() !== "" && Number.isInteger(number) && number >= least && number <= most) return number;
     const upper = most === Number.MAX_SAFE_INTEGER ? "" : ` to ${most}`;
-    this.problem(`'${this.#prefix}${name}' = '${value}' is not a whole number from ${least}${upper}`);
+    this.problem(`'${this.#prefix}${name}' = '${value}' is not an integer from ${least}${upper}`);
     return otherwise;
   }
 

@@ -146,7 +146,7 @@ class SettingReader {
     const text = this.#settings.get(name);
     if (text === undefined) return otherwise;
     const found = Number(text);
-    return Number.isInteger(found) && found >= 0 ? found : this.#refuse(name, "a whole number from 0");
+    return Number.isInteger(found) && found >= 0 ? found : this.#refuse(name, "an integer of at least 0");
   }
 
   size(name: string): number | undefined {
@@ -159,7 +159,7 @@ class SettingReader {
     const name = names.find((each) => this.has(each) && Number(this.#settings.get(each)) !== -1);
     if (name === undefined) return 1;
     const found = Number(this.#settings.get(name));
-    return Number.isInteger(found) && found >= 1 ? found : this.#refuse(name, "a whole number from 1");
+    return Number.isInteger(found) && found >= 1 ? found : this.#refuse(name, "an integer of at least 1");
   }
 
   flag(...names: readonly string[]): boolean {

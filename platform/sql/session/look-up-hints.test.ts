@@ -74,7 +74,10 @@ test("a row that the table does not have yet is looked for again, as often as th
 
 test.each([
   ["LOOKUP('capacity' = '2')", "LOOKUP needs the name of a table"],
-  ["LOOKUP('table' = 'names', 'capacity' = 'many')", "capacity of LOOKUP is 'many': it must be a whole number from 1"],
+  [
+    "LOOKUP('table' = 'names', 'capacity' = 'many')",
+    "capacity of LOOKUP is 'many': it must be an integer of at least 1",
+  ],
   ["LOOKUP('table' = 'names', 'speed' = '2')", "LOOKUP has no option 'speed'"],
   ["LOOKUP('table' = 'names', 'max-attempts' = '2')", "LOOKUP also needs retry-predicate, retry-strategy, fixed-delay"],
 ])("the wrong hint %s is refused", async (hint, message) => {

@@ -493,5 +493,5 @@ function checkFreshness(freshness: StatementOf<"createMaterializedTable">["fresh
   const isShort = /^(SECOND|MINUTE|HOUR|DAY|WEEK)$/.test(freshness.unit);
   if (!isShort) throw invalid("FRESHNESS is in seconds, minutes, hours, days or weeks.", freshness.at);
   if (freshness.sign < 0 || !/^[1-9]\d*$/.test(freshness.text.trim()))
-    throw invalid("FRESHNESS is a whole number from 1 on.", freshness.at);
+    throw invalid("FRESHNESS is an integer of at least 1.", freshness.at);
 }

@@ -100,7 +100,7 @@ export class Lexer {
       end = this.#text.indexOf("'", end);
       if (end < 0) {
         this.#offset = start + opening.length;
-        return this.#token("fault", start, undefined, "This text has no end: the closing quote is missing.");
+        return this.#token("fault", start, undefined, "This string has no end: the closing quote is missing.");
       }
       if (hasEscapes && isEscaped(this.#text, end)) end++;
       else if (this.#text[end + 1] === "'") end += 2;
@@ -161,5 +161,5 @@ function faultOf(character: string): string {
   const code = `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
   if (character === "`") return "This name has no end: the closing backquote is missing.";
   if (/\s/u.test(character)) return `This blank is the character ${code}. Write an ordinary space.`;
-  return `The character ${character} (${code}) has no meaning in SQL. In a name it needs backquotes, in a text quotes.`;
+  return `The character ${character} (${code}) has no meaning in SQL. In a name it needs backquotes, in a string single quotes.`;
 }

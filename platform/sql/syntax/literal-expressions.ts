@@ -79,7 +79,7 @@ function checkContinued(reader: Reader, token: Token): void {
     reader.later(
       new SqlError(
         "validate",
-        "Two texts follow each other. Write || between them, or put the second on a new line.",
+        "Two strings follow each other. Write || between them, or put the second on a new line.",
         placeOf(token, token),
       ),
     );

@@ -28,7 +28,7 @@ function unescapeUnicode(value: string, escapeCharacter: string, token: Token): 
       if (!/^[0-9a-fA-F]{4}$/.test(digits)) {
         throw new SqlError(
           "parse",
-          `After ${escapeCharacter} this text needs four hexadecimal digits, as in U&'${escapeCharacter}00e9'. Write ${escapeCharacter}${escapeCharacter} for the character itself.`,
+          `After ${escapeCharacter} this string needs four hexadecimal digits, as in U&'${escapeCharacter}00e9'. Write ${escapeCharacter}${escapeCharacter} for the character itself.`,
           placeOf(token, token),
         );
       }

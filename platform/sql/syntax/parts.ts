@@ -28,7 +28,7 @@ export function parseNamesInBrackets(reader: Reader): ObjectName[] {
 }
 
 export function parseText(reader: Reader): string {
-  if (reader.token.kind !== "string") reader.as("a text in quotes", () => reader.misfit());
+  if (reader.token.kind !== "string") reader.as("a quoted string", () => reader.misfit());
   return stringValue(reader.next());
 }
 

@@ -153,7 +153,7 @@ export class Reader {
   /** Reads an unsigned number without a fraction, such as the length in VARCHAR(10). */
   wholeNumber(): number {
     const { token } = this;
-    this.#want("a whole number");
+    this.#want("an integer");
     if (token.kind !== "number" || !/^\d+$/.test(token.text)) this.misfit();
     const value = Number(token.text);
     if (value > 2_147_483_647) this.refuse(`${token.text} is too large: the limit is 2147483647.`, token);

@@ -26,7 +26,7 @@ export function syntaxMessage(token: Token, wanted: readonly string[], before: s
     if (reservedWords.has(token.key) && wanted.includes("a name"))
       help.push(`As a name, this reserved word needs backquotes: \`${token.text}\`.`);
   }
-  if (token.text === '"') help.push("Names stand in backquotes, texts in single quotes.");
+  if (token.text === '"') help.push("Names stand in backquotes, strings in single quotes.");
   if (wanted.length > 0) help.push(`Expected: ${listed(wanted)}.`);
   return [found, ...help].join(" ");
 }

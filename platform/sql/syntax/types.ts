@@ -135,7 +135,7 @@ function parseCharacterSet(reader: Reader): void {
   const name = reader.name();
   if (!/^UTF-?16(LE)?$/i.test(name.value)) {
     reader.later(
-      new SqlError("validate", `Texts have no character set ${name.value}. Leave CHARACTER SET out.`, name.at),
+      new SqlError("validate", `Strings have no character set ${name.value}. Leave CHARACTER SET out.`, name.at),
     );
   }
 }

@@ -1,4 +1,4 @@
-// BITMAP values: sets of whole numbers from 0 to 4294967295. In memory, a set is a list of ranges, so a set of consecutive numbers is small however many they
+// BITMAP values: sets of integers from 0 to 4294967295. In memory, a set is a list of ranges, so a set of consecutive numbers is small however many they
 // are. As bytes, it has the portable Roaring format, which Flink and other systems use.
 import type { OpaqueValue } from "./value.ts";
 

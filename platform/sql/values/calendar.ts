@@ -67,7 +67,7 @@ export const isDate = (year: number, month: number, day: number): boolean =>
 export const weekdayOf = (days: number): number => (((days + 4) % 7) + 7) % 7;
 
 /**
- * A timestamp is stored as a whole number of milliseconds, microseconds or nanoseconds, depending on its precision. This is how many of them a millisecond has:
+ * A timestamp is stored as an integer number of milliseconds, microseconds or nanoseconds, depending on its precision. This is how many of them a millisecond has:
  * 1, 1,000 or 1,000,000.
  */
 export const unitsPerMs = (precision: number): number => (precision <= 3 ? 1 : precision <= 6 ? 1000 : 1_000_000);

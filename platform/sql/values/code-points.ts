@@ -39,7 +39,7 @@ const textLengthMax = 2 ** 28;
 
 export class TextTooLong extends RangeError {
   constructor(name: string, length: number) {
-    super(`${name} would make a text of ${length} characters; the longest has ${textLengthMax}`);
+    super(`${name} would make a string of ${length} characters; the longest has ${textLengthMax}`);
   }
 }
 

@@ -1,4 +1,4 @@
-// Arithmetic on DECIMAL values. A value is stored as a whole number, which is 10^scale times as large: 1.50 with the scale 2 is 150. A result that needs more
+// Arithmetic on DECIMAL values. A value is stored as an integer, which is 10^scale times as large: 1.50 with the scale 2 is 150. A result that needs more
 // digits than its type has becomes null, as in Flink.
 import type { Whole } from "./value.ts";
 import { divideWhole, multiplyWhole, negateWhole, whole } from "./whole.ts";
@@ -11,14 +11,14 @@ const powerOfTen = (exponent: number): bigint => largePowers[exponent] ?? 10n **
 /** 10 to the power of `exponent`. */
 export const powerOfTenWhole = (exponent: number): Whole => smallPowers[exponent] ?? powerOfTen(exponent);
 
-/** Whether the stored whole number of a DECIMAL has at most `precision` digits. */
+/** Whether the stored integer of a DECIMAL has at most `precision` digits. */
 export function fitsDecimal(value: Whole, precision: number): boolean {
   if (typeof value === "number") return precision > 15 || Math.abs(value) < smallPowers[precision]!;
   const limit = powerOfTen(precision);
   return value < limit && value > -limit;
 }
 
-/** Converts the stored whole number of a DECIMAL from one scale to another. If digits are lost, it is rounded, a half away from zero. */
+/** Converts the stored integer of a DECIMAL from one scale to another. If digits are lost, it is rounded, a half away from zero. */
 export function rescale(value: Whole, from: number, to: number): Whole {
   if (from === to) return value;
   if (to > from) return multiplyWhole(value, powerOfTenWhole(to - from));
@@ -31,7 +31,7 @@ export function cutScale(value: Whole, from: number, to: number): Whole {
   return divideWhole(value, powerOfTenWhole(from - to));
 }
 
-/** The nearest whole number to `left / right`; a half is rounded away from zero. `right` is not 0. */
+/** The nearest integer to `left / right`; a half is rounded away from zero. `right` is not 0. */
 export function roundedQuotient(left: Whole, right: Whole): Whole {
   if (typeof left === "number" && typeof right === "number" && Math.abs(right) < 2 ** 52) {
     const remainder = left % right;

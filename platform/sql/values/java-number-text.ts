@@ -72,7 +72,7 @@ function trailingZeros(value: bigint): number {
 }
 
 /**
- * The digits of a whole number of up to 63 bits. The last `looseBits` bits are not known from the floating point number, so the digits that depend on them are
+ * The digits of an integer of up to 63 bits. The last `looseBits` bits are not known from the floating point number, so the digits that depend on them are
  * rounded away.
  */
 function wholeDigits(mantissa: bigint, shift: number, looseBits: number): Digits {

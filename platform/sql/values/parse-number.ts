@@ -4,7 +4,7 @@ import { whole } from "./whole.ts";
 
 const integerForm = /^([+-]?)(\d*)(?:\.\d*)?$/;
 
-/** Reads a whole number: `12`, `+12` or `12.7`, whose fraction is cut off. Undefined if it is not between `min` and `max`. */
+/** Reads an integer: `12`, `+12` or `12.7`, whose fraction is cut off. Undefined if it is not between `min` and `max`. */
 export function parseInteger(text: string, min: Whole, max: Whole): Whole | undefined {
   const trimmed = text.trim();
   const [, sign, digits = ""] = integerForm.exec(trimmed) ?? [];

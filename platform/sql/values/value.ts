@@ -21,7 +21,7 @@
 // Null is `null` in every type; `undefined` never occurs.
 
 /**
- * A whole number of any size, always exact: a JavaScript number if that is safe (up to 2^53), otherwise a bigint. Numbers are used where possible because they
+ * An integer of any size, always exact: a JavaScript number if that is safe (up to 2^53), otherwise a bigint. Numbers are used where possible because they
  * are faster.
  */
 export type Whole = number | bigint;

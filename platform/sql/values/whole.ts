@@ -1,4 +1,4 @@
-// Exact arithmetic on whole numbers of any size. It runs on JavaScript numbers as long as the result is a safe integer, otherwise on bigints.
+// Exact arithmetic on integers of any size. It runs on JavaScript numbers as long as the result is a safe integer, otherwise on bigints.
 import type { Whole } from "./value.ts";
 
 const safeMax = BigInt(Number.MAX_SAFE_INTEGER);

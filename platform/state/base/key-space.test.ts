@@ -37,7 +37,7 @@ test("key spaces of a store do not see each other, and are committed together", 
 
 test("a number or a key that does not fit is refused", () => {
   const store = openDiskStore("state", { disk: new MemoryDisk() });
-  expect(() => new KeySpace(store, 2 ** 32)).toThrow("key space 4294967296: its number must be a whole number");
+  expect(() => new KeySpace(store, 2 ** 32)).toThrow("key space 4294967296: its number must be an integer");
   expect(() => new KeySpace(store, 1).get(Buffer.alloc(65_532))).toThrow(
     "a key of 65532 bytes: a state store takes up to 65531",
   );

@@ -32,10 +32,10 @@ export class KeySpace {
    */
   #key: Buffer;
 
-  /** `number` tells the key spaces of a store apart: a whole number below 2^32. It must stay the same after a restart. */
+  /** `number` tells the key spaces of a store apart: an integer below 2^32. It must stay the same after a restart. */
   constructor(store: StateStore, number: number) {
     if (!(Number.isInteger(number) && number >= 0 && number < 2 ** 32))
-      throw new RangeError(`key space ${number}: its number must be a whole number from 0 to 2^32 - 1`);
+      throw new RangeError(`key space ${number}: its number must be an integer from 0 to 2^32 - 1`);
     this.#store = store;
     this.#prefix = Buffer.alloc(prefixBytes);
     this.#prefix.writeUInt32BE(number);

@@ -29,9 +29,9 @@ export class EmitStrategy {
   }
 }
 
-/** Returns the options. Throws a RangeError if `closeWhenIdleMs` is not a whole number of at least 1. */
+/** Returns the options. Throws a RangeError if `closeWhenIdleMs` is not an integer of at least 1. */
 export function checkedFinal<Options extends FinalOptions>(options: Options): Options {
   const { closeWhenIdleMs } = options;
   if (closeWhenIdleMs === undefined || (Number.isSafeInteger(closeWhenIdleMs) && closeWhenIdleMs > 0)) return options;
-  throw new RangeError(`closeWhenIdleMs is ${closeWhenIdleMs}: it must be a whole number from 1`);
+  throw new RangeError(`closeWhenIdleMs is ${closeWhenIdleMs}: it must be an integer of at least 1`);
 }

@@ -16,7 +16,7 @@ export function tableStore(
   inherited: Serdes,
 ): StoreDefinition {
   if (entriesMax !== undefined && !(Number.isSafeInteger(entriesMax) && entriesMax >= 1))
-    throw new RangeError(`entriesMax is ${entriesMax}: it must be a whole number of at least 1`);
+    throw new RangeError(`entriesMax is ${entriesMax}: it must be an integer of at least 1`);
   if (entriesMax !== undefined && historyRetentionMs !== undefined)
     throw new TypeError(
       "a table has either entriesMax or historyRetentionMs: a history has as many entries as it needs",

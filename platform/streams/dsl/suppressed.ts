@@ -62,7 +62,7 @@ export class Suppressed<K> {
   static untilTimeLimit(waitMs: number, options: TimeLimitOptions = {}): Suppressed<unknown> {
     checkOptions("untilTimeLimit", options, [...limits, "whenFull", "closeWhenIdleMs"]);
     if (!(Number.isSafeInteger(waitMs) && waitMs >= 0))
-      throw new RangeError(`a time limit of ${waitMs} ms: it must be a whole number from 0`);
+      throw new RangeError(`a time limit of ${waitMs} ms: it must be an integer of at least 0`);
     return new Suppressed<unknown>(null, waitMs, options);
   }
 }

@@ -11,10 +11,10 @@ export class TimeWindows implements FixedWindows {
 
   private constructor(sizeMs: number, advanceMs: number, graceMs: number) {
     if (!(Number.isSafeInteger(sizeMs) && sizeMs > 0))
-      throw new RangeError(`a window of ${sizeMs} ms: its size must be a whole number from 1`);
+      throw new RangeError(`a window of ${sizeMs} ms: its size must be an integer of at least 1`);
     if (!(Number.isSafeInteger(advanceMs) && advanceMs > 0 && advanceMs <= sizeMs))
       throw new RangeError(
-        `windows of ${sizeMs} ms that advance by ${advanceMs} ms: they must advance by a whole number from 1 to their size`,
+        `windows of ${sizeMs} ms that advance by ${advanceMs} ms: they must advance by an integer from 1 to their size`,
       );
     checkDuration("a grace", graceMs);
     this.sizeMs = sizeMs;
@@ -119,5 +119,5 @@ export class SessionWindows implements SessionBounds {
 
 function checkDuration(what: string, durationMs: number): void {
   if (Number.isSafeInteger(durationMs) && durationMs >= 0) return;
-  throw new RangeError(`${what} of ${durationMs} ms: it must be a whole number from 0`);
+  throw new RangeError(`${what} of ${durationMs} ms: it must be an integer of at least 0`);
 }

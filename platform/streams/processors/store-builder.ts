@@ -144,6 +144,6 @@ function checkWindows<K, V>({ name, retentionMs, windowSizeMs }: WindowBuilderOp
 function checkTime(store: string, option: string, value: number, min: number): void {
   if (Number.isSafeInteger(value) && value >= min) return;
   throw new RangeError(
-    `store ${store}: ${option} is ${value}, but must be a whole number of milliseconds from ${min} on`,
+    `store ${store}: ${option} is ${value}, but must be an integer of at least ${min} (milliseconds)`,
   );
 }

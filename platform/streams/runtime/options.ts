@@ -168,7 +168,7 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   };
   for (const [name, value] of Object.entries(numbers))
     if (!(Number.isSafeInteger(value) && value >= 1))
-      throw new RangeError(`${name} is ${value}: it must be a whole number of at least 1`);
+      throw new RangeError(`${name} is ${value}: it must be an integer of at least 1`);
   const { autoOffsetReset = "earliest", cacheBytesMax, futureMsMax, maxTaskIdleMs } = options;
   for (const [name, value] of Object.entries({ cacheBytesMax, futureMsMax }))
     if (value !== undefined && !(typeof value === "number" && value >= 0))
@@ -199,9 +199,9 @@ function checkMembership(options: KafkaStreamsOptions): void {
   const times = { heartbeatIntervalMs, probingRebalanceIntervalMs, rebalanceTimeoutMs, sessionTimeoutMs };
   for (const [name, value] of Object.entries({ ...times, warmupReplicasMax }))
     if (value !== undefined && !(Number.isInteger(value) && value >= 1 && value < 2 ** 31))
-      throw new RangeError(`${name} is ${value}: it must be a whole number from 1 to ${2 ** 31 - 1}`);
+      throw new RangeError(`${name} is ${value}: it must be an integer from 1 to ${2 ** 31 - 1}`);
   if (acceptableRecoveryLag !== undefined && !(Number.isInteger(acceptableRecoveryLag) && acceptableRecoveryLag >= 0))
-    throw new RangeError(`acceptableRecoveryLag is ${acceptableRecoveryLag}: it must be a whole number of at least 0`);
+    throw new RangeError(`acceptableRecoveryLag is ${acceptableRecoveryLag}: it must be an integer of at least 0`);
   if (groupInstanceId === undefined) return;
   if (typeof groupInstanceId !== "string" || !/^[\w.-]{1,240}$/.test(groupInstanceId))
     throw new TypeError(

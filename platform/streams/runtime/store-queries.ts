@@ -124,7 +124,7 @@ export class StoreQueries {
     const page = async (wanted: PageOptions<K> = {}) => {
       const { after, limit = 1000, timeFrom = 0, timeTo = Number.MAX_SAFE_INTEGER } = wanted;
       if (!(Number.isInteger(limit) && limit >= 1 && limit <= entriesMax))
-        throw new RangeError(`limit is ${limit}: it must be a whole number from 1 to ${entriesMax}`);
+        throw new RangeError(`limit is ${limit}: it must be an integer from 1 to ${entriesMax}`);
       if (codec === null) throw new StreamsError(`the store ${store} has no pages, because it has no serdes`);
       const bounds = { from: await keyOf(wanted.from), to: await keyOf(wanted.to), timeFrom, timeTo };
       const cursor = after === undefined || after === null ? null : cursorOf(after);

@@ -44,7 +44,7 @@ test("a time that no producer can write makes its record unreadable, and the dea
     new TopologyTestDriver(topology).createInputTopic(topic, text).pipeInput("a", value, time);
   expect(failing("in", "x", nanoseconds)).toThrow("at in-0 offset 0: its timestamp is 1700000000000000000");
   expect(failing("in", "x", -2)).toThrow("its timestamp is -2");
-  expect(failing("timed", "1.5", 0)).toThrow("the timestampExtractor returned 1.5. It must return a whole number");
+  expect(failing("timed", "1.5", 0)).toThrow("the timestampExtractor returned 1.5. It must return an integer");
 
   const options = { deserializationErrorHandler: () => "continue" as const, deadLetterTopic: "dead" };
   const driver = new TopologyTestDriver(topology, options);

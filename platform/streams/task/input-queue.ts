@@ -129,7 +129,7 @@ export class InputQueue {
       const problem = `its timestamp is ${this.time}. Give the source a timestampExtractor that returns another time`;
       this.#host.onUnreadable(record, new Error(problem));
     } else if (!(this.time < 0)) {
-      const problem = `the timestampExtractor returned ${this.time}. It must return a whole number of milliseconds below 2^53`;
+      const problem = `the timestampExtractor returned ${this.time}. It must return an integer number of milliseconds below 2^53`;
       this.#host.onUnreadable(record, new Error(problem));
     } else this.#host.onUnusableTime(definition.name, record, "negativeTime");
     return false;

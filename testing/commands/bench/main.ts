@@ -200,7 +200,7 @@ async function ownRows(
 }
 
 function countOf(option: string, text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${option} ${text}: it must be a whole number from 1`);
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${option} ${text}: it must be an integer of at least 1`);
   return Number(text);
 }
 

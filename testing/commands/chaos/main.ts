@@ -59,7 +59,7 @@ async function main(): Promise<number> {
   const minutes = Number(values.minutes);
   const seed = Number(values.seed);
   if (!(minutes > 0)) throw new Error(`--minutes ${values.minutes}: a number above 0 is wanted`);
-  if (!Number.isSafeInteger(seed)) throw new Error(`--seed ${values.seed}: a whole number is wanted`);
+  if (!Number.isSafeInteger(seed)) throw new Error(`--seed ${values.seed}: an integer is wanted`);
   const kinds = values.faults.split(",").map((name): FaultKind => {
     const kind = faultKinds.find((one) => one === name);
     if (kind === undefined) throw new Error(`--faults ${name}: one of ${faultKinds.join(", ")} is wanted`);

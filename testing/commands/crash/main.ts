@@ -25,7 +25,7 @@ const modes: readonly {
 
 function wholeOf(name: string, text: string): number {
   const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < 0) throw new Error(`--${name} ${text}: a whole number is wanted`);
+  if (!Number.isSafeInteger(value) || value < 0) throw new Error(`--${name} ${text}: an integer is wanted`);
   return value;
 }
 

@@ -54,8 +54,7 @@ function print(
 async function fuzzTheLog(values: Record<"seed" | "histories" | "flips" | "stride", string>): Promise<void> {
   const whole = (name: "seed" | "histories" | "flips" | "stride"): number => {
     const value = Number(values[name]);
-    if (!Number.isSafeInteger(value) || value < 0)
-      throw new Error(`--${name} ${values[name]}: a whole number is wanted`);
+    if (!Number.isSafeInteger(value) || value < 0) throw new Error(`--${name} ${values[name]}: an integer is wanted`);
     return value;
   };
   const clean = await fuzzLog({
@@ -87,7 +86,7 @@ async function main(): Promise<void> {
   const frameCount = Number(values.frames);
   const seed = Number(values.seed);
   if (!Number.isSafeInteger(frameCount) || frameCount < 1 || !Number.isSafeInteger(seed))
-    throw new Error(`--frames ${values.frames} --seed ${values.seed}: whole numbers are wanted`);
+    throw new Error(`--frames ${values.frames} --seed ${values.seed}: integers are wanted`);
   if (positionals[0] === "log") return fuzzTheLog(values);
   const both = values.parser === values.socket;
   let clean = true;

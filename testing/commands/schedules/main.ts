@@ -23,7 +23,7 @@ async function main(): Promise<void> {
   const count = Number(values.count);
   const seed = Number(values.seed);
   if (!Number.isSafeInteger(count) || count < 1 || !Number.isSafeInteger(seed))
-    throw new Error(`--count ${values.count} --seed ${values.seed}: whole numbers are wanted`);
+    throw new Error(`--count ${values.count} --seed ${values.seed}: integers are wanted`);
   const unknown = positionals.find((name) => !suites.some((suite) => suite.name === name));
   if (unknown !== undefined)
     throw new Error(`no suite ${unknown}; there are ${suites.map(({ name }) => name).join(", ")}`);

@@ -30,7 +30,7 @@ interface Options {
 function numberOf(name: string, text: string): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new Error(`--${name} ${text} is not a whole number`);
+  throw new Error(`--${name} ${text} is not an integer`);
 }
 
 function suiteOf(text: string): SuiteName {

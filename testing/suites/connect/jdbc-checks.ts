@@ -74,7 +74,7 @@ const fullRow = {
 };
 const emptyRow = { ...Object.fromEntries(Object.keys(fullRow).map((name) => [name, null])), id: 1n };
 
-/** Converts a value so that it can be compared, whatever type the database has for whole numbers and booleans. */
+/** Converts a value so that it can be compared, whatever type the database has for integers and booleans. */
 function comparable(value: unknown): unknown {
   if (value === true || value === false) return Number(value);
   if (typeof value === "bigint" && Number.isSafeInteger(Number(value))) return Number(value);

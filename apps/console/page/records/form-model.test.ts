@@ -23,7 +23,7 @@ const order: FormField = {
 test("a form starts with the schema's defaults, and names the field that is wrong", () => {
   const { json, errors } = draftJson(order, initialDraft(order));
   expect(json).toBe('{"id":null,"city":"Wien","note":null,"tags":[],"size":"S"}');
-  expect(errors).toEqual([{ path: "id", message: "has to be a whole number" }]);
+  expect(errors).toEqual([{ path: "id", message: "has to be an integer" }]);
 });
 
 test("defaults of every kind are filled in, with all digits", () => {

@@ -148,7 +148,7 @@ function leafJson(field: FormField, text: string, path: string): { json: string;
     case "boolean":
       return { json: text === "true" ? "true" : "false", errors: [] };
     case "whole":
-      return /^-?\d+$/.test(text.trim()) ? { json: text.trim(), errors: [] } : wrong("has to be a whole number");
+      return /^-?\d+$/.test(text.trim()) ? { json: text.trim(), errors: [] } : wrong("has to be an integer");
     case "number":
       return /^-?\d+(\.\d+)?([eE][+-]?\d+)?$/.test(text.trim())
         ? { json: text.trim(), errors: [] }

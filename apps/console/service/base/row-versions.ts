@@ -110,7 +110,7 @@ export class RowVersions<Row extends object> {
   }
 }
 
-/** Computes two whole numbers of 32 bits from a text. The chance that two different texts get the same numbers is one in 2^64. */
+/** Computes two integers of 32 bits from a text. The chance that two different texts get the same numbers is one in 2^64. */
 function fingerprint(text: string): readonly [number, number] {
   let [one, two] = [0x2545f491, 0x6c078965];
   for (let at = 0; at < text.length; at++) {

@@ -26,7 +26,7 @@ export class ByteReader {
     return this.take(1)[0]!;
   }
 
-  /** Reads a whole number of up to eight bytes, the highest byte first. */
+  /** Reads an integer of up to eight bytes, the highest byte first. */
   whole(length: number): bigint {
     return BigInt(`0x${this.take(length).toString("hex") || "0"}`);
   }

@@ -30,7 +30,7 @@ function textOf(reader: ByteReader, first: number): string {
       return valueText(bytesOf(reader, first));
     case 3: {
       const text = bytesOf(reader, first);
-      if (!isUtf8(text)) throw new RangeError("it has a text that is not UTF-8");
+      if (!isUtf8(text)) throw new RangeError("it has a string that is not UTF-8");
       return valueText(text.toString("utf8"));
     }
     case 4:
@@ -72,7 +72,7 @@ function bytesOf(reader: ByteReader, first: number): Buffer {
   if (info !== lengthUnknown) return take(argument(reader, info));
   return Buffer.concat(
     each(reader, info, (piece) => {
-      if (piece >> 5 !== type) throw new RangeError("a text in pieces has one of another type");
+      if (piece >> 5 !== type) throw new RangeError("a chunked string has a chunk of another type");
       return take(argument(reader, piece & 0x1f));
     }),
   );

@@ -1,4 +1,4 @@
-// Parses JSON of records so that whole numbers keep all their digits: those beyond 2^53 become bigints.
+// Parses JSON of records so that integers keep all their digits: those beyond 2^53 become bigints.
 
 const longNumber = /\d{16}/;
 const numberForm = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;

@@ -53,7 +53,7 @@ function partText(bytes: Buffer): string {
   }
 }
 
-/** Reads a whole number that is written in pieces of seven bits, the lowest first. */
+/** Reads an integer that is written in pieces of seven bits, the lowest first. */
 function varint(reader: ByteReader): bigint {
   let value = 0n;
   for (let at = 0; at < varintBytesMax; at++) {

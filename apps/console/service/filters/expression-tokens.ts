@@ -42,7 +42,7 @@ export const expressionError = (message: string, at: number): Error =>
     'write it like value.total > 100 && key == "a"',
   );
 
-/** Whole numbers beyond 2^53 are bigints, so that they keep their digits. */
+/** Integers beyond 2^53 are bigints, so that they keep their digits. */
 function numberOf(digits: string): number | bigint {
   const number = Number(digits);
   return Number.isSafeInteger(number) || !/^\d+$/.test(digits) ? number : BigInt(digits);

@@ -201,7 +201,7 @@ function isOrdered(operator: string, one: unknown, other: unknown): boolean {
 function joined(one: unknown, other: unknown): string {
   const text = `${functions.String!(one)}${functions.String!(other)}`;
   if (text.length > textCharsMax)
-    throw badRequest(`the expression makes a text of more than ${textCharsMax} characters`);
+    throw badRequest(`the expression makes a string of more than ${textCharsMax} characters`);
   return text;
 }
 
@@ -212,7 +212,7 @@ const wholeResults: Readonly<Record<string, (one: bigint, other: bigint) => bigi
   "%": (one, other) => one % other,
 };
 
-/** Applies an arithmetic operator to two values. Results that are whole numbers stay exact, whatever their size. All others are as in JavaScript. */
+/** Applies an arithmetic operator to two values. Results that are integers stay exact, whatever their size. All others are as in JavaScript. */
 function arithmetic(operator: string, one: unknown, other: unknown): unknown {
   if (!isNumber(one) || !isNumber(other)) return Number.NaN;
   const [left, right] = [Number(one), Number(other)];

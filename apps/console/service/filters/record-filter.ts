@@ -36,7 +36,7 @@ export class RecordFilter {
 
   constructor({ expression, key, text = "" }: Filter, decoder: Decoder) {
     if (text.length > searchedCharsMax)
-      throw badRequest(`the searched text has ${text.length} characters; ${searchedCharsMax} are allowed`);
+      throw badRequest(`the search string has ${text.length} characters; ${searchedCharsMax} are allowed`);
     this.#decoder = decoder;
     this.#text = text;
     this.#search = text === "" ? null : textSearch(text);

@@ -27,7 +27,7 @@ const kinds: Readonly<Record<string, FormField["kind"]>> = {
   null: "null",
 };
 
-/** The form for the text of a JSON Schema. Whole numbers in it keep all their digits. */
+/** The form for the text of a JSON Schema. Integers in it keep all their digits. */
 export const jsonForm = (text: string): FormField => jsonField("", parseExact(text) as Schema, true, 0);
 
 function jsonField(name: string, schema: Schema, isRequired: boolean, depth: number): FormField {

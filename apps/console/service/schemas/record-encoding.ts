@@ -1,4 +1,4 @@
-// Encodes the key or value of a new record with a schema of the registry, from JSON in which whole numbers keep their digits.
+// Encodes the key or value of a new record with a schema of the registry, from JSON in which integers keep their digits.
 import { rulesFor } from "@blumfeld/registry/client";
 import { payloadPrefix, prefixBytes, writeIndexes } from "@blumfeld/registry/framing";
 import { AvroSchema, ProtobufSchema, type Schema, schemaFormats } from "@blumfeld/schemas";

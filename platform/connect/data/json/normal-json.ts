@@ -9,7 +9,7 @@ import { isUtf8 } from "node:buffer";
 const levelsMax = 100;
 /** The most fields that an object and all objects around it may have together. */
 const fieldsMax = 1024;
-/** Whole numbers with more digits may not fit into 64 bits. */
+/** Integers with more digits may not fit into 64 bits. */
 const wholeDigitsMax = 18;
 /** Numbers with a fraction and no more digits than this are read and written without any change. */
 const fractionDigitsMax = 15;

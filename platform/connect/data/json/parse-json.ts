@@ -20,7 +20,7 @@ export const jsonDepthMax = 1000;
 const numberCharactersMax = 1000;
 
 /**
- * Parses the first value of a text and ignores what follows, as Java's JSON library does. Whole numbers are bigints, others Decimals. Throws a DataError with
+ * Parses the first value of a text and ignores what follows, as Java's JSON library does. Integers are bigints, others Decimals. Throws a DataError with
  * the position if there is no value, or if something other than white space follows a number, as in 2024-02-29.
  */
 export function parseExactly(text: string): Json {
@@ -153,16 +153,16 @@ class Parser {
 
   refuse(): never {
     const found = this.#text[this.at];
-    const what = found === undefined ? "the text ends" : `${JSON.stringify(found)} is wrong`;
+    const what = found === undefined ? "the input ends" : `${JSON.stringify(found)} is wrong`;
     throw new DataError(`invalid JSON: ${what} at character ${this.at}`);
   }
 }
 
-/** Matches a number that JSON.parse does not read exactly, or that it reads as a whole number although it is written with a fraction or an exponent. */
+/** Matches a number that JSON.parse does not read exactly, or that it reads as an integer although it is written with a fraction or an exponent. */
 const inexact = /[:,[\s]-?\d+(?:\d{15}|\.(?:\d{15}|\d*0(?!\d))|(?:\.\d+)?[eE])/;
 
 /**
- * Parses JSON text. Safe whole numbers and short fractions become values of type number. For all others the result of `parseExactly` is used, which keeps every
+ * Parses JSON text. Safe integers and short fractions become values of type number. For all others the result of `parseExactly` is used, which keeps every
  * digit.
  */
 export function parseJson(text: string): Json {

@@ -71,7 +71,7 @@ function mapToJson(map: ReadonlyMap<unknown, unknown>, depth: number): string {
   return `[${entries.map((pair) => plainToJson(pair, depth + 1)).join(",")}]`;
 }
 
-/** Converts parsed JSON to data without a schema. Whole numbers become bigints, which wrap at 64 bits as in Java; all other numbers stay numbers. */
+/** Converts parsed JSON to data without a schema. Integers become bigints, which wrap at 64 bits as in Java; all other numbers stay numbers. */
 export function jsonToPlain(json: Json | undefined, depth = 0): unknown {
   switch (typeof json) {
     case "number":

@@ -137,7 +137,7 @@ function bytesOf(text: string): Buffer {
   const bytes = Buffer.from(text, "base64");
   const padding = text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0;
   if (text.length % 4 !== 0 || bytes.length !== (text.length / 4) * 3 - padding || strangeToBase64.test(text))
-    throw new DataError("a text for bytes is not in base64");
+    throw new DataError("a string for bytes is not valid base64");
   return bytes;
 }
 
@@ -151,7 +151,7 @@ function logicalReader(schema: Schema): JsonReader | null {
         if (typeof json === "number") throw inexactNumber;
         if (typeof json === "bigint") return new Decimal(json, 0);
         if (json instanceof Decimal) return json;
-        if (typeof json !== "string") return misfit("a number or a text in base64", json);
+        if (typeof json !== "string") return misfit("a number or a base64 string", json);
         if (scale === null) throw new DataError("the schema of a Decimal has no parameter scale, or no number there");
         return Decimal.fromBytes(bytesOf(json), scale);
       };
@@ -167,7 +167,7 @@ function logicalReader(schema: Schema): JsonReader | null {
 }
 
 function wholeOf(json: Json | undefined): number {
-  return typeof json === "bigint" || Number.isInteger(json) ? Number(json) : misfit("a whole number", json);
+  return typeof json === "bigint" || Number.isInteger(json) ? Number(json) : misfit("an integer", json);
 }
 
 function mapReader(schema: Schema, options: JsonOptions, depth: number): JsonReader {

@@ -39,7 +39,7 @@ export function readText(text: string): SchemaAndValue {
 
 /** Reads one value. Throws a DataError if the next tokens are not a value; the whole text is then taken as a string. */
 function readValue(tokens: Tokens, depth: number): SchemaAndValue {
-  if (depth > depthMax) throw new DataError("the text is nested too deeply");
+  if (depth > depthMax) throw new DataError("the value is nested too deeply");
   if (depth > 0 && tokens.pass('"')) return quoted(tokens);
   if (tokens.pass("[")) return arrayOf(tokens, depth);
   if (tokens.pass("{")) return mapOf(tokens, depth);

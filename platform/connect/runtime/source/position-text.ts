@@ -1,4 +1,4 @@
-// Source partitions and offsets as JSON, the way Kafka Connect stores them. Whole numbers beyond 2^53, such as positions in a database's log, stay exact: they
+// Source partitions and offsets as JSON, the way Kafka Connect stores them. Integers beyond 2^53, such as positions in a database's log, stay exact: they
 // are bigints.
 import type { Position } from "../../api/record.ts";
 import { Decimal } from "../../data/decimal.ts";

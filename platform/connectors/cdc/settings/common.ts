@@ -69,7 +69,7 @@ export const signalChannelSettings = definePluginSettings({
 export const timePrecisionSetting = (fallback: (typeof timePrecisionModes)[number]) =>
   pluginSetting(
     string(fallback, medium, oneOfAnyCase(...timePrecisionModes)),
-    "What dates and times become. adaptive: a number that is as exact as the column. connect: Connect's own types, in milliseconds. isostring: texts.",
+    "What dates and times become. adaptive: a number that is as exact as the column. connect: Connect's own types, in milliseconds. isostring: strings.",
     format("Time Precision"),
   );
 
@@ -138,12 +138,12 @@ export const commonSettings = definePluginSettings({
   ),
   "decimal.handling.mode": pluginSetting(
     string("precise", medium, oneOfAnyCase("precise", "double", "string")),
-    "What decimal numbers become: Connect's Decimal, a floating-point number, or a text.",
+    "What decimal numbers become: Connect's Decimal, a floating-point number, or a string.",
     format("Decimal Handling"),
   ),
   "binary.handling.mode": pluginSetting(
     string("bytes", low, oneOfAnyCase("bytes", "base64", "base64-url-safe", "hex")),
-    "What binary values become: bytes, or a text.",
+    "What binary values become: bytes, or a string.",
     format("Binary Handling"),
   ),
   "schema.name.adjustment.mode": pluginSetting(

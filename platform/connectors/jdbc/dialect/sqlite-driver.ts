@@ -69,7 +69,7 @@ export function openSqlite(file: string): SqliteFile {
   };
 }
 
-/** Converts whole numbers to bigints, because SQLite would take a JavaScript number as a floating-point number. */
+/** Converts integers to bigints, because SQLite would take a JavaScript number as a floating-point number. */
 function parameterOf(value: SqlValue): SqlValue {
   if (typeof value === "boolean") return value ? 1n : 0n;
   return typeof value === "number" && Number.isSafeInteger(value) ? BigInt(value) : value;

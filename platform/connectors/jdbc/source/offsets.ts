@@ -23,7 +23,7 @@ export function readOffset(offset: Position | null): Progress {
     const value = offset?.[name];
     if (value === undefined || value === null) return null;
     if (typeof value === "bigint" || Number.isSafeInteger(value)) return BigInt(value as number | bigint);
-    throw new TypeError(`the offset's ${name} is ${JSON.stringify(value)}; a whole number belongs there`);
+    throw new TypeError(`the offset's ${name} is ${JSON.stringify(value)}; an integer belongs there`);
   };
   const ms = number("timestamp");
   const nanos = number("timestamp_nanos");

@@ -97,7 +97,7 @@ export const sourceSettings = definePluginSettings({
   ),
   "numeric.mapping": pluginSetting(
     string(null, low, oneOfAnyCase("none", "precision_only", "best_fit", "best_fit_eager_double")),
-    "What NUMERIC columns become. none: Decimal. best_fit: a whole number or a float if it has up to 18 digits. precision_only: only whole numbers.",
+    "What NUMERIC columns become. none: Decimal. best_fit: an integer or a float if it has up to 18 digits. precision_only: only integers.",
     display("Database", "Map Numeric Values, Integral or Decimal, By Precision and Scale"),
   ),
   "timestamp.granularity": pluginSetting(

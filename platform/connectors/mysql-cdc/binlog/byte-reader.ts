@@ -81,7 +81,7 @@ export class ByteReader {
   /** Reads a text that ends with a zero byte, and moves past that byte. */
   textToZero(): string {
     const zero = this.buffer.indexOf(0, this.position);
-    if (zero < 0 || zero >= this.end) throw new MalformedEvent("a text has no end");
+    if (zero < 0 || zero >= this.end) throw new MalformedEvent("a string is not terminated");
     const text = this.buffer.toString("utf8", this.position, zero);
     this.position = zero + 1;
     return text;

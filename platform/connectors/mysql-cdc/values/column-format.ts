@@ -66,7 +66,7 @@ export function columnFormat(column: ColumnDefinition, modes: ValueModes): Colum
   );
 }
 
-/** How many bits each type of whole number has. */
+/** How many bits each type of integer has. */
 const integers: Readonly<Record<string, number>> = {
   TINYINT: 8,
   INT1: 8,

@@ -204,12 +204,12 @@ export const postgresSettings = definePluginSettings({
   "time.precision.mode": timePrecisionSetting("adaptive"),
   "hstore.handling.mode": pluginSetting(
     string("json", low, oneOfAnyCase("json", "map")),
-    "What hstore becomes: a JSON text or a map.",
+    "What hstore becomes: a JSON string or a map.",
     display("Records", "HStore Handling"),
   ),
   "interval.handling.mode": pluginSetting(
     string("numeric", low, oneOfAnyCase("numeric", "string")),
-    "What intervals become: microseconds, or a text such as P1DT2H.",
+    "What intervals become: microseconds, or a string such as P1DT2H.",
     display("Records", "Interval Handling"),
   ),
   "include.unknown.datatypes": pluginSetting(

@@ -155,7 +155,7 @@ class Reader {
 
   text(): string {
     const end = this.#bytes.indexOf(0, this.#at);
-    if (end < 0) throw new RangeError("a text of PostgreSQL's log has no end");
+    if (end < 0) throw new RangeError("a string in PostgreSQL's log is not terminated");
     const found = this.#bytes.toString("utf8", this.#at, end);
     this.#at = end + 1;
     return found;

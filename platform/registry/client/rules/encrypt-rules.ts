@@ -69,7 +69,7 @@ function encryptRuleOf(rule: SchemaRule, params: Readonly<Record<string, string>
   const { "encrypt.dek.algorithm": given = "AES256_GCM", "encrypt.dek.expiry.days": days = "0" } = params;
   const algorithm = algorithmOf(given);
   if (algorithm === null) throw refusal(`has encrypt.dek.algorithm=${given}. Use ${algorithms.join(", ")}`);
-  if (!/^\d+$/.test(days)) throw refusal(`has encrypt.dek.expiry.days=${days}. Use a whole number, or 0 for never`);
+  if (!/^\d+$/.test(days)) throw refusal(`has encrypt.dek.expiry.days=${days}. Use an integer, or 0 for never`);
   return {
     direction,
     tags: rule.tags ?? [],

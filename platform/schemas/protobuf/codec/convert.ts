@@ -202,6 +202,6 @@ function bytesOf(value: unknown): Uint8Array {
   try {
     return base64Decode(value);
   } catch {
-    throw misfit(value, "bytes, or text in base64");
+    throw misfit(value, "bytes, or a base64 string");
   }
 }

@@ -22,7 +22,7 @@ const refused = {
   PACKAGE_CHANGED: ["The package changed", "Keep the package, or register the schema under another subject."],
   MESSAGE_REMOVED: ["The message is gone or has another name", "Keep the message, also if nothing uses it any more."],
   FIELD_KIND_CHANGED: [
-    "The field was a number or text, a map or a message, and is another of these now",
+    "The field was a number or string, a map or a message, and is another of these now",
     "Add the new form as a field with a number of its own.",
   ],
   FIELD_SCALAR_KIND_CHANGED: [

@@ -69,7 +69,7 @@ export class Cursor extends Tokens {
     return text ?? this.fail("The string is not valid UTF-8.", at);
   }
 
-  /** Parses a whole number from 0 to `max`. */
+  /** Parses an integer from 0 to `max`. */
   integer(what: string, max: number): number {
     const { kind, text, at } = this.current;
     if (kind !== "integer") this.fail(`Expected ${what}${this.#found()}.`);

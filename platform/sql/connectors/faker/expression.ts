@@ -48,7 +48,7 @@ function numbersOf(args: readonly string[], ...counts: readonly number[]): numbe
 function countOf(args: readonly string[], otherwise: number): number {
   const [count = otherwise] = numbersOf(args, 0, 1);
   if (Number.isInteger(count) && count >= 0 && count <= countMax) return count;
-  throw new Error(`it takes a whole number from 0 to ${countMax}, not ${count}`);
+  throw new Error(`it takes an integer from 0 to ${countMax}, not ${count}`);
 }
 
 function textOf(args: readonly string[]): string {
@@ -56,7 +56,7 @@ function textOf(args: readonly string[]): string {
   return args[0];
 }
 
-/** Whole numbers from the lower bound up to, but not including, the higher one. */
+/** Integers from the lower bound up to, but not including, the higher one. */
 function between(one: bigint, other: bigint): Fake {
   const [min, end] = one < other ? [one, other] : [other, one];
   if (min === end) return () => min;

@@ -108,7 +108,7 @@ test("a restarted job goes on after any block of a file", async () => {
   const table = { columns, options: new Map(), topic: null, isKey: false, timeZone: "UTC", dropped() {} };
   const file = join(folder, "blocks");
   const encode = avroEncoding(table)(file);
-  // Avro writes a small whole number as one byte with twice its value.
+  // Avro writes a small integer as one byte with twice its value.
   for (const id of [1, 2, 3])
     writeFileSync(file, Buffer.concat(await encode([Buffer.of(2 * id)], false)), { flag: "a" });
   const read = async (start: number) => {

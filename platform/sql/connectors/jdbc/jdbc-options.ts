@@ -57,7 +57,7 @@ function boundsOf(options: TableOptions, { columns }: ConnectedTable): JdbcTable
     const name = `scan.partition.${end}-bound`;
     const text = options.text(name);
     if (text === null || /^\s*-?\d+\s*$/.test(text)) return text === null ? null : BigInt(text);
-    options.problem(`'${name}' = '${text}' is not a whole number`);
+    options.problem(`'${name}' = '${text}' is not an integer`);
     return null;
   });
   // The bounds are numbers, and databases do not agree on how a time or a string compares with them.

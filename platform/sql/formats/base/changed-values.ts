@@ -38,7 +38,7 @@ export function decimalParser(
   };
 }
 
-/** Makes the function that reads a whole number as a TINYINT or SMALLINT as Flink does: a number that is too large loses its higher bits, and is counted. */
+/** Makes the function that reads an integer as a TINYINT or SMALLINT as Flink does: a number that is too large loses its higher bits, and is counted. */
 export function smallIntegerReader(
   table: Pick<FormatTable, "changed">,
   column: string,

@@ -6,7 +6,7 @@ export class FormatOptions extends TableOptions {
     super(format, options, "format");
   }
 
-  /** Reads an option that is a whole number. Null: the option is not set. */
+  /** Reads an option that is an integer. Null: the option is not set. */
   integer(name: string): number | null {
     return this.number(name, null, 0, 999_999_999);
   }

@@ -74,7 +74,7 @@ const ranges: Readonly<Record<string, readonly [Whole, Whole]>> = {
   INTERVAL_TIME: [int64Min, int64Max],
 };
 
-/** Reads whole numbers. For INT and BIGINT, the fraction of a JSON number is cut off as in Flink, and counted. A JSON string must have a whole number. */
+/** Reads integers. For INT and BIGINT, the fraction of a JSON number is cut off as in Flink, and counted. A JSON string must have an integer. */
 function integerReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   const [min, max] = ranges[type.kind]!;
   const isCut = type.kind !== "TINYINT" && type.kind !== "SMALLINT";

@@ -100,7 +100,7 @@ export class JsonScanner {
     return this.text.slice(start, this.at);
   }
 
-  /** Reads a whole number of up to 15 digits. NaN: the next value is something else, and the scanner has not moved past it. */
+  /** Reads an integer of up to 15 digits. NaN: the next value is something else, and the scanner has not moved past it. */
   smallInteger(): number {
     const { text } = this;
     let code = this.peek();

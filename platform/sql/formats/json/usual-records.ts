@@ -32,7 +32,7 @@ const missesMax = 32;
 const quoted = (read: Form["read"]): Form => ({ pattern: `"(${characters})"`, read });
 const wholePart = (digitsMax: number): string => (digitsMax === 0 ? "-?0" : `-?(?:0|[1-9]\\d{0,${digitsMax - 1}})`);
 
-/** Whole numbers from `-limit` up to `limit`, without `limit` itself. */
+/** Integers from `-limit` up to `limit`, without `limit` itself. */
 const integer = (limit: number): Form => ({
   pattern: `(${wholePart(15)})`,
   read(text) {

@@ -76,10 +76,10 @@ function arrayOf(call: AggregateArguments): TypedAggregate {
 
 function textOf({ args, at }: AggregateArguments): TypedAggregate {
   if (args.length === 0 || args.length > 2 || !args.every((arg) => isCharacter(arg.type)))
-    throw new SqlError("validate", "LISTAGG takes a text, and a text that stands between two of them", at);
+    throw new SqlError("validate", "LISTAGG takes a string and a separator", at);
   const separator = args[1];
   if (separator !== undefined && (separator.kind !== "literal" || separator.value === null))
-    throw new SqlError("validate", "the second argument of LISTAGG must be a constant text", at);
+    throw new SqlError("validate", "the second argument of LISTAGG must be a constant string", at);
   const between = separator === undefined ? "," : (separator.value as string);
   const join = (values: readonly Value[]): Value => (values.length === 0 ? null : values.join(between));
   const kept = listed({ name: "LISTAGG", type: notNull(stringType), pick: known, result: join });
@@ -167,7 +167,7 @@ function jsonObject(call: AggregateArguments): TypedAggregate {
   const { args, at, name, words } = call;
   const [key, value] = args;
   if (args.length !== 2 || !isCharacter(key!.type))
-    throw new SqlError("validate", `${name} takes a text as the key, and a value`, at);
+    throw new SqlError("validate", `${name} takes a string as the key, and a value`, at);
   const convert = jsonOf(value!, call);
   const hasNulls = !words.includes("ABSENT ON NULL");
   const fn = listed({
@@ -203,8 +203,8 @@ export const listAggregates: readonly AggregateDefinition[] = [
   },
   {
     names: ["LISTAGG"],
-    forms: ["LISTAGG([DISTINCT] text[, separator])"],
-    about: "The texts, one after the other. A comma stands between two of them unless another separator is given.",
+    forms: ["LISTAGG([DISTINCT] string[, separator])"],
+    about: "The strings, one after the other. A comma stands between two of them unless another separator is given.",
     type: textOf,
   },
   {
@@ -233,7 +233,7 @@ export const listAggregates: readonly AggregateDefinition[] = [
   },
   {
     names: ["JSON_OBJECTAGG"],
-    forms: ["JSON_OBJECTAGG([KEY] text VALUE value [{NULL | ABSENT} ON NULL])"],
+    forms: ["JSON_OBJECTAGG([KEY] string VALUE value [{NULL | ABSENT} ON NULL])"],
     about: "A JSON object with a field for each row. A key may come only once.",
     type: jsonObject,
   },

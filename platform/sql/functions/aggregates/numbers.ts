@@ -64,7 +64,7 @@ interface Adder {
 }
 
 /**
- * How SUM adds numbers of this type. The sum of whole numbers has their type, and wraps around when it overflows. If the sum of DECIMALs needs more than 38
+ * How SUM adds numbers of this type. The sum of integers has their type, and wraps around when it overflows. If the sum of DECIMALs needs more than 38
  * digits, it becomes null. Both are as in Flink, and are reported to `changed`.
  */
 function sumAdder(type: SqlType, changed?: CountChanged): Adder {
@@ -142,7 +142,7 @@ function totalled(call: AggregateArguments): TypedAggregate {
   return { args: call.args, type: orNull(sumAdder(value.type).type), make };
 }
 
-/** AVG. The mean of whole numbers is cut to a whole number. */
+/** AVG. The mean of integers is cut to an integer. */
 function averaged(call: AggregateArguments): TypedAggregate {
   const { type } = onlyNumber(call);
   if (isApproximate(type)) {
@@ -184,7 +184,7 @@ export const numberAggregates: readonly AggregateDefinition[] = [
     names: ["AVG"],
     forms: ["AVG([DISTINCT] number)"],
     about:
-      "The mean. That of whole numbers is cut to a whole number: convert them to DOUBLE or DECIMAL before, if the rest matters.",
+      "The mean. That of integers is cut to an integer: convert them to DOUBLE or DECIMAL before, if the rest matters.",
     type: averaged,
   },
 ];

@@ -59,10 +59,10 @@ export interface FunctionDefinition {
 
 /** A parameter of a function: which types its argument may have. */
 export interface Parameter {
-  /** A name for the accepted values: `a text`, `a whole number`. */
+  /** A name for the accepted values: `a text`, `an integer`. */
   readonly text: string;
   readonly accepts: (type: SqlType) => boolean;
-  /** If this is set, the argument may also be NULL, or a whole number of a smaller type. It is then converted to this type. */
+  /** If this is set, the argument may also be NULL, or an integer of a smaller type. It is then converted to this type. */
   readonly target?: SqlType;
 }
 

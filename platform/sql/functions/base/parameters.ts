@@ -23,16 +23,16 @@ const kind =
     type.kind === name;
 
 /** The following parameters only take arguments that have one of the accepted types already. Like Flink, they refuse a bare NULL. */
-export const text: Parameter = { text: "a text", accepts: isCharacter };
+export const text: Parameter = { text: "a string", accepts: isCharacter };
 export const bytes: Parameter = { text: "bytes", accepts: isBinary };
 export const textOrBytes: Parameter = {
-  text: "a text or bytes",
+  text: "a string or bytes",
   accepts: (type) => isCharacter(type) || isBinary(type),
 };
 export const number: Parameter = { text: "a number", accepts: isNumeric };
-export const exact: Parameter = { text: "a whole number or a DECIMAL", accepts: isExact };
+export const exact: Parameter = { text: "an integer or a DECIMAL", accepts: isExact };
 export const approximate: Parameter = { text: "a FLOAT or DOUBLE", accepts: isApproximate };
-export const integer: Parameter = { text: "a whole number", accepts: isInteger };
+export const integer: Parameter = { text: "an integer", accepts: isInteger };
 export const date: Parameter = { text: "a DATE", accepts: kind("DATE") };
 export const time: Parameter = { text: "a TIME", accepts: kind("TIME") };
 export const timestamp: Parameter = { text: "a TIMESTAMP", accepts: isTimestamp };

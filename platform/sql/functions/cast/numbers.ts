@@ -17,7 +17,7 @@ const ranges: Readonly<Record<IntegerKind, readonly [min: Whole, max: Whole]>> =
   BIGINT: [int64Min, int64Max],
 };
 
-/** Keeps the lowest bits of a whole number, as many as its type has, as Java does on overflow. */
+/** Keeps the lowest bits of an integer, as many as its type has, as Java does on overflow. */
 export function wrapInteger(value: Whole, kind: string): Whole {
   if (kind === "BIGINT") return typeof value === "number" ? value : wrapped64(value);
   const low = typeof value === "number" && Math.abs(value) < 2 ** 31 ? value : Number(BigInt.asIntN(32, BigInt(value)));
@@ -26,7 +26,7 @@ export function wrapInteger(value: Whole, kind: string): Whole {
 }
 
 /**
- * Converts a floating point number to a whole number as Java does: numbers beyond the range become the nearest number in it, and NaN becomes 0. For TINYINT and
+ * Converts a floating point number to an integer as Java does: numbers beyond the range become the nearest number in it, and NaN becomes 0. For TINYINT and
  * SMALLINT, the number is converted to INT first, and then loses its higher bits.
  */
 export function floatToInteger(value: number, kind: string): Whole {

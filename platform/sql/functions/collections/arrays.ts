@@ -129,7 +129,7 @@ function sliced(values: Values, start: number, end = values.length): Value {
 }
 
 const texts = {
-  text: "an ARRAY of texts",
+  text: "an ARRAY of strings",
   accepts: (type: SqlType) => type.kind === "ARRAY" && isCharacter(type.element),
 };
 
@@ -237,7 +237,7 @@ export const arrayFunctions: readonly FunctionDefinition[] = [
   define("ARRAY_MIN", { forms: ["ARRAY_MIN(array)"], about: "The smallest element.", ...extreme(-1) }),
   define("ARRAY_JOIN", {
     forms: ["ARRAY_JOIN(array, separator[, nullReplacement])"],
-    about: "The texts of an array with a separator between them. Nulls are left out, or replaced.",
+    about: "The strings of an array with a separator between them. Nulls are left out, or replaced.",
     takes: [takes([texts, textOrNull, textOrNull], 1)],
     gives: stringType,
     make: () => (values: readonly (string | null)[], separator: string, replacement?: string) => {

@@ -133,7 +133,7 @@ function itemOf(call: Call): TypedExpression {
     return item(itemOfArray, orNull(type.element));
   }
   if (type.kind === "MAP") {
-    // A text or a whole number is searched as it is. Cut to the type of the keys, it could become equal to a key that it is not.
+    // A text or an integer is searched as it is. Cut to the type of the keys, it could become equal to a key that it is not.
     const isAsItIs = [isCharacter, isInteger].some((isOfFamily) => isOfFamily(type.key) && isOfFamily(index.type));
     if (isAsItIs) return item(itemOfMap, orNull(type.value));
     const isFit = isNumeric(type.key) === isNumeric(index.type) && isCharacter(type.key) === isCharacter(index.type);

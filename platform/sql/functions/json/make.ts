@@ -44,7 +44,7 @@ const leavesOutNulls = ({ words }: Call, otherwise: boolean): boolean =>
 function objectOf(call: Call): TypedExpression {
   const { args, at } = call;
   if (args.length % 2 === 1 || args.some((arg, index) => index % 2 === 0 && !isCharacter(arg.type)))
-    throw misfit(call, ["JSON_OBJECT(KEY text VALUE value, …)"]);
+    throw misfit(call, ["JSON_OBJECT(KEY string VALUE value, …)"]);
   const converters = args.map((arg, index) => (index % 2 === 0 ? null : converterOf(arg, call)));
   const isAbsent = leavesOutNulls(call, false);
   const fn = maker("JSON_OBJECT", (values) => {
@@ -173,7 +173,7 @@ function stringOf(call: Call): TypedExpression {
 export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
   define(
     "JSON_OBJECT",
-    "JSON_OBJECT([KEY] text VALUE value, … [{NULL | ABSENT} ON NULL])",
+    "JSON_OBJECT([KEY] string VALUE value, … [{NULL | ABSENT} ON NULL])",
     "A JSON object. Its fields are in the order of their names.",
     objectOf,
   ),
@@ -183,12 +183,12 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
     "A JSON array. Nulls are left out unless NULL ON NULL is given.",
     arrayOf,
   ),
-  define("JSON", "JSON(text)", "Puts a text that is JSON into JSON_OBJECT or JSON_ARRAY as it is.", onlyInJson),
+  define("JSON", "JSON(string)", "Puts a JSON string into JSON_OBJECT or JSON_ARRAY as it is.", onlyInJson),
   { ...jsonString, call: stringOf },
   simpleFunction("JSON_QUOTE", {
     group: "json",
     forms: ["JSON_QUOTE(text)"],
-    about: "The text as a JSON string.",
+    about: "The string as a quoted JSON string.",
     takes: [takes([textOrNull])],
     gives: stringType,
     make: () => quoted,
@@ -196,14 +196,14 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
   simpleFunction("JSON_UNQUOTE", {
     group: "json",
     forms: ["JSON_UNQUOTE(text)"],
-    about: "The text of a JSON string. Other texts stay as they are.",
+    about: "The content of a quoted JSON string. Other strings stay as they are.",
     takes: [takes([textOrNull])],
     gives: stringType,
     make: () => unquoted,
   }),
   simpleFunction("PARSE_JSON", {
     group: "json",
-    forms: ["PARSE_JSON(text[, allowsRepeatedKeys])"],
+    forms: ["PARSE_JSON(string[, allowsRepeatedKeys])"],
     about: "Reads JSON as a VARIANT.",
     takes: [takes([textOrNull, booleanOrNull], 1)],
     gives: variantType,
@@ -211,7 +211,7 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
   }),
   simpleFunction("TRY_PARSE_JSON", {
     group: "json",
-    forms: ["TRY_PARSE_JSON(text[, allowsRepeatedKeys])"],
+    forms: ["TRY_PARSE_JSON(string[, allowsRepeatedKeys])"],
     about: "Like PARSE_JSON, but null if the string is not valid JSON.",
     takes: [takes([textOrNull, booleanOrNull], 1)],
     gives: variantType,

@@ -113,7 +113,7 @@ const jsonValue = (returning: SqlType, onEmpty: string, onError: string): Scalar
 });
 
 function valueCall(call: Call): TypedExpression {
-  const [value, path] = checkArguments(call, "JSON_VALUE(text, path [RETURNING type])");
+  const [value, path] = checkArguments(call, "JSON_VALUE(string, path [RETURNING type])");
   const returning = returningOf(call);
   if (casterOf(stringType, returning, utc) === null || "fields" in returning)
     throw new SqlError("plan", `JSON_VALUE cannot return ${typeText(returning)}`, call.at);
@@ -174,7 +174,7 @@ const jsonQuery = ({ isArray, onEmpty, onError, wrapper }: QueryOptions): Scalar
 });
 
 function queryCall(call: Call): TypedExpression {
-  const args = checkArguments(call, "JSON_QUERY(text, path [RETURNING type])");
+  const args = checkArguments(call, "JSON_QUERY(string, path [RETURNING type])");
   const type = returningOf(call);
   const isArray = type.kind === "ARRAY" && isCharacter(type.element);
   if (!isArray && !isCharacter(type))
@@ -211,12 +211,12 @@ const jsonTest = (kind: string, isNot: boolean): FunctionDefinition => {
   return {
     names: kind === "VALUE" ? [name, name.slice(0, -6)] : [name],
     group: "json",
-    forms: [`text ${name}`],
+    forms: [`string ${name}`],
     about: isNot
       ? `The opposite of IS JSON ${kind}.`
-      : `True if the text is JSON${kind === "VALUE" ? "" : ` and has this form`}.`,
+      : `True if the string is JSON${kind === "VALUE" ? "" : ` and has this form`}.`,
     call(call) {
-      if (!isCharacter(call.args[0]!.type)) throw misfit(call, [`text ${name}`]);
+      if (!isCharacter(call.args[0]!.type)) throw misfit(call, [`string ${name}`]);
       return { kind: "call", fn, args: call.args, type: notNull(booleanType), at: call.at };
     },
   };
@@ -226,10 +226,10 @@ export const jsonQueries: readonly FunctionDefinition[] = [
   {
     names: ["JSON_EXISTS"],
     group: "json",
-    forms: ["JSON_EXISTS(text, path [{TRUE | FALSE | UNKNOWN | ERROR} ON ERROR])"],
+    forms: ["JSON_EXISTS(string, path [{TRUE | FALSE | UNKNOWN | ERROR} ON ERROR])"],
     about: "True if the path leads to a value.",
     call(call) {
-      const args = checkArguments(call, "JSON_EXISTS(text, path)");
+      const args = checkArguments(call, "JSON_EXISTS(string, path)");
       const fn = jsonExists(behaviours(call.words).get("ERROR") ?? "FALSE");
       return { kind: "call", fn, args, type: booleanType, at: call.at };
     },
@@ -237,15 +237,15 @@ export const jsonQueries: readonly FunctionDefinition[] = [
   {
     names: ["JSON_VALUE"],
     group: "json",
-    forms: ["JSON_VALUE(text, path [RETURNING type] [{NULL | ERROR | DEFAULT value} ON {EMPTY | ERROR}])"],
-    about: "The text, number or boolean that the path leads to. A path is strict unless it begins with `lax`.",
+    forms: ["JSON_VALUE(string, path [RETURNING type] [{NULL | ERROR | DEFAULT value} ON {EMPTY | ERROR}])"],
+    about: "The string, number or boolean that the path leads to. A path is strict unless it begins with `lax`.",
     call: valueCall,
   },
   {
     names: ["JSON_QUERY"],
     group: "json",
     forms: [
-      "JSON_QUERY(text, path [RETURNING type] [{WITH | WITHOUT} WRAPPER] [{NULL | ERROR | EMPTY ARRAY | EMPTY OBJECT} ON {EMPTY | ERROR}])",
+      "JSON_QUERY(string, path [RETURNING type] [{WITH | WITHOUT} WRAPPER] [{NULL | ERROR | EMPTY ARRAY | EMPTY OBJECT} ON {EMPTY | ERROR}])",
     ],
     about: "The array or object that the path leads to, as JSON.",
     call: queryCall,

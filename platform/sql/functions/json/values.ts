@@ -40,7 +40,7 @@ function firstValue(text: string, problem: JsonProblem): Parsed {
   return { json: parseJson(lines.join("\n")) };
 }
 
-/** A number as Java's BigDecimal prints it. Whole numbers stay as they are written. */
+/** A number as Java's BigDecimal prints it. Integers stay as they are written. */
 export const numberText = ({ text }: JsonNumber): string =>
   /^-?\d+$/.test(text) ? text : Decimal.parse(text).toJavaString();
 

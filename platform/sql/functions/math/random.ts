@@ -24,7 +24,7 @@ class JavaRandom {
     return (this.#next(26) * 2 ** 27 + this.#next(27)) / 2 ** 53;
   }
 
-  /** A random whole number from 0 up to, but not including, `bound`. */
+  /** A random integer from 0 up to, but not including, `bound`. */
   integer(bound: number): number {
     if ((bound & -bound) === bound) return Number((BigInt(bound) * BigInt(this.#next(31))) >> 31n);
     for (;;) {
@@ -72,7 +72,7 @@ export const randomFunctions: readonly FunctionDefinition[] = [
   seeded((isConstant) =>
     define("RAND_INTEGER", {
       forms: ["RAND_INTEGER([seed, ]bound)"],
-      about: "A random whole number from 0 up to, but not including, the bound.",
+      about: "A random integer from 0 up to, but not including, the bound.",
       takes: [takes([integer, integer], 1)],
       gives: intType,
       make: (_types, _result, context) => {

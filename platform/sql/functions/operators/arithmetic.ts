@@ -1,4 +1,4 @@
-// The operators + - * / % on numbers. The result of whole numbers has the larger of both types, and wraps around when it overflows. A DECIMAL result that needs
+// The operators + - * / % on numbers. The result of integers has the larger of both types, and wraps around when it overflows. A DECIMAL result that needs
 // more than 38 digits is null.
 import { SqlError } from "../../errors.ts";
 import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
@@ -64,7 +64,7 @@ function resultType(operator: Operator, left: SqlType, right: SqlType): SqlType 
   return withNullable(integerOrder.indexOf(left.kind) >= integerOrder.indexOf(right.kind) ? left : right, nullable);
 }
 
-/** The type of `a % b` for exact numbers. It is the type of `b` if both are whole numbers, and otherwise a DECIMAL. */
+/** The type of `a % b` for exact numbers. It is the type of `b` if both are integers, and otherwise a DECIMAL. */
 function remainderType(left: SqlType, right: SqlType, nullable: boolean): SqlType | null {
   if (!isExact(left) || !isExact(right)) return null;
   const shapes = [decimalShapeOf(left), decimalShapeOf(right)] as const;

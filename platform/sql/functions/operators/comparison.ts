@@ -48,7 +48,11 @@ function comparedAs(left: SqlType, right: SqlType, call: Call): SqlType {
     if (isInterval(other)) return stringType;
     // Flink compares a text with a number only by < <= > >=, BETWEEN and IN.
     if (isNumeric(other) && !isOrder(call) && !call.name.endsWith("IN"))
-      throw new SqlError("plan", `${call.name} compares a text with a number; convert one of them with CAST`, call.at);
+      throw new SqlError(
+        "plan",
+        `${call.name} compares a string with a number; convert one of them with CAST`,
+        call.at,
+      );
     if (isNumeric(other)) return other;
   } else if (isApproximate(left) && isApproximate(right)) {
     // Flink compares a FLOAT with a DOUBLE in the type of the left side, as it does in arithmetic.

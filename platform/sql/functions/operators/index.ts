@@ -138,7 +138,7 @@ export const operators: readonly FunctionDefinition[] = [
   calculation("+", "The sum. Also adds an interval to a date or time."),
   calculation("-", "The difference. Also subtracts an interval from a date or time."),
   calculation("*", "The product."),
-  calculation("/", "The quotient. That of whole numbers is cut towards zero."),
+  calculation("/", "The quotient. That of integers is cut towards zero."),
   calculation("%", "The remainder, with the sign of the first number."),
   define("arithmetic", "MOD", "MOD(number, number)", "The same as `%`.", (call) => {
     if (call.args.length !== 2 || !call.args.every((arg) => isExact(arg.type)))

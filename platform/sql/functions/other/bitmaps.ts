@@ -67,7 +67,7 @@ export const bitmapFunctions: readonly FunctionDefinition[] = [
   }),
   define("BITMAP_TO_STRING", {
     forms: ["BITMAP_TO_STRING(bitmap)"],
-    about: "The numbers as a text such as `{1,2,3}`.",
+    about: "The numbers as a string such as `{1,2,3}`.",
     takes: [takes([bitmap])],
     gives: stringType,
     make: () => String,

@@ -204,7 +204,7 @@ export const otherFunctions: readonly FunctionDefinition[] = [
   }),
   define("PRINTF", {
     forms: ["PRINTF(format, value, …)"],
-    about: "The values as a text, with a format of Java such as `%5d %s`. Null if they do not fit it.",
+    about: "The values as a string, with a format of Java such as `%5d %s`. Null if they do not fit it.",
     takes: [takes([textOrNull]), { parameters: [textOrNull, anyOrNull], isVarying: true }],
     gives: stringType,
     nullable: "always",
@@ -216,7 +216,7 @@ export const otherFunctions: readonly FunctionDefinition[] = [
   }),
   define("TYPEOF", {
     forms: ["TYPEOF(value)"],
-    about: "The type of the value, as a text.",
+    about: "The type of the value, as a string.",
     takes: [takes([anyOrNull, { text: "TRUE or FALSE", accepts: (type) => type.kind === "BOOLEAN" }], 1)],
     gives(_types, [, isForced], call) {
       if (isForced !== undefined && isForced.kind !== "literal") throw misfit(call, ["TYPEOF(value)"]);
@@ -233,7 +233,7 @@ export const otherFunctions: readonly FunctionDefinition[] = [
     names: ["ELT"],
     group: "text",
     forms: eltForms,
-    about: "One of the texts, or of the byte strings. The first one has the index 1.",
+    about: "One of the strings, or of the byte strings. The first one has the index 1.",
     call: elementOf,
   },
   {

@@ -61,7 +61,7 @@ function one(
   return realText(kind, value as number, precision === undefined ? 6 : Number(precision), flags);
 }
 
-/** Whether PRINTF formats values of this type as whole numbers. This includes dates, times and intervals, because they are stored as numbers. */
+/** Whether PRINTF formats values of this type as integers. This includes dates, times and intervals, because they are stored as numbers. */
 const isWholeType = (type: SqlType): boolean =>
   isInteger(type) || ["DATE", "TIME", "INTERVAL_MONTH", "INTERVAL_TIME"].includes(type.kind);
 

@@ -137,7 +137,7 @@ const hashed = (name: string, algorithm: string, length: number): FunctionDefini
     name,
     {
       forms: [`${name}(text)`],
-      about: `The ${name} hash of the text's UTF-8, as ${length} hexadecimal digits.`,
+      about: `The ${name} hash of the string's UTF-8, as ${length} hexadecimal digits.`,
       takes: [takes([text])],
       gives: charType(length),
       make: () => (value: string) => createHash(algorithm).update(value).digest("hex"),
@@ -160,36 +160,36 @@ function textHash(value: string): number {
 
 export const encodingFunctions: readonly FunctionDefinition[] = [
   define("ENCODE", {
-    forms: ["ENCODE(text, charset)"],
-    about: "The bytes of the text in a character set, such as 'UTF-8' or 'UTF-16LE'.",
+    forms: ["ENCODE(string, charset)"],
+    about: "The bytes of the string in a character set, such as 'UTF-8' or 'UTF-16LE'.",
     takes: [takes([text, text])],
     gives: bytesType,
     make: () => (value: string, charset: string) => charsetOf(charset).encode(value),
   }),
   define("DECODE", {
     forms: ["DECODE(bytes, charset)"],
-    about: "The text of bytes in a character set.",
+    about: "The string that the bytes encode in a character set.",
     takes: [takes([bytes, text])],
     gives: stringType,
     make: () => (value: Uint8Array, charset: string) => charsetOf(charset).decode(value),
   }),
   define("TO_BASE64", {
     forms: ["TO_BASE64(text)"],
-    about: "The text's UTF-8 in base64.",
+    about: "The string's UTF-8 in base64.",
     takes: [takes([text])],
     gives: stringType,
     make: () => (value: string) => Buffer.from(value).toString("base64"),
   }),
   define("FROM_BASE64", {
     forms: ["FROM_BASE64(text)"],
-    about: "The text that was written in base64.",
+    about: "The string that was written in base64.",
     takes: [takes([text])],
     gives: stringType,
     make: () => fromBase64,
   }),
   define("ASCII", {
     forms: ["ASCII(text)"],
-    about: "The first byte of the text's UTF-8, from −128 to 127.",
+    about: "The first byte of the string's UTF-8, from −128 to 127.",
     takes: [takes([text])],
     gives: intType,
     make: () => (value: string) => (value === "" ? 0 : (Buffer.from(value.slice(0, 2))[0]! << 24) >> 24),
@@ -204,7 +204,7 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
   }),
   define("HEX", {
     forms: ["HEX(number)", "HEX(text)"],
-    about: "The hexadecimal digits of a whole number, or of the text's UTF-8.",
+    about: "The hexadecimal digits of an integer, or of the string's UTF-8.",
     takes: [takes([integer]), takes([text])],
     gives: stringType,
     make: ([type]) =>
@@ -222,14 +222,14 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
   }),
   define("BIN", {
     forms: ["BIN(number)"],
-    about: "The binary digits of a whole number.",
+    about: "The binary digits of an integer.",
     takes: [takes([integer])],
     gives: stringType,
     make: () => (value: Whole) => unsigned(value).toString(2),
   }),
   define("URL_ENCODE", {
     forms: ["URL_ENCODE(text)"],
-    about: "The text as part of a URL's query.",
+    about: "The string as part of a URL's query.",
     takes: [takes([textOrNull])],
     gives: stringType,
     nullable: "always",
@@ -237,7 +237,7 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
   }),
   define("URL_DECODE", {
     forms: ["URL_DECODE(text)"],
-    about: "The text that URL_ENCODE was given. Null if it cannot be read.",
+    about: "The string that URL_ENCODE was given. Null if it cannot be read.",
     takes: [takes([textOrNull])],
     gives: stringType,
     nullable: "always",
@@ -252,8 +252,8 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
   define(
     "SHA2",
     {
-      forms: ["SHA2(text, bits)"],
-      about: "The SHA-2 hash of the text's UTF-8, with 224, 256, 384 or 512 bits.",
+      forms: ["SHA2(string, bits)"],
+      about: "The SHA-2 hash of the string's UTF-8, with 224, 256, 384 or 512 bits.",
       takes: [takes([text, integer])],
       gives: varcharType(128),
       make: () => sha2,
@@ -264,7 +264,7 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
     "HASH_CODE",
     {
       forms: ["HASH_CODE(value)"],
-      about: "A whole number that is the same for equal values.",
+      about: "An integer that is the same for equal values.",
       takes: [takes([any])],
       gives: intType,
       make: ([type]) => (isCharacter(type!) ? textHash : (value: Value) => textOrNumberHash(value)),
@@ -273,7 +273,7 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
   ),
 ];
 
-/** The hash of a value as Java computes it. A whole number that fits into 32 bits is its own hash; a larger one is folded to 32 bits. */
+/** The hash of a value as Java computes it. An integer that fits into 32 bits is its own hash; a larger one is folded to 32 bits. */
 function textOrNumberHash(value: Value): number {
   if (typeof value === "number" && Number.isInteger(value) && Math.abs(value) < 2 ** 31) return value;
   if (typeof value === "boolean") return value ? 1231 : 1237;

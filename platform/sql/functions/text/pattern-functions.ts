@@ -26,7 +26,7 @@ function similarMatcher(source: string, escaping: string | null): (value: string
  */
 const matching = (name: string, about: string, matcher: Test): readonly FunctionDefinition[] => {
   const is = define(name, {
-    forms: [`text ${name} pattern [ESCAPE character]`],
+    forms: [`string ${name} pattern [ESCAPE character]`],
     about,
     takes: [takes([textOrNull, textOrNull, textOrNull], 1)],
     gives: booleanType,
@@ -46,7 +46,7 @@ const matching = (name: string, about: string, matcher: Test): readonly Function
     {
       ...is,
       names: [`NOT ${name}`],
-      forms: [`text NOT ${name} pattern [ESCAPE character]`],
+      forms: [`string NOT ${name} pattern [ESCAPE character]`],
       about: `The opposite of ${name}.`,
       call: (call) => negated(callOf("NOT", [checked(is.call(call), call, matcher)], call.at)),
     },
@@ -80,13 +80,13 @@ function* allGroups(pattern: Pattern, value: string, index: number): Generator<s
 export const patternFunctions: readonly FunctionDefinition[] = [
   ...matching(
     "LIKE",
-    "True if the text fits the pattern, in which `%` stands for any characters and `_` for one.",
+    "True if the string matches the pattern, in which `%` stands for any characters and `_` for one.",
     likeMatcher,
   ),
-  ...matching("SIMILAR TO", "True if the text fits the SQL regular expression.", similarMatcher),
+  ...matching("SIMILAR TO", "True if the string matches the SQL regular expression.", similarMatcher),
   define("REGEXP", {
-    forms: ["REGEXP(text, pattern)"],
-    about: "True if a part of the text fits the regular expression, which is in Java's syntax.",
+    forms: ["REGEXP(string, pattern)"],
+    about: "True if a part of the string matches the regular expression, which is in Java's syntax.",
     takes: [takes([text, text])],
     gives: booleanType,
     make: () => {
@@ -95,9 +95,9 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("REGEXP_REPLACE", {
-    forms: ["REGEXP_REPLACE(text, pattern, replacement)"],
+    forms: ["REGEXP_REPLACE(string, pattern, replacement)"],
     about:
-      "The text with all parts replaced that fit the pattern. The replacement stands for itself: `$1` is not a group reference.",
+      "The string with all matches of the pattern replaced. The replacement stands for itself: `$1` is not a group reference.",
     takes: [takes([text, text, text])],
     gives: stringType,
     make: () => {
@@ -109,7 +109,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("REGEXP_EXTRACT", {
-    forms: ["REGEXP_EXTRACT(text, pattern[, group])"],
+    forms: ["REGEXP_EXTRACT(string, pattern[, group])"],
     about: "The first part that fits the pattern, or one of its groups.",
     takes: [takes([text, text, integer], 1)],
     gives: stringType,
@@ -123,7 +123,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("REGEXP_EXTRACT_ALL", {
-    forms: ["REGEXP_EXTRACT_ALL(text, pattern[, group])"],
+    forms: ["REGEXP_EXTRACT_ALL(string, pattern[, group])"],
     about: "A group of each part that fits the pattern: the first one if none is given, 0 for the whole part.",
     takes: [takes([textOrNull, textOrNull, integerOrNull], 1)],
     gives: arrayType(stringType),
@@ -137,7 +137,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("REGEXP_COUNT", {
-    forms: ["REGEXP_COUNT(text, pattern)"],
+    forms: ["REGEXP_COUNT(string, pattern)"],
     about: "How many parts fit the pattern.",
     takes: [takes([textOrNull, textOrNull])],
     gives: intType,
@@ -151,7 +151,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("REGEXP_INSTR", {
-    forms: ["REGEXP_INSTR(text, pattern)"],
+    forms: ["REGEXP_INSTR(string, pattern)"],
     about: "Where the first part begins that fits the pattern, counted from 1. 0 if there is none.",
     takes: [takes([textOrNull, textOrNull])],
     gives: intType,
@@ -167,7 +167,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("REGEXP_SUBSTR", {
-    forms: ["REGEXP_SUBSTR(text, pattern)"],
+    forms: ["REGEXP_SUBSTR(string, pattern)"],
     about: "The first part that fits the pattern.",
     takes: [takes([textOrNull, textOrNull])],
     gives: stringType,

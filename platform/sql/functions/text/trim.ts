@@ -22,7 +22,7 @@ const trim = (side: string): ScalarFunction => ({
     strictly((set: string, value: string) => trimmed(value, set, side !== "TRAILING", side !== "LEADING"), args),
 });
 
-const forms = ["TRIM([[{BOTH | LEADING | TRAILING}] characters FROM] text)"];
+const forms = ["TRIM([[{BOTH | LEADING | TRAILING}] characters FROM] string)"];
 
 export const trimFunction: FunctionDefinition = {
   names: ["TRIM"],

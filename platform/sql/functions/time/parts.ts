@@ -143,8 +143,8 @@ const rounding = (names: readonly string[], isUp: boolean, ofNumber: FunctionDef
   group: "time",
   forms: [`${names[0]}(number)`, `${names[0]}(time TO unit)`],
   about: isUp
-    ? "The smallest whole number that is not smaller, or the beginning of the next unit, such as `HOUR` or `MONTH`."
-    : "The greatest whole number that is not greater, or the beginning of the unit, such as `HOUR` or `MONTH`.",
+    ? "The smallest integer that is not smaller, or the beginning of the next unit, such as `HOUR` or `MONTH`."
+    : "The greatest integer that is not greater, or the beginning of the unit, such as `HOUR` or `MONTH`.",
   call(call) {
     if (call.words.length === 0) return ofNumber.call(call);
     const unit = unitOf(call);

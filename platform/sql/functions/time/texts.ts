@@ -165,15 +165,15 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
   define("DATE_FORMAT", {
     forms: ["DATE_FORMAT(time, pattern)"],
     about:
-      "The time as a text, with a pattern of Java such as `yyyy-MM-dd HH:mm`. A text in the usual form is taken too.",
+      "The time as a string, with a pattern of Java such as `yyyy-MM-dd HH:mm`. A string in the usual form is taken too.",
     takes: [takes([date, text]), takes([timestamp, text]), takes([text, text])],
     gives: stringType,
     nullable: "always",
     make: (types, _result, context) => formatted(types, context),
   }),
   define("TO_DATE", {
-    forms: ["TO_DATE(text[, pattern])"],
-    about: "Reads a date. Null if the text is none.",
+    forms: ["TO_DATE(string[, pattern])"],
+    about: "Reads a date. Null if the string is not a valid one.",
     takes: [takes([text, text], 1)],
     gives: dateType,
     nullable: "always",
@@ -187,17 +187,18 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("TO_TIMESTAMP", {
-    forms: ["TO_TIMESTAMP(text[, pattern])"],
-    about: "Reads a local date and time. Null if the text is none. A time zone in the text is read, but not applied.",
+    forms: ["TO_TIMESTAMP(string[, pattern])"],
+    about:
+      "Reads a local date and time. Null if the string is not a valid one. A time zone in the string is read, but not applied.",
     takes: [takes([text, text], 1)],
     gives: timestampType(3),
     nullable: "always",
     make: toTimestamp,
   }),
   define("TO_TIMESTAMP_LTZ", {
-    forms: ["TO_TIMESTAMP_LTZ(number[, precision])", "TO_TIMESTAMP_LTZ(text[, pattern[, zone]])"],
+    forms: ["TO_TIMESTAMP_LTZ(number[, precision])", "TO_TIMESTAMP_LTZ(string[, pattern[, zone]])"],
     about:
-      "The moment so many milliseconds after 1970, or seconds with the precision 0, microseconds with 6; or that of a text. A time zone in the text is applied.",
+      "The moment so many milliseconds after 1970, or seconds with the precision 0, microseconds with 6; or that of a string. A time zone in the string is applied.",
     takes: [takes([textOrNull, textOrNull, textOrNull], 2), takes([numberOrNull, integerOrNull], 1)],
     gives: ltzType,
     nullable: "always",
@@ -205,7 +206,7 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
   }),
   define("FROM_UNIXTIME", {
     forms: ["FROM_UNIXTIME(seconds[, pattern])"],
-    about: "The local time so many seconds after 1970, as a text.",
+    about: "The local time so many seconds after 1970, as a string.",
     takes: [takes([integer, text], 1)],
     gives: stringType,
     nullable: "always",
@@ -222,8 +223,8 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("UNIX_TIMESTAMP", {
-    forms: ["UNIX_TIMESTAMP()", "UNIX_TIMESTAMP(text[, pattern])"],
-    about: "The seconds since 1970: now, or at a local time. The smallest BIGINT if the text cannot be read.",
+    forms: ["UNIX_TIMESTAMP()", "UNIX_TIMESTAMP(string[, pattern])"],
+    about: "The seconds since 1970: now, or at a local time. The smallest BIGINT if the string cannot be read.",
     takes: [takes([]), takes([text, text], 1)],
     gives: bigintType,
     isDeterministic: false,
@@ -241,7 +242,7 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
     },
   }),
   define("CONVERT_TZ", {
-    forms: ["CONVERT_TZ(text, from, to)"],
+    forms: ["CONVERT_TZ(string, from, to)"],
     about:
       "A local time of one zone as that of another: `CONVERT_TZ('2020-11-01 01:30:00', 'America/New_York', 'UTC')`.",
     takes: [takes([text, text, text])],

@@ -18,5 +18,5 @@ export function storable<T>(value: T): T {
 
 const refusal = (what: string): TypeError =>
   new TypeError(
-    `the state has ${what}, which cannot be stored: use plain objects, lists, Map, Set, Date, bytes, texts and numbers`,
+    `the state has ${what}, which cannot be stored: use plain objects, lists, Map, Set, Date, bytes, strings and numbers`,
   );

@@ -48,7 +48,7 @@ export function readAsyncLimits(settings: ReadonlyMap<string, string>): AsyncLim
     const found = Number(settings.get(name));
     return Number.isInteger(found) && found >= least
       ? found
-      : refuse(name, settings.get(name)!, `a whole number from ${least}`);
+      : refuse(name, settings.get(name)!, `an integer of at least ${least}`);
   };
   const duration = (name: string, otherwise: number): number => {
     const text = settings.get(name);

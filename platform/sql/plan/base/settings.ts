@@ -91,7 +91,7 @@ export function readPlanSettings(settings: ReadonlyMap<string, string>): PlanSet
   if (timeZone(zoneName) === null) invalid(timeZoneSetting, zoneName, "a zone such as 'Europe/Berlin' or 'GMT+08:00'");
   const sortLimit = Number(settings.get("table.exec.sort.default-limit") ?? -1);
   if (!Number.isInteger(sortLimit))
-    invalid("table.exec.sort.default-limit", settings.get("table.exec.sort.default-limit")!, "a whole number");
+    invalid("table.exec.sort.default-limit", settings.get("table.exec.sort.default-limit")!, "an integer");
   const rowsMax = Number(settings.get("table.exec.mini-batch.size") ?? -1);
   const hasMiniBatch = flag("table.exec.mini-batch.enabled", false);
   if (hasMiniBatch && !(rowsMax > 0))

@@ -62,5 +62,5 @@ function refuseMixedTypes(one: TypedExpression, other: TypedExpression, at: Plac
     isCallOf(expression, "CAST") && expression.at === null ? expression.args[0]!.type : expression.type;
   const [left, right] = [source(one), source(other)];
   if ((isCharacter(left) && isNumeric(right)) || (isNumeric(left) && isCharacter(right)))
-    throw new SqlError("plan", "a join does not compare a text with a number: use CAST", at);
+    throw new SqlError("plan", "a join does not compare a string with a number: use CAST", at);
 }

@@ -32,7 +32,7 @@ export function intervalMsOf(node: ExpressionNode, what: string, context: PlanCo
   return Number(value);
 }
 
-/** Computes a constant that must be a whole number from 0 on. `what` names the argument in errors. */
+/** Computes a constant that must be an integer of at least 0. `what` names the argument in errors. */
 export function countOfNode(node: ExpressionNode, what: string, context: PlanContext): number {
   const { type, value } = constantOf(node, context);
   const count = isInteger(type) ? Number(value) : -1;
@@ -41,4 +41,4 @@ export function countOfNode(node: ExpressionNode, what: string, context: PlanCon
 }
 
 const notCount = (what: string, at: Place): SqlError =>
-  new SqlError("validate", `${what} is a whole number from 0 on`, at);
+  new SqlError("validate", `${what} is an integer of at least 0`, at);

@@ -79,7 +79,7 @@ function lookUpHint({ at, options }: HintNode): LookUpHint {
   const count = (name: string): number | null => {
     const text = options.get(name);
     if (text === undefined) return null;
-    return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuse(name, "a whole number from 1");
+    return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuse(name, "an integer of at least 1");
   };
   const duration = (name: string): number | null => {
     const text = options.get(name);

@@ -67,7 +67,7 @@ const functions: Readonly<Record<string, (...values: never[]) => unknown>> = {
   remove: (text: unknown, part: unknown) => textOf(text).replace(textOf(part), () => ""),
   parseInt: (text: unknown) => {
     if (/^[+-]?[0-9]+$/.test(textOf(text))) return Number(text);
-    throw new TypeError(`not a whole number: "${textOf(text)}"`);
+    throw new TypeError(`not an integer: "${textOf(text)}"`);
   },
   int: (value: unknown) => value,
   double: (value: unknown) => value,

@@ -52,9 +52,7 @@ describe("schemas and connectors in the console", { timeout: testMsMax }, () => 
     const send = sheet.getByRole("button", { name: "Send", exact: true });
     const id = sheet.getByLabel("id", { exact: true });
     await id.fill("seven");
-    await page
-      .locator(`[id="${await id.getAttribute("aria-describedby")}"]`, { hasText: /^id .*whole number/ })
-      .waitFor();
+    await page.locator(`[id="${await id.getAttribute("aria-describedby")}"]`, { hasText: /^id .*integer/ }).waitFor();
     expect([await id.getAttribute("aria-invalid"), await send.isDisabled()]).toEqual(["true", true]);
     expect(await sheet.getByLabel("currency").inputValue()).toBe("EUR");
     expect(await accessibilityFindings(page)).toEqual([]);

@@ -34,7 +34,7 @@ const described: readonly RegExp[] = [
   // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
   /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES)\b/,
   // Both refuse a call that cannot take the result of a NULLIF of a text and a number. Blumfeld reports the NULLIF first, and Flink the call around it.
-  /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a text with a number/,
+  /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a string with a number/,
 ];
 
 /** Crashes of Flink where Blumfeld has an answer: what the query or expression must contain, and Flink's message. */
