@@ -4,6 +4,7 @@ export * from "./brand.ts";
 export * from "./bytes.ts";
 export { ownFile, requireInstalled } from "./installed.ts";
 export * from "./ip-address.ts";
+export { knownByMark } from "./known-by-mark.ts";
 export * from "./limits.ts";
 export * from "./network.ts";
 export * from "./ports.ts";

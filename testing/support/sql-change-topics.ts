@@ -1,13 +1,13 @@
 // For tests of change topics: a broker and a registry, and a writer of Debezium's messages through Connect's converters.
 import { Admin, Producer } from "@blumfeld/client";
 import { type Schema, schemaOf, struct } from "@blumfeld/connect";
+import { utc } from "@blumfeld/core/java";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
 import { converterNamed } from "../../platform/connect/testing/running-converters.ts";
 import { RegistryFixture } from "../../platform/registry/testing/registry-fixture.ts";
 import { SqlEngine, type SqlEngineOptions } from "../../platform/sql/session/engine.ts";
 import type { Execution } from "../../platform/sql/session/execution.ts";
 import { printerOf } from "../../platform/sql/values/print.ts";
-import { utc } from "../../platform/sql/values/time-zone.ts";
 import { startSubject } from "../suites/client/subject.ts";
 import { startJsonServer } from "./json-server.ts";
 

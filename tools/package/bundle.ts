@@ -96,7 +96,7 @@ function asCommonJs(root: string, wanted: PublishedPackage, outdir: string): Bui
   return { ...options, entryNames: "entries", stdin: { contents, resolveDir: root } };
 }
 
-/** Turns an import such as `@blumfeld/connect/java` into one of the published package's internal entry. */
+/** Turns an import such as `@blumfeld/connect/avro` into one of the published package's internal entry. */
 function internalImports(uses: readonly string[]): Plugin {
   return {
     name: "internal-imports",

@@ -11,8 +11,8 @@ export interface PublishedPackage {
   /** Entry files by import path; "." is the package itself. */
   readonly entries: Readonly<Record<string, string>>;
   /**
-   * Entry files that only this project's other packages import, by their paths in the workspace. "./java" is published
-   * as "./internal/java", without types and without any promise.
+   * Entry files that only this project's other packages import, by their paths in the workspace. "./avro" is published
+   * as "./internal/avro", without types and without any promise.
    */
   readonly internalEntries?: Readonly<Record<string, string>>;
   /** The entry file of each command that the package installs, by the command's name. */
@@ -130,7 +130,6 @@ export const publishedPackages: readonly PublishedPackage[] = [
     isClient: true,
     internalEntries: {
       "./avro": "platform/connect/registry/avro.ts",
-      "./java": "platform/connect/java/index.ts",
     },
     needsRequire: true,
     isComplete: true,

@@ -31,6 +31,7 @@ const reasons: Readonly<Record<Layer, string>> = {
 /** The packages of core. Each may import only those before it in this list. */
 const corePackages = [
   "base",
+  "java",
   "settings",
   "model",
   "compression",
@@ -99,8 +100,8 @@ const mayDo = /^platform\/(sql\/)?connectors\//;
 const doingInApps = /^node:(perf_hooks|os)$/;
 /** Matches the Node.js modules with which commands may read and write the files that a user names. */
 const doingInCommands = /^node:(fs|fs\/promises)$/;
-/** Node.js modules that core may import. `module` is needed to load the codecs' native modules. */
-const pureInCore = /^node:(buffer|zlib|crypto|util|assert|module)$/;
+/** Node.js modules that core may import. `module` is needed to load the codecs' native modules, `vm` to stop a slow pattern. */
+const pureInCore = /^node:(buffer|zlib|crypto|util|assert|module|vm)$/;
 
 interface Import {
   readonly name: string;

@@ -3,7 +3,7 @@
 // before it makes the next.
 
 import type { Logger } from "@blumfeld/core/base";
-import { knownByMark } from "../data/known-by-mark.ts";
+import { knownByMark } from "@blumfeld/core/base";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";

@@ -1,4 +1,6 @@
 // What a plug-in needs: the interfaces of connectors, transforms, predicates and converters, their settings, records, and schemas.
+
+export { Decimal, javaRegExp } from "@blumfeld/core/java";
 export {
   atLeast,
   between,
@@ -13,7 +15,6 @@ export {
   required,
   string,
 } from "@blumfeld/core/settings";
-export { Decimal } from "../data/decimal.ts";
 export {
   arrayOf,
   date,
@@ -29,7 +30,6 @@ export {
   time,
   timestamp,
 } from "../data/schema.ts";
-export { javaRegExp } from "../java/regular-expression.ts";
 export * from "./connector.ts";
 export * from "./conversion.ts";
 export type { TopicPartition } from "./partition.ts";

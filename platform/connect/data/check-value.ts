@@ -1,7 +1,8 @@
 // Checks that a value fits its schema, as Java's Struct and ConnectSchema do. Plug-ins and their tests use this. Converters do not need it, because they check
 // what they write.
+
+import { Decimal } from "@blumfeld/core/java";
 import { DataError, typeOfValue } from "./data-error.ts";
-import { Decimal } from "./decimal.ts";
 import { fieldOf, isFields } from "./fields.ts";
 import { logicalNames, type Schema, type SchemaType } from "./schema.ts";
 

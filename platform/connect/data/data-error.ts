@@ -1,5 +1,5 @@
 // The error for data that does not fit its schema, or that a converter or transform cannot handle. It means the same as Connect's DataException in Java.
-import { knownByMark } from "./known-by-mark.ts";
+import { knownByMark } from "@blumfeld/core/base";
 
 export class DataError extends Error {
   static {

@@ -1,6 +1,6 @@
 // Whether two values, or two schemas, mean the same. As in Java, maps are equal if their entries are, in whatever order. Decimals with different scales, such
 // as 1.0 and 1.00, are not equal.
-import { Decimal } from "./decimal.ts";
+import { Decimal } from "@blumfeld/core/java";
 import { isFields } from "./fields.ts";
 import type { Schema } from "./schema.ts";
 

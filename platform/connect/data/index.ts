@@ -1,9 +1,10 @@
 // For connectors that convert data themselves: functions and types for Connect's data. Those for schemas are in the package's main entry.
+
+export { dayMs } from "@blumfeld/core/java";
 export { adjustedName, type NameAdjustment } from "./adjusted-name.ts";
 export { changedSchema, isCaptured, keepingNulls } from "./changed-schema.ts";
 export { isLogical } from "./check-value.ts";
 export { DataError } from "./data-error.ts";
-export { dayMs } from "./day.ts";
 export type { JsonOptions } from "./json/options.ts";
 export { jsonDouble, jsonFloat, plainFromJson, plainToJson } from "./json/plain-json.ts";
 export { parsed, UnparsedJson } from "./json/unparsed-json.ts";

@@ -1,7 +1,8 @@
 // Values as Java's toString shows them. StringConverter writes them to topics, and Cast puts them into fields.
+
+import { Decimal } from "@blumfeld/core/java";
 import { javaDoubleText } from "@blumfeld/core/model/settings";
 import { DataError } from "./data-error.ts";
-import { Decimal } from "./decimal.ts";
 import { fieldOf } from "./fields.ts";
 import type { Schema } from "./schema.ts";
 

@@ -1,10 +1,11 @@
 // The predicates of Kafka 4.3, which decide for which records a transform is used.
+
+import { javaRegExp } from "@blumfeld/core/java";
 import { medium, nonEmptyString, required, string } from "@blumfeld/core/model/settings";
 import { builtInVersion } from "../api/built-in-version.ts";
 import { definePredicate, type Predicate } from "../api/conversion.ts";
+import { regularExpression } from "../api/regex-validator.ts";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
-import { regularExpression } from "../java/regex-validator.ts";
-import { javaRegExp } from "../java/regular-expression.ts";
 
 const javaPackage = "org.apache.kafka.connect.transforms.predicates.";
 

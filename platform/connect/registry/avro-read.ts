@@ -1,10 +1,9 @@
 // Converts Avro's schemas and data to Connect's. The attributes that AvroConverter writes, such as `connect.version`, restore what Avro's own schemas cannot
 // express.
 
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import { type AvroSchema, branchOf, unionForm } from "@blumfeld/schemas";
 import { DataError } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { date, decimal, logicalNames, type Schema, type SchemaType, time, timestamp } from "../data/schema.ts";
 import { fieldNameAttribute } from "./avro-names.ts";

@@ -1,10 +1,9 @@
 // Converts Connect's schemas to Avro schemas, in the form of Confluent's AvroConverter. What Avro cannot express is kept in attributes such as
 // `connect.version`.
 
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import { isLogical } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldOf } from "../data/fields.ts";
 import { logicalNames, type Schema, struct } from "../data/schema.ts";
 import { avroFieldNames, avroName, fieldNameAttribute, type NameChange } from "./avro-names.ts";

@@ -1,9 +1,9 @@
 // Connect's data in the form that the Avro codec takes: logical types as they are stored, and maps as objects or as lists of entries.
 
+import type { Decimal } from "@blumfeld/core/java";
+import { dayMs } from "@blumfeld/core/java";
 import { isLogical } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
-import type { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldReader, isFields, setField } from "../data/fields.ts";
 import { logicalNames, type Schema } from "../data/schema.ts";
 import { avroFieldNames, type NameChange } from "./avro-names.ts";

@@ -1,9 +1,9 @@
 // Fits values of one Connect schema into another, field by field and by name, for converters that are told which
 // registered schema to use. A value keeps its meaning, or is refused.
+
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import { isLogical, isOfType } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldReader, setField } from "../data/fields.ts";
 import { logicalNames, type Schema } from "../data/schema.ts";
 import { scrubbed } from "./protobuf-names.ts";

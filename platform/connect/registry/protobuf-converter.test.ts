@@ -1,12 +1,13 @@
 // Tests ProtobufConverter with this project's own registry. The expected schemas have the form that Confluent's converter gives them. Messages that other
 // projects' clients have written are read too.
+
+import { Decimal } from "@blumfeld/core/java";
 import { protobufFormat } from "@blumfeld/schemas";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
 import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
 import type { RunningConverter } from "../api/conversion.ts";
-import { Decimal } from "../data/decimal.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
 import { converterNamed, throughKafka } from "../testing/running-converters.ts";
 

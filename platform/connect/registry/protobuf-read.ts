@@ -1,7 +1,8 @@
 // Converts Protobuf's schemas and data to Connect's, in the form of Confluent's ProtobufConverter.
+
+import { Decimal } from "@blumfeld/core/java";
 import { type ProtobufSchema, protobufPropertyNames } from "@blumfeld/schemas";
 import { DataError } from "../data/data-error.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { date, decimal, type Field, type Schema, type SchemaType, time, timestamp } from "../data/schema.ts";
 import { fieldParams, type ProtobufMappingOptions, protobufParameters, unionPrefix } from "./protobuf-names.ts";

@@ -1,10 +1,10 @@
 // Converts Connect's data to the form that the Protobuf codec encodes.
 
+import type { Decimal } from "@blumfeld/core/java";
+import { dayMs } from "@blumfeld/core/java";
 import { type ProtobufSchema, protobufPropertyNames } from "@blumfeld/schemas";
 import { isLogical, isOfType } from "../data/check-value.ts";
 import { DataError, typeOfValue } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
-import type { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldReader, setField } from "../data/fields.ts";
 import { logicalNames, type Schema, struct } from "../data/schema.ts";
 import { isUnion, nullFlagName, protobufParameters, scrubbed } from "./protobuf-names.ts";

@@ -1,11 +1,12 @@
 // Tests the converters that use a Schema Registry, with this project's own registry. The expected Avro schemas are those that Confluent's AvroConverter
 // registers.
+
+import { Decimal } from "@blumfeld/core/java";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
 import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
 import { encrypting } from "../../registry/testing/tagged-schemas.ts";
 import type { RunningConverter } from "../api/conversion.ts";
-import { Decimal } from "../data/decimal.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
 import { converterNamed, throughKafka } from "../testing/running-converters.ts";
 

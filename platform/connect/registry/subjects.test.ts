@@ -1,6 +1,7 @@
 // Tests what the three converters with a Schema Registry do to values and to subjects that exist already.
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { Decimal } from "@blumfeld/core/java";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
 import { Type } from "avsc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -8,7 +9,6 @@ import { type JsonServer, startJsonServer } from "../../../testing/support/json-
 import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
 import type { Config } from "../api/connector.ts";
 import type { SchemaAndValue } from "../api/conversion.ts";
-import { Decimal } from "../data/decimal.ts";
 import { arrayOf, decimal, mapOf, type Schema, schemaOf, struct, timestamp } from "../data/schema.ts";
 import { converterNamed, throughKafka } from "../testing/running-converters.ts";
 import { RegistryAway } from "./registry-away.ts";

@@ -2,10 +2,10 @@
 // written.
 import { Admin, type ClientOptions, Consumer, type Message } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
+import { javaRegExp } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
 import type { Config, OwnerLogin, SourceConnector, SourceTask } from "../api/connector.ts";
 import type { SourceRecord } from "../api/record.ts";
-import { javaRegExp } from "../java/regular-expression.ts";
 import { pause } from "../runtime/base/task-control.ts";
 import { readSettings } from "../runtime/base/worker-parts.ts";
 import { sinkConnectorSettings } from "../settings/connector-settings.ts";

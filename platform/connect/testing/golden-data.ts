@@ -1,7 +1,7 @@
 // Data in the notation of testing/golden/connect, where each value says its Java type, such as {"int32": 5}. The README there describes it.
 
+import { Decimal } from "@blumfeld/core/java";
 import type { SchemaAndValue } from "../api/conversion.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldOf, isFields, setField } from "../data/fields.ts";
 import type { Json } from "../data/json/parse-json.ts";
 import { schemaFromText, schemaToJson } from "../data/json/schema-json.ts";

@@ -1,9 +1,8 @@
 // Converts single values to other types, with Java's rules: numbers that are too large lose their upper bits, fractions are cut, and any text but `true` is
 // false.
 
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import { DataError, typeOfValue } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
-import { Decimal } from "../data/decimal.ts";
 import { javaText } from "../data/java-text.ts";
 import { logicalNames, type Schema } from "../data/schema.ts";
 import { temporalToText } from "../data/text/temporal.ts";

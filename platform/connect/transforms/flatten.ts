@@ -1,9 +1,10 @@
 // Flatten: moves the fields of nested structs into the outermost struct. They get names such as `address.city`.
+
+import { Decimal } from "@blumfeld/core/java";
 import { medium, string } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { isCaptured } from "../data/changed-schema.ts";
 import { DataError, typeOfValue } from "../data/data-error.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, fieldOf, isFields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import type { Field, Schema } from "../data/schema.ts";

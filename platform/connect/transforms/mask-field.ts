@@ -1,8 +1,9 @@
 // MaskField: replaces fields by an empty value of their type, or by a given one.
+
+import { Decimal } from "@blumfeld/core/java";
 import { distinctSome, high, list, low, nonEmptyString, required, string } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { DataError, typeOfValue } from "../data/data-error.ts";
-import { Decimal } from "../data/decimal.ts";
 import { type Fields, isFields, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import type { Schema } from "../data/schema.ts";

@@ -1,11 +1,10 @@
 // The transforms that change a record's topic: RegexRouter and TimestampRouter.
+
+import { dateFormatter, javaRegExp, javaReplacement } from "@blumfeld/core/java";
 import { high, required, string } from "@blumfeld/core/model/settings";
+import { regularExpression } from "../api/regex-validator.ts";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { DataError } from "../data/data-error.ts";
-import { dateFormatter } from "../java/format-date.ts";
-import { regularExpression } from "../java/regex-validator.ts";
-import { javaRegExp } from "../java/regular-expression.ts";
-import { javaReplacement } from "../java/replacement.ts";
 import { transform } from "./base.ts";
 
 const regexSettings = definePluginSettings({

@@ -1,15 +1,13 @@
 // TimestampConverter: changes times between text, Unix time and Connect's Date, Time and Timestamp.
 
+import { dateFormatter, dateParser, dayMs } from "@blumfeld/core/java";
 import { high, low, medium, oneOf, required, string } from "@blumfeld/core/model/settings";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
 import { isLogical } from "../data/check-value.ts";
 import { DataError, typeOfValue } from "../data/data-error.ts";
-import { dayMs } from "../data/day.ts";
 import { type Fields, fieldOf, setField } from "../data/fields.ts";
 import { perSchema } from "../data/per-schema.ts";
 import { date, logicalNames, type Schema, schemaOf, time, timestamp } from "../data/schema.ts";
-import { dateFormatter } from "../java/format-date.ts";
-import { dateParser } from "../java/parse-date.ts";
 import { fieldCopier, fieldsIn, fieldsOfSchema, forKeyAndValue, nullReplaced, nullRule } from "./base.ts";
 
 const settings = definePluginSettings({

@@ -1,6 +1,7 @@
 // Checks the whole configuration of a connector: its own settings, those that every connector has, and those of its converters, transforms and predicates. All
 // problems are reported together. Nothing is started, and no other system is asked, except by a connector's own `validate`.
 import { withoutUrlSecrets } from "@blumfeld/core/base";
+import { javaRegExp } from "@blumfeld/core/java";
 import {
   className,
   high,
@@ -14,7 +15,6 @@ import {
 import type { Config } from "../api/connector.ts";
 import type { RecordPart } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
-import { javaRegExp } from "../java/regular-expression.ts";
 import { createPlugin, readConverterSettings, readPluginSettings } from "../plugins/plugin-settings.ts";
 import type { Connector, PluginRole, PluginTable } from "../plugins/plugin-table.ts";
 import { withWorkerRegistry } from "../registry/worker-registry.ts";

@@ -1,7 +1,8 @@
 // The connector `print`: a sink that outputs each row as a line, such as `+I[1, x]`.
+
+import { timeZone, utc } from "@blumfeld/core/java";
 import { type RowKind, rowKindNames, rowKinds } from "../operators/index.ts";
 import { printedNull, printerOf } from "../values/print.ts";
-import { timeZone, utc } from "../values/time-zone.ts";
 import type { Row } from "../values/value.ts";
 import { type Connector, sinkOnly } from "./connector.ts";
 import { TableOptions } from "./table-options.ts";

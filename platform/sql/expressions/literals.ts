@@ -1,8 +1,10 @@
 // Turns literals of a SQL script into typed constants: numbers such as `1.50`, `DATE '2020-02-29'`, `INTERVAL '1' DAY`.
+
+import { dayMs, hourMs, isDate, minuteMs } from "@blumfeld/core/java";
 import { type Place, SqlError } from "../errors.ts";
 import type { ExpressionNode } from "../syntax/tree.ts";
 import { monthIntervalType, notNull, type SqlType, timeIntervalType } from "../types/index.ts";
-import { dayMs, hourMs, isDate, minuteMs, timestampOf } from "../values/calendar.ts";
+import { timestampOf } from "../values/calendar.ts";
 import { parseDate, parseTimestamp } from "../values/date-time-text.ts";
 import type { Value } from "../values/value.ts";
 import { int64Max, int64Min, whole } from "../values/whole.ts";

@@ -1,8 +1,10 @@
 // The answers of the SQL gateway that have rows. Their JSON is put together as text, since JSON.stringify cannot write a BIGINT as a number with all its
 // digits.
+
+import type { TimeZone } from "@blumfeld/core/java";
 import { jsonWriter } from "../formats/json/write-values.ts";
 import type { Execution, ResultChange } from "../session/execution.ts";
-import { printerOf, type TimeZone } from "../values/index.ts";
+import { printerOf } from "../values/index.ts";
 import type { Value } from "../values/value.ts";
 import { logicalType } from "./logical-type.ts";
 

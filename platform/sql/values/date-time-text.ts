@@ -1,5 +1,6 @@
 // Converts dates, times, timestamps and intervals to text, and texts to dates, times and timestamps, as Flink's CAST does.
-import { dateOf, dayMs, dayOf, daysOfMonth, hourMs, isDate, minuteMs, momentOf } from "./calendar.ts";
+import { dateOf, dayMs, dayOf, daysOfMonth, hourMs, isDate, minuteMs } from "@blumfeld/core/java";
+import { momentOf } from "./calendar.ts";
 import type { Whole } from "./value.ts";
 
 const two = (value: number): string => (value < 10 ? `0${value}` : String(value));

@@ -5,6 +5,5 @@ export * from "./key.ts";
 export * from "./plain-json.ts";
 export * from "./print.ts";
 export { sessionZone } from "./session-zone.ts";
-export * from "./time-zone.ts";
 export * from "./value.ts";
 export { parseVariant, Variant } from "./variant.ts";

@@ -1,6 +1,7 @@
 // The time zone of a session, in which TIMESTAMP_LTZ is shown and converted.
+
+import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { machineTimeZone } from "@blumfeld/host/process";
-import { type TimeZone, timeZone, utc } from "./time-zone.ts";
 
 export const timeZoneSetting = "table.local-time-zone";
 

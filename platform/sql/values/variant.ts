@@ -1,6 +1,7 @@
 // VARIANT values, which hold any JSON data. Numbers keep all their digits, and the fields of an object are sorted by name.
+
+import { doubleText } from "@blumfeld/core/java";
 import { isJsonArray, isJsonObject, type Json, JsonNumber, parseJson, writeJson } from "@blumfeld/schemas/json";
-import { doubleText } from "./java-number-text.ts";
 import type { OpaqueValue } from "./value.ts";
 
 export class Variant implements OpaqueValue {

@@ -1,9 +1,9 @@
 // The sink "SQL table": writes the records to a topic, and queries the table that the topic is without any DDL.
 import { Admin, Producer } from "@blumfeld/client";
+import { utc } from "@blumfeld/core/java";
 import { SqlEngine } from "../../../platform/sql/session/engine.ts";
 import type { SqlType } from "../../../platform/sql/types/index.ts";
 import { printerOf } from "../../../platform/sql/values/print.ts";
-import { utc } from "../../../platform/sql/values/time-zone.ts";
 import type { MapValue, Value } from "../../../platform/sql/values/value.ts";
 import { type Found, type FoundFields, Numeral } from "./meaning.ts";
 import type { Sink } from "./sinks.ts";

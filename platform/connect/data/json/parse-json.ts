@@ -1,7 +1,8 @@
 // Parses JSON without losing digits. JSON.parse reads 9007199254740993 as 9007199254740992, and 3.0 as 3. Where that cannot happen, JSON.parse is used, because
 // it is many times faster.
+
+import { Decimal } from "@blumfeld/core/java";
 import { DataError } from "../data-error.ts";
-import { Decimal } from "../decimal.ts";
 import { setField } from "../fields.ts";
 
 /** A parsed value. A number has JavaScript's type number if JSON.parse reads it exactly. Otherwise it is a bigint if it is whole, and a Decimal if not. */

@@ -1,7 +1,8 @@
 // Converts data without a schema to JSON and back.
+
+import { Decimal } from "@blumfeld/core/java";
 import { javaDoubleText } from "@blumfeld/core/model/settings";
 import { DataError, typeOfValue } from "../data-error.ts";
-import { Decimal } from "../decimal.ts";
 import { type Fields, isFields, setField } from "../fields.ts";
 import { javaFloatText } from "../java-text.ts";
 import { type Json, jsonDepthMax, parseJson } from "./parse-json.ts";

@@ -1,11 +1,10 @@
 // Reads JSON as data with a schema. As in Java's converter, a number that is too large for its type, or a text in place of a number, is no error: 300 becomes
 // 44 as an int8, and "5" becomes 0.
 
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import { keepingCapturedNulls } from "../changed-schema.ts";
 import { isLogical } from "../check-value.ts";
 import { DataError } from "../data-error.ts";
-import { dayMs } from "../day.ts";
-import { Decimal } from "../decimal.ts";
 import { type Fields, fieldReader, setField } from "../fields.ts";
 import { logicalNames, type Schema } from "../schema.ts";
 import { type JsonOptions, schemaDepthMax } from "./options.ts";

@@ -1,6 +1,7 @@
 // Schemas in the JSON form of Connect's JsonConverter: {"type":"int32","optional":false}.
+
+import { Decimal } from "@blumfeld/core/java";
 import { DataError } from "../data-error.ts";
-import { Decimal } from "../decimal.ts";
 import type { Field, Schema, SchemaType } from "../schema.ts";
 import { defaultJsonOptions, type JsonOptions, schemaDepthMax } from "./options.ts";
 import { type Json, parseExactly } from "./parse-json.ts";

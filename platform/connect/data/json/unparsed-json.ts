@@ -1,6 +1,6 @@
 // A value that is still JSON text, for sinks that write JSON. The text is in the normal form (`normal-json.ts`), so a sink can copy it: parsing the text and
 // writing the value again would give the same bytes.
-import { knownByMark } from "../known-by-mark.ts";
+import { knownByMark } from "@blumfeld/core/base";
 import { plainFromJson } from "./plain-json.ts";
 
 export class UnparsedJson {

@@ -1,11 +1,10 @@
 // Converts data with a schema to JSON. `jsonWriter` walks through the schema once and returns a function that writes values. So the schema need not be examined
 // again for each record.
 
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import { keepingCapturedNulls } from "../changed-schema.ts";
 import { formOf, isLogical } from "../check-value.ts";
 import { DataError, typeOfValue } from "../data-error.ts";
-import { dayMs } from "../day.ts";
-import { Decimal } from "../decimal.ts";
 import { fieldReader, isFields } from "../fields.ts";
 import { logicalNames, type Schema } from "../schema.ts";
 import { type JsonOptions, schemaDepthMax } from "./options.ts";

@@ -1,9 +1,9 @@
 // Guesses the type of a text, as SimpleHeaderConverter does: `5` is an int8, `1.5` a float32, `[1,300]` an array of int16, `2024-02-29` a Date. Any other text
 // is a string.
+
+import { Decimal, dayMs } from "@blumfeld/core/java";
 import type { SchemaAndValue } from "../../api/conversion.ts";
 import { DataError } from "../data-error.ts";
-import { dayMs } from "../day.ts";
-import { Decimal } from "../decimal.ts";
 import { decimal, logicalNames, type Schema, schemaOf } from "../schema.ts";
 import { withoutSchema } from "../without-schema.ts";
 import { commonSchema } from "./common-schema.ts";

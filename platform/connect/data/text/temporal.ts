@@ -1,7 +1,7 @@
 // Dates, times and timestamps as SimpleHeaderConverter writes them: 2024-02-29, 12:34:56.789Z and 2024-02-29T12:34:56.789Z.
 
+import { dayMs } from "@blumfeld/core/java";
 import type { SchemaAndValue } from "../../api/conversion.ts";
-import { dayMs } from "../day.ts";
 import { date, time, timestamp } from "../schema.ts";
 
 const dateSchema = date();

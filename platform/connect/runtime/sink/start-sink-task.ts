@@ -1,10 +1,10 @@
 // Creates what one run of a sink task needs, such as its Kafka clients, runs the task, and closes everything again.
 import { Admin, Consumer, Producer, type Subscription } from "@blumfeld/client";
+import { javaRegExp } from "@blumfeld/core/java";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { isBesideBroker, removePredecessors } from "@blumfeld/service";
 import type { SinkConnector, SinkTaskContext } from "../../api/connector.ts";
 import type { SettingsOf } from "../../api/settings.ts";
-import { javaRegExp } from "../../java/regular-expression.ts";
 import { sinkConnectorSettings } from "../../settings/connector-settings.ts";
 import { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";

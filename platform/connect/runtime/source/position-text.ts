@@ -1,7 +1,8 @@
 // Source partitions and offsets as JSON, the way Kafka Connect stores them. Integers beyond 2^53, such as positions in a database's log, stay exact: they
 // are bigints.
+
+import { Decimal } from "@blumfeld/core/java";
 import type { Position } from "../../api/record.ts";
-import { Decimal } from "../../data/decimal.ts";
 import { type Json, parseExactly } from "../../data/json/parse-json.ts";
 
 /**

@@ -1,8 +1,8 @@
 // Finds the settings for the topics that a source connector creates, by the rules of `topic.creation.…`. Does no IO.
 import type { NewTopic } from "@blumfeld/client";
+import { javaRegExp } from "@blumfeld/core/java";
 import { parseSettings, SettingsRefused } from "@blumfeld/core/settings";
 import type { Config } from "../../api/connector.ts";
-import { javaRegExp } from "../../java/regular-expression.ts";
 import { topicCreationSettings } from "../../settings/connector-settings.ts";
 
 interface TopicGroup {

@@ -1,14 +1,14 @@
 // ByLogicalTableRouter: sends the records of several tables to one topic. Adds a field to the records' keys, so that rows of different tables do not get the
 // same key.
+
+import { javaRegExp, javaReplacement } from "@blumfeld/core/java";
 import { bool, int, low, oneOfAnyCase, string } from "@blumfeld/core/model/settings";
+import { regularExpression } from "../../api/regex-validator.ts";
 import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
 import { adjustedName, type NameAdjustment } from "../../data/adjusted-name.ts";
 import { type Fields, setField } from "../../data/fields.ts";
 import type { Schema } from "../../data/schema.ts";
 import { schemaOf } from "../../data/schema.ts";
-import { regularExpression } from "../../java/regex-validator.ts";
-import { javaRegExp } from "../../java/regular-expression.ts";
-import { javaReplacement } from "../../java/replacement.ts";
 import { debeziumTransform } from "./envelope.ts";
 
 const optionalExpression = {

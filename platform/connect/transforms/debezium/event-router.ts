@@ -1,16 +1,15 @@
 // EventRouter: services insert rows into an outbox table, and this transform turns each of these rows into a message. The row says to which topic the message
 // goes, and what its key and content are.
+
+import { javaRegExp, javaReplacement, parseInstant } from "@blumfeld/core/java";
 import { bool, high, list, low, medium, oneOfAnyCase, otherOptions, string } from "@blumfeld/core/model/settings";
 import type { Header } from "../../api/record.ts";
+import { regularExpression } from "../../api/regex-validator.ts";
 import { definePluginSettings, pluginSetting } from "../../api/settings.ts";
 import { adjustedName, type NameAdjustment } from "../../data/adjusted-name.ts";
 import { DataError } from "../../data/data-error.ts";
 import { type Fields, fieldOf } from "../../data/fields.ts";
 import type { Field, Schema } from "../../data/schema.ts";
-import { parseInstant } from "../../java/parse-instant.ts";
-import { regularExpression } from "../../java/regex-validator.ts";
-import { javaRegExp } from "../../java/regular-expression.ts";
-import { javaReplacement } from "../../java/replacement.ts";
 import { debeziumTransform, envelopeOf, rowSchemaOf } from "./envelope.ts";
 import { structFromJson } from "./struct-from-json.ts";
 

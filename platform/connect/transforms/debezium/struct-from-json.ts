@@ -1,6 +1,7 @@
 // Converts JSON to data with a schema, for the payloads of an outbox table. Never changes a value. Does no IO.
+
+import { Decimal } from "@blumfeld/core/java";
 import { DataError } from "../../data/data-error.ts";
-import { Decimal } from "../../data/decimal.ts";
 import { type Fields, setField } from "../../data/fields.ts";
 import { type Json, parseExactly } from "../../data/json/parse-json.ts";
 import { arrayOf, type Schema, schemaOf } from "../../data/schema.ts";

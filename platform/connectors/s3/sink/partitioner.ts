@@ -1,7 +1,7 @@
 // Decides in which folder a record's object is: by Kafka's partition, by fields of the value, or by time.
 import { Decimal, type SinkRecord } from "@blumfeld/connect";
 import { parsed } from "@blumfeld/connect/data";
-import { parseInstant } from "@blumfeld/connect/java";
+import { parseInstant } from "@blumfeld/core/java";
 import { UnfitValue } from "../formats/format.ts";
 import { pathFormat, zoneOffset } from "./path-format.ts";
 

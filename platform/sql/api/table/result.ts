@@ -1,5 +1,6 @@
 // The result of a query or statement, with its rows as objects.
 
+import type { TimeZone } from "@blumfeld/core/java";
 import type { AnyType } from "../../functions/user/data-types.ts";
 import { dataTypeOf } from "../../functions/user/type-of.ts";
 import { rowKindNames } from "../../operators/index.ts";
@@ -7,7 +8,6 @@ import type { Execution, ResultChange } from "../../session/execution.ts";
 import type { ResultColumn } from "../../session/result.ts";
 import { printedNull, printerOf } from "../../values/print.ts";
 import { sessionZone } from "../../values/session-zone.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
 import type { Row } from "../../values/value.ts";
 import type { IsAny, RowOf } from "./types.ts";
 

@@ -1,6 +1,6 @@
 // Turns the options of Flink's `postgres-cdc` and `mysql-cdc` into settings of the Connect connectors that do the work.
 import type { Config, Position } from "@blumfeld/connect";
-import { timeZone } from "../../values/time-zone.ts";
+import { timeZone } from "@blumfeld/core/java";
 import type { ConnectedTable } from "../connector.ts";
 import { TableOptions } from "../table-options.ts";
 

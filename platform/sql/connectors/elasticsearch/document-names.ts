@@ -1,11 +1,12 @@
 // The index and the id of a row's document, as Flink makes them.
+
+import { utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { compile, type TypedExpression } from "../../expressions/index.ts";
 import { writeTimestamp } from "../../formats/base/times.ts";
 import { callFunction } from "../../plan/base/expression.ts";
 import { isTimestamp, type SqlType, stringType, timestampLtzType } from "../../types/index.ts";
 import { printerOf } from "../../values/print.ts";
-import { utc } from "../../values/time-zone.ts";
 import type { Row, Value, Whole } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost } from "../connector.ts";
 

@@ -1,10 +1,10 @@
 // Compiles an expression of Datafaker, such as `#{Name.firstName} is #{number.numberBetween '1','99'}`. A directive
 // only selects an entry of a fixed table: no name in an expression is ever looked up on an object, or run as code.
-import { dateFormatter } from "@blumfeld/connect/java";
+
+import type { TimeZone } from "@blumfeld/core/java";
+import { dateFormatter, dayMs, hourMs, minuteMs } from "@blumfeld/core/java";
 import type { Faker } from "@faker-js/faker";
-import { dayMs, hourMs, minuteMs } from "../../values/calendar.ts";
 import { timestampText } from "../../values/date-time-text.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
 import { plainProviders, standIn, themes } from "./catalog.ts";
 import { pick, regexifier } from "./regexify.ts";
 

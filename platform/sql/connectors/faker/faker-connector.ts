@@ -1,10 +1,11 @@
 // The connector `faker`, with the options of flink-faker: a source of realistic random rows, with an expression for
 // each column. The library is loaded when the first such table is read.
+
+import { dayMs, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { casterOf } from "../../functions/cast/caster.ts";
 import { type SqlType, stringType, typeText } from "../../types/index.ts";
-import { dayMs, timestampOf } from "../../values/calendar.ts";
-import { type TimeZone, timeZone, utc } from "../../values/time-zone.ts";
+import { timestampOf } from "../../values/calendar.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { type ConnectedTable, type Connector, type ConnectorHost, insertsOnly } from "../connector.ts";
 import { pacedSource } from "../datagen.ts";

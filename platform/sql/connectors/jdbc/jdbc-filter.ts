@@ -1,9 +1,9 @@
 // Writes a query's filter as a condition for the database. The query checks the rows again, so the database may return
 // too many, as it does for `=` under a collation that ignores case. A part that could leave out a row is not sent.
 import { type Column, type Dialect, quoteName, type SqlValue } from "@blumfeld/connectors/jdbc";
+import { utc } from "@blumfeld/core/java";
 import { isCharacter, isTimestamp, type SqlType } from "../../types/index.ts";
 import { printerOf } from "../../values/print.ts";
-import { utc } from "../../values/time-zone.ts";
 import type { ConnectedColumn } from "../connector.ts";
 import { joinedParts, type ScanComparison, type ScanFilter } from "../scan-filter.ts";
 

@@ -1,10 +1,10 @@
 // Reads rows of a database's table: all of them, or for a lookup join those with certain values.
 import { parseTable, quoteName, quoteTable, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
+import { utc as utcZone } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { keyOfRow, keyOfValue, type RowKey, rowKinds } from "../../operators/index.ts";
 import type { SqlType } from "../../types/type.ts";
 import { printerOf } from "../../values/print.ts";
-import { utc as utcZone } from "../../values/time-zone.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, LookUp, Source } from "../connector.ts";
 import { conditionFor } from "./jdbc-filter.ts";

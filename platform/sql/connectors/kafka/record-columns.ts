@@ -1,9 +1,10 @@
 // Finds out which columns of a table are in a record's key, which in its value, and which are metadata of the record, such as its timestamp.
+
+import { timeZone, utc } from "@blumfeld/core/java";
 import { headersAt, type RecordCursor } from "@blumfeld/core/model";
 import type { Format, FormatColumn, FormatTable } from "../../formats/format.ts";
 import { casterOf } from "../../functions/cast/caster.ts";
 import { isNumeric, isSameType, isTimestamp, orNull, type SqlType } from "../../types/index.ts";
-import { timeZone, utc } from "../../values/time-zone.ts";
 import type { Value } from "../../values/value.ts";
 import type { ConnectedTable, MetadataColumn } from "../connector.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";

@@ -1,5 +1,5 @@
 // Converts rows to the JavaScript values that the Avro codec takes, and back. The codec runs without logical types: times are numbers, and decimals are bytes.
-import { Decimal } from "@blumfeld/connect/java";
+import { Decimal } from "@blumfeld/core/java";
 import type { Field, SqlType } from "../../types/index.ts";
 import { decimalText, fitsDecimal } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";

@@ -1,7 +1,9 @@
 // Dates and times in the formats `json` and `csv`. These read only the form that they write, unlike CAST: `2020-01-31`, `12:30:00.5` or
 // `2020-01-31 12:30:00.5`. TIMESTAMP_LTZ is in UTC and has a `Z` at the end.
+
+import { dayMs, dayOf, isDate } from "@blumfeld/core/java";
 import type { SqlType } from "../../types/index.ts";
-import { dayMs, dayOf, isDate, momentOf, timestampOf } from "../../values/calendar.ts";
+import { momentOf, timestampOf } from "../../values/calendar.ts";
 import { dateText } from "../../values/date-time-text.ts";
 import type { Value, Whole } from "../../values/value.ts";
 

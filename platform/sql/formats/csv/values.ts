@@ -1,10 +1,8 @@
 // Reads the values of a CSV field from its text, and writes them, as Flink's format `csv` does.
-import { Decimal } from "@blumfeld/connect/java";
+import { Decimal, dayOf, doubleText, floatText, isDate } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
-import { dayOf, isDate } from "../../values/calendar.ts";
 import { decimalText } from "../../values/decimal.ts";
-import { doubleText, floatText } from "../../values/java-number-text.ts";
 import { parseFloating } from "../../values/parse-number.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";

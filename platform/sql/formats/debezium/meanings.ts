@@ -1,5 +1,6 @@
 // What the values of a field in Debezium's records mean, as the name of its schema says, and the SQL type for them.
 import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
+import { dayOf } from "@blumfeld/core/java";
 import {
   arrayType,
   bigintType,
@@ -20,7 +21,6 @@ import {
   timeType,
   tinyintType,
 } from "../../types/index.ts";
-import { dayOf } from "../../values/calendar.ts";
 
 /** A date, a time of day, or both. */
 export interface TimeMeaning {

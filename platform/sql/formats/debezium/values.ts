@@ -1,8 +1,9 @@
 // Converts the values in Debezium's records to those of SQL columns. The schema of the record says what a value means,
 // such as days or microseconds, and the column's type says what it must become.
 import { Decimal, type Schema } from "@blumfeld/connect";
+import { dayOf } from "@blumfeld/core/java";
 import { type Field, type SqlType, typeText } from "../../types/index.ts";
-import { dayOf, unitsPerMs } from "../../values/calendar.ts";
+import { unitsPerMs } from "../../values/calendar.ts";
 import { fitsDecimal, rescale } from "../../values/decimal.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";

@@ -1,8 +1,8 @@
 // The format `parquet` and its options. It stores whole files by columns, so only the connector `filesystem` can use it.
 import { type ParquetCodec, parquetCodecs } from "@blumfeld/connectors/parquet";
+import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { rowKinds } from "../../operators/index.ts";
-import { type TimeZone, timeZone, utc } from "../../values/time-zone.ts";
 import { FormatOptions } from "../base/options.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { parquetRowWriter, type TimeUnit } from "./write-values.ts";

@@ -1,10 +1,12 @@
 // Converts the values of a Parquet file to those of a table's columns. The library would turn decimals into doubles,
 // timestamps into milliseconds and the keys of maps into strings, so it is asked for the stored values instead.
+
+import type { TimeZone } from "@blumfeld/core/java";
+import { dayMs } from "@blumfeld/core/java";
 import type { SchemaElement, SchemaTree } from "hyparquet";
 import { intType, type SqlType, typeText } from "../../types/index.ts";
-import { dayMs, withPrecision } from "../../values/calendar.ts";
+import { withPrecision } from "../../values/calendar.ts";
 import { decimalText, fitsDecimal, rescale } from "../../values/decimal.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
 import type { Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 import { utf8Text } from "../base/records.ts";

@@ -1,9 +1,10 @@
 // Finds the function that converts values from one SQL type to another, as CAST does.
+
+import type { TimeZone } from "@blumfeld/core/java";
 import { isBinary, isCharacter, isConstructed, type SqlType, unbounded } from "../../types/index.ts";
 import { Bitmap } from "../../values/bitmap.ts";
 import { withoutHalves } from "../../values/code-points.ts";
 import { printerOf } from "../../values/print.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
 import type { MapValue, Value } from "../../values/value.ts";
 import { numberCaster } from "./numbers.ts";
 import { timeCaster } from "./times.ts";

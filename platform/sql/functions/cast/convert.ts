@@ -1,4 +1,6 @@
 // Makes the expressions for CAST and TRY_CAST, and for the conversions that Flink does without a CAST in the script.
+
+import { timeZone, utc } from "@blumfeld/core/java";
 import { type Place, SqlError, type Stage } from "../../errors.ts";
 import type { Compute, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -14,7 +16,6 @@ import {
   typeText,
   withNullable,
 } from "../../types/index.ts";
-import { timeZone, utc } from "../../values/time-zone.ts";
 import type { Value } from "../../values/value.ts";
 import { type Caster, casterOf } from "./caster.ts";
 

@@ -1,7 +1,8 @@
 // How CAST converts values to numbers and booleans.
+
+import { doubleText } from "@blumfeld/core/java";
 import { decimalShapeOf, isCharacter, isExact, isNumeric, type SqlType } from "../../types/index.ts";
 import { cutScale, decimalToNumber, fitsDecimal, parseDecimal, rescale } from "../../values/decimal.ts";
-import { doubleText } from "../../values/java-number-text.ts";
 import { parseBoolean, parseFloating, parseInteger } from "../../values/parse-number.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole, wrapped64 } from "../../values/whole.ts";

@@ -1,8 +1,10 @@
 // How CAST converts values to DATE, TIME, TIMESTAMP and TIMESTAMP_LTZ.
+
+import type { TimeZone } from "@blumfeld/core/java";
+import { dayMs } from "@blumfeld/core/java";
 import { isCharacter, type SqlType } from "../../types/index.ts";
-import { dayMs, momentOf, msOf, timestampOf } from "../../values/calendar.ts";
+import { momentOf, msOf, timestampOf } from "../../values/calendar.ts";
 import { parseDate, parseTime, parseTimestamp } from "../../values/date-time-text.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import type { Caster } from "./caster.ts";
 

@@ -1,9 +1,10 @@
 // Functions that read JSON text: JSON_VALUE, JSON_QUERY, JSON_EXISTS and IS JSON.
+
+import { utc } from "@blumfeld/core/java";
 import { isJsonArray, isJsonObject, type Json, JsonNumber } from "@blumfeld/schemas/json";
 import { SqlError } from "../../errors.ts";
 import type { Compute, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import { booleanType, isCharacter, notNull, orNull, type SqlType, stringType, typeText } from "../../types/index.ts";
-import { utc } from "../../values/time-zone.ts";
 import type { Value } from "../../values/value.ts";
 import { type Call, type FunctionDefinition, misfit } from "../base/definition.ts";
 import { rememberLast, strictly } from "../base/strict.ts";

@@ -1,4 +1,6 @@
 // The built-in functions of numbers, such as ROUND and SIN.
+
+import { doubleText } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -16,7 +18,6 @@ import {
 } from "../../types/index.ts";
 import { comparerOf } from "../../values/compare.ts";
 import { cutScale, parseDecimal, powerOfTenWhole, rescale } from "../../values/decimal.ts";
-import { doubleText } from "../../values/java-number-text.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { divideWhole, multiplyWhole, negateWhole, wrapLong } from "../../values/whole.ts";
 import { type Call, type FunctionDefinition, misfit, type SimpleFunction, simpleFunction } from "../base/definition.ts";

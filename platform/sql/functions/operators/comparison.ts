@@ -1,4 +1,6 @@
 // The comparison operators, IS DISTINCT FROM and IN. Both sides are converted to a common type first.
+
+import { utc } from "@blumfeld/core/java";
 import { type Place, SqlError } from "../../errors.ts";
 import type { Compute, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -21,7 +23,6 @@ import {
 } from "../../types/index.ts";
 import { comparerOf, equalityOf, isSimple } from "../../values/compare.ts";
 import { keyOf } from "../../values/key.ts";
-import { utc } from "../../values/time-zone.ts";
 import type { Value } from "../../values/value.ts";
 import { type Call, callOf } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";

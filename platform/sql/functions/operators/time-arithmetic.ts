@@ -1,5 +1,6 @@
 // The operators + - * with intervals: an interval and a date or time, two intervals, or an interval and a number.
 
+import { addMonths, dayMs } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -11,7 +12,7 @@ import {
   timeIntervalType,
   withNullable,
 } from "../../types/index.ts";
-import { addMonths, dayMs, distanceDaysMax, distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
+import { distanceDaysMax, distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { addWhole, floorRemainderWhole, subtractWhole, whole, wrapLong } from "../../values/whole.ts";
 import type { Call } from "../base/definition.ts";

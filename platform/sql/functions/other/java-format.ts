@@ -1,11 +1,11 @@
 // Formats values for PRINTF as Java's Formatter does: `%5d`, `%-10s`, `%,.2f`, `%2$s`.
+
+import { doubleText, utc } from "@blumfeld/core/java";
 import { isCharacter, isInteger, type SqlType } from "../../types/index.ts";
 import { momentOf } from "../../values/calendar.ts";
 import { timestampText } from "../../values/date-time-text.ts";
 import { parseDecimal } from "../../values/decimal.ts";
-import { doubleText } from "../../values/java-number-text.ts";
 import { printerOf } from "../../values/print.ts";
-import { utc } from "../../values/time-zone.ts";
 import type { Value, Whole } from "../../values/value.ts";
 
 const specifier = /%(?:(\d+)\$)?([-#+ 0,(]*)(\d+)?(?:\.(\d+))?([a-zA-Z%])/g;

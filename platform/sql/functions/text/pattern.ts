@@ -1,6 +1,6 @@
 // Runs Java's regular expressions. Most run as JavaScript's own. An expression that might take very long on some text runs on the engine RE2 instead, whose
 // time grows only with the length of the text. If RE2 does not know the syntax, JavaScript's engine runs with a time limit.
-import { javaRegExp, PatternError } from "@blumfeld/connect/java";
+import { javaRegExp, PatternError } from "@blumfeld/core/java";
 import { RE2JS, RE2JSException } from "re2js";
 
 export interface Match {

@@ -1,7 +1,6 @@
 // Takes parts such as the year, week or hour from dates and times, and finds where such a unit begins. Some results before 1970 and before 1582 follow Flink's
 // way of computing, not the calendar.
-import { dateOfDay } from "@blumfeld/connect/java";
-import { addMonths, dateOf, dayMs, dayOf, hourMs, minuteMs, weekdayOf } from "../../values/calendar.ts";
+import { addMonths, dateOf, dateOfDay, dayMs, dayOf, hourMs, minuteMs, weekdayOf } from "@blumfeld/core/java";
 
 /** The number of a weekday: Monday is 1 and Sunday 7. */
 const isoWeekday = (days: number): number => weekdayOf(days) || 7;

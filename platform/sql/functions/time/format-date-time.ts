@@ -1,6 +1,7 @@
 // Writes a local date and time with a pattern, as Java's DateTimeFormatter does, in English. Weeks begin on Sunday, and week 1 is the one with 1 January in it.
-import { dateOf, dayMs, dayOf, weekdayOf } from "../../values/calendar.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
+
+import type { TimeZone } from "@blumfeld/core/java";
+import { dateOf, dayMs, dayOf, weekdayOf } from "@blumfeld/core/java";
 import { dayNames, type Element, monthNames, parsePattern } from "./format-pattern.ts";
 import { isZoneLetter, zoneFieldText } from "./zone-fields.ts";
 

@@ -1,4 +1,6 @@
 // The functions for the current time and the watermark, and OVERLAPS.
+
+import { dayMs, timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { RunContext, TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -10,8 +12,7 @@ import {
   timestampType,
   timeType,
 } from "../../types/index.ts";
-import { dayMs, timestampOf } from "../../values/calendar.ts";
-import { timeZone, utc } from "../../values/time-zone.ts";
+import { timestampOf } from "../../values/calendar.ts";
 import type { Value } from "../../values/value.ts";
 import { type Call, callOf, type FunctionDefinition, misfit, simpleFunction } from "../base/definition.ts";
 import { takes, timestamp } from "../base/parameters.ts";

@@ -1,4 +1,6 @@
 // Functions that take dates and times apart or move them: EXTRACT and its short forms, FLOOR, CEIL, TIMESTAMPADD and TIMESTAMPDIFF.
+
+import { dayMs, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -12,8 +14,7 @@ import {
   timestampType,
   withNullable,
 } from "../../types/index.ts";
-import { dayMs, momentOf, msOf, timestampOf } from "../../values/calendar.ts";
-import { type TimeZone, timeZone, utc } from "../../values/time-zone.ts";
+import { momentOf, msOf, timestampOf } from "../../values/calendar.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { type Call, callOf, type FunctionDefinition, misfit } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";

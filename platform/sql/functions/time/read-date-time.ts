@@ -1,7 +1,8 @@
 // Reads a local date and time with a pattern, as Java's DateTimeFormatter does, in English. Fields that the pattern does not have are taken from 1970-01-01
 // 00:00.
-import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "../../values/calendar.ts";
-import type { TimeZone } from "../../values/time-zone.ts";
+
+import type { TimeZone } from "@blumfeld/core/java";
+import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "@blumfeld/core/java";
 import { dayNames, type Element, monthNames, parsePattern } from "./format-pattern.ts";
 import { isZoneLetter, readZoneField } from "./zone-fields.ts";
 

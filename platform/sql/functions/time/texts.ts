@@ -1,6 +1,6 @@
 // Functions that turn times into texts with a pattern of Java, texts into times, and both into seconds since 1970. Some use the patterns of DateTimeFormatter,
 // others the older ones of SimpleDateFormat.
-import { dateFormatter, dateParser } from "@blumfeld/connect/java";
+import { dateFormatter, dateParser, dayMs, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { RunContext } from "../../expressions/typed.ts";
 import {
@@ -13,9 +13,8 @@ import {
   timestampLtzType,
   timestampType,
 } from "../../types/index.ts";
-import { dayMs, distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
+import { distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
 import { parseDate, parseTimestamp } from "../../values/date-time-text.ts";
-import { type TimeZone, timeZone, utc } from "../../values/time-zone.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Min, multiplyWhole, wrapLong } from "../../values/whole.ts";
 import { type Call, type FunctionDefinition, type SimpleFunction, simpleFunction } from "../base/definition.ts";

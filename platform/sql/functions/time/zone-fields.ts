@@ -1,6 +1,5 @@
 // Reads and writes the time zone fields of Java's DateTimeFormatter: the letters X, x, Z, O, z and V.
-import { offsetText, readZone } from "@blumfeld/connect/java";
-import { type TimeZone, timeZone } from "../../values/time-zone.ts";
+import { offsetText, readZone, type TimeZone, timeZone } from "@blumfeld/core/java";
 
 export const isZoneLetter = (letter: string): boolean => "XxZOzV".includes(letter);
 

@@ -1,6 +1,6 @@
 // The types that users declare for the arguments and results of their functions: `sql.int`, `sql.decimal(10, 2)`. Each has a SQL type and a TypeScript type, so
 // the compiler can check the function.
-import { Decimal } from "@blumfeld/connect/java";
+import { Decimal } from "@blumfeld/core/java";
 import * as types from "../../types/index.ts";
 import { msOf, timestampOf } from "../../values/calendar.ts";
 import {

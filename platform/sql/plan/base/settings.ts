@@ -1,9 +1,9 @@
 // The settings of a session that change how a query is planned.
 
+import { timeZone } from "@blumfeld/core/java";
 import { durationMs } from "../../duration.ts";
 import { SqlError } from "../../errors.ts";
 import { sessionZoneName, timeZoneSetting } from "../../values/session-zone.ts";
-import { timeZone } from "../../values/time-zone.ts";
 import { type AsyncLimits, readAsyncLimits } from "./call-limits.ts";
 
 export interface PlanSettings {

@@ -1,12 +1,12 @@
 // Makes the operator that stands between a source of change data capture and the steps that read it. It is not a step
 // of the plan, so the steps, and with them their stored state, are the same with and without it.
 
+import { utc } from "@blumfeld/core/java";
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import type { StateShape } from "../../jobs/runnable-plan.ts";
 import { ApplyChanges, areEqual } from "../../operators/index.ts";
 import { orNull, type SqlType, typeText } from "../../types/index.ts";
 import { printerOf } from "../../values/print.ts";
-import { utc } from "../../values/time-zone.ts";
 import type { Row, Value } from "../../values/value.ts";
 
 /** What Debezium writes in place of a large value (TOAST) that PostgreSQL leaves out of an update that does not touch it. */

@@ -1,6 +1,8 @@
 // Writes expressions as EXPLAIN shows them: `>(a, 5)`.
+
+import { utc } from "@blumfeld/core/java";
 import type { AggregateCall, TypedExpression } from "../../expressions/index.ts";
-import { printerOf, utc } from "../../values/index.ts";
+import { printerOf } from "../../values/index.ts";
 import type { PlanColumn } from "../base/column.ts";
 
 export function expressionText(expression: TypedExpression, columns: readonly PlanColumn[]): string {

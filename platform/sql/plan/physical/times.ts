@@ -1,8 +1,9 @@
 // Event times and window bounds as the operators want them: in milliseconds since 1970.
+
+import { timeZone, utc } from "@blumfeld/core/java";
 import { type RowFunction, sameZone, type WindowZone } from "../../operators/index.ts";
 import type { SqlType } from "../../types/index.ts";
 import { msOf } from "../../values/calendar.ts";
-import { timeZone, utc } from "../../values/index.ts";
 import type { Row, Whole } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";
 

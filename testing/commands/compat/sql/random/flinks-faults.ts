@@ -1,6 +1,7 @@
 // Differences between Blumfeld and Flink that are allowed, because Flink's answer is wrong or depends on chance, and the few that Blumfeld has chosen.
 // docs/sql/language.md lists them for users. A rule names the cause of a difference, so that it does not hide a fault of Blumfeld in the same function.
 import { isDeepStrictEqual } from "node:util";
+import { dateOf, dayMs, utc } from "@blumfeld/core/java";
 import type { Difference, DifferingRow } from "../../../../../platform/sql/expressions/testing/golden-expressions.ts";
 import type { Step } from "../../../../../platform/sql/expressions/testing/steps.ts";
 import { casterOf } from "../../../../../platform/sql/functions/cast/caster.ts";
@@ -12,9 +13,8 @@ import {
   isNumeric,
   isTimestamp,
 } from "../../../../../platform/sql/types/index.ts";
-import { dateOf, dayMs, distanceMsMax, msOf } from "../../../../../platform/sql/values/calendar.ts";
+import { distanceMsMax, msOf } from "../../../../../platform/sql/values/calendar.ts";
 import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
-import { utc } from "../../../../../platform/sql/values/time-zone.ts";
 import type { MapValue, Value, Whole } from "../../../../../platform/sql/values/value.ts";
 
 /** Faults that are known by the description of the difference. */

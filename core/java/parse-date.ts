@@ -1,9 +1,9 @@
 // Reads a date as Java's SimpleDateFormat does, in UTC and English. It is lenient: the 30th of February is the 1st or 2nd of March, and text after the date is
 // ignored.
-import { dayMs } from "../data/day.ts";
-import { dayNumber, weekdayOf } from "./calendar.ts";
+import { dayMs } from "./calendar.ts";
 import { dayNames, monthNames, type PatternPart, parseDatePattern } from "./date-pattern.ts";
-import { readZone } from "./time-zones.ts";
+import { dayNumber, weekdayOf } from "./julian-calendar.ts";
+import { readZone } from "./zone-text.ts";
 
 /**
  * Returns a function that converts a text to milliseconds since 1970, or to null if the text does not fit the pattern. `yearNow` decides to which century a

@@ -1,6 +1,7 @@
 // The rule for settings that hold a regular expression in Java's syntax.
+
+import { javaRegExp, PatternError } from "@blumfeld/core/java";
 import type { Validator } from "@blumfeld/core/model/settings";
-import { javaRegExp, PatternError } from "./regular-expression.ts";
 
 export const regularExpression: Validator = {
   text: "valid regex",

@@ -1,5 +1,5 @@
 // Java's calendar: Julian before 15 October 1582, Gregorian from then on. All in UTC.
-import { dayMs } from "../data/day.ts";
+import { dayMs } from "./calendar.ts";
 
 const cutoverDay = -141_427;
 

@@ -1,6 +1,6 @@
 // Exact decimal numbers: the value is `unscaled` / 10^`scale`, as in Java's BigDecimal.
 
-import { knownByMark } from "./known-by-mark.ts";
+import { knownByMark } from "../base/index.ts";
 
 /** Texts with more digits than this are refused, because converting them takes long. Java's JSON library has the same limit. */
 const digitsMax = 1000;

@@ -1,7 +1,7 @@
 import { Script } from "node:vm";
+import { javaRegExp } from "@blumfeld/core/java";
 import { expect, test, vi } from "vitest";
-import { regexRouter } from "../transforms/routers.ts";
-import { javaRegExp } from "./regular-expression.ts";
+import { regexRouter } from "./routers.ts";
 
 const name = `${"a".repeat(60)}!`;
 
