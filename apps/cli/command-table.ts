@@ -3,7 +3,7 @@
 
 import type { CliIo } from "./base/io.ts";
 import type { CommandRow } from "./command-row.ts";
-import { serviceTable } from "./services/service-table.ts";
+import { serviceTable, titleWithArticle } from "./services/service-table.ts";
 
 export const commandTable: readonly CommandRow[] = [
   {
@@ -171,7 +171,7 @@ export const commandTable: readonly CommandRow[] = [
     .filter(({ name }) => name !== "sql")
     .map((row) => ({
       name: row.name,
-      summary: `start the ${row.title}, beside any Kafka cluster`,
+      summary: `start ${titleWithArticle(row)}, beside any Kafka cluster`,
       load: async (io: CliIo) =>
         row.name === "console"
           ? (await import("./console/console-command.ts")).createConsoleCommand(io, row)

@@ -96,7 +96,7 @@ export class ClusterClient {
         return new Set([...body.brokers.map(({ nodeId }) => String(nodeId)), ...connected.map((each) => each.node)]);
       },
       giveUp: (node) => {
-        this.pool.closeNode(node, "the broker does not answer, and the cluster goes on without it");
+        this.pool.closeNode(node, "the broker does not answer, and the cluster continues without it");
         this.metadata.requestRefresh();
       },
     });

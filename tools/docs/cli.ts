@@ -55,7 +55,7 @@ Generated from the commands' own help by \`npm run codegen\`.
 ${sections.join("\n")}
 ## Kafka's own tools
 
-Scripts that call Apache Kafka's tools go on with \`blum\` before the name, with or without \`.sh\`: the same options, the same output, at any Kafka
+Scripts that call Apache Kafka's tools keep working with \`blum\` before the name, with or without \`.sh\`: the same options, the same output, at any Kafka
 cluster, in a tenth of a second. \`--help\` shows each tool's options.
 
 | tool | what it does |

@@ -35,7 +35,7 @@ export function printFailure(error: unknown): FailureText {
 
 /** What the user should do about an error of the operating system, by the error's code. */
 const systemFailures: Readonly<Record<string, string>> = {
-  EACCES: "check who may read and write there, or run as another user",
+  EACCES: "check the permissions there, or run as another user",
   EADDRINUSE: "stop what listens there, or choose another address with --listen HOST:PORT",
   EADDRNOTAVAIL: "choose an address of this machine with --listen HOST:PORT",
   ECONNREFUSED: "is a broker running there? `blum start` starts one; --bootstrap HOST:PORT names another",
@@ -46,6 +46,6 @@ const systemFailures: Readonly<Record<string, string>> = {
   ENOSPC: "free space on that file system and start again; what was acknowledged is safe",
   ENOTDIR: "check the path: a part of it is a file",
   ENOTFOUND: "check the host's name",
-  EPERM: "check who may read and write there, or run as another user",
+  EPERM: "check the permissions there, or run as another user",
   EROFS: "choose a directory on a file system that can be written",
 };

@@ -22,7 +22,7 @@ Examples:
   blum cluster elect                           leadership back to each partition's preferred replica
   blum cluster reassign orders 2,3,1           where orders' replicas are to be; shows the moves, --yes makes them
   blum cluster balance                         the moves that make brokers hold equally many; --yes makes them
-  blum cluster moves --cancel                  what is under way, given up
+  blum cluster moves --cancel                  cancel the moves in progress
   blum cluster --bootstrap broker.example:9092 --json`;
 
 export function createClusterCommand(io: CliIo): Command {

@@ -41,7 +41,7 @@ Examples:
   blum consume orders --from @2024-03-01 --until @2024-03-02
   blum consume orders -c 5 -f '%t-%p@%o %k: %s (%T)\\n'
   blum consume orders -e --json | jq .value
-  blum consume orders -G billing                           as a member of a group: goes on where the group was
+  blum consume orders -G billing                           as a member of a group: resumes at the group's offsets
 
 Format: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, %K %S lengths, %R length in 4 bytes.`;
 

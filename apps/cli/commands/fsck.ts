@@ -23,7 +23,7 @@ const examples = `
 Examples:
   blum fsck blumfeld-data
   blum fsck /var/lib/kafka/data --json
-  blum fsck blumfeld-data --repair --copy-to /backup/mended
+  blum fsck blumfeld-data --repair --copy-to /backup/repaired
 
 The node must be stopped. The exit code is 0 where nothing is damaged, 1 where something is, 2 for a wrong call.`;
 

@@ -16,7 +16,7 @@ Examples:
   blum mirror start --config mm2.properties         the flows of a MirrorMaker 2
   blum mirror status -b kafka2:9092                 which clusters are mirrored there, and when their last heartbeat came
   blum mirror offsets billing --source east -b kafka2:9092
-                                                    where the group billing of east goes on there`;
+                                                    where the group billing of east resumes there`;
 
 export function createMirrorCommand(io: CliIo): Command {
   const mirror = new Command("mirror")
@@ -24,7 +24,7 @@ export function createMirrorCommand(io: CliIo): Command {
     .addHelpText("after", examples);
   mirror
     .command("start")
-    .description("copy topics and groups until Ctrl+C; a new start goes on where this one ended")
+    .description("copy topics and groups until Ctrl+C; a restart resumes where this run ended")
     .option("--from <name=host:port>", "the cluster to read; its name becomes part of the topics' names at the target")
     .option("--to <name=host:port>", "the cluster to write to")
     .option("--topics <pattern,…>", "the topics to copy (default: all)")
@@ -44,7 +44,7 @@ export function createMirrorCommand(io: CliIo): Command {
   withConnection(mirror.command("status").description("the clusters that are mirrored to this one"))
     .option("--separator <text>", separatorText, ".")
     .action((flags: RemoteFlags) => status(io, flags));
-  withConnection(mirror.command("offsets <group>").description("where a group of the source goes on in this cluster"))
+  withConnection(mirror.command("offsets <group>").description("where a group of the source resumes in this cluster"))
     .requiredOption("--source <name>", "the name of the cluster that the group comes from")
     .option("--separator <text>", separatorText, ".")
     .action((group: string, flags: OffsetsFlags) => offsets(io, group, flags));

@@ -26,7 +26,7 @@ Examples:
   blum sql                                     a prompt
   blum sql "SELECT * FROM orders LIMIT 10"     topics are tables; the answer is what they hold now
   blum sql "SELECT * FROM orders" -s execution.runtime-mode=streaming
-                                               goes on with new rows
+                                               continues with new rows
   blum sql --file job.sql                      all statements of a script, up to the first that fails
   blum sql --file job.sql --detach             the same in the gateway of blum start, where its jobs keep running
   blum sql --file job.sql --gateway http://localhost:8083
@@ -111,7 +111,7 @@ async function runPrompt(io: CliIo, session: ShellSession, options: ShowOptions)
   if (count > 0)
     warn(
       io,
-      `the shell has stopped ${counted(count, "job")}. A job goes on if it runs in a gateway: blum sql start, then blum sql --gateway URL`,
+      `the shell has stopped ${counted(count, "job")}. A job keeps running if it runs in a gateway: blum sql start, then blum sql --gateway URL`,
     );
 }
 

@@ -86,7 +86,7 @@ function firstBatch(segment: SegmentFile, path: string, from: number): PlacedBat
 
 function sane(path: string, bytes: Buffer, entryBytes: number, isInOrder: boolean): IndexLine {
   if (isInOrder && bytes.length % entryBytes === 0) return { out: `${path} passed sanity check.` };
-  throw new CliFailure(`${path} is corrupt`, "a node makes it anew at its next start; so does `blum fsck --repair`");
+  throw new CliFailure(`${path} is corrupt`, "a node rebuilds it at its next start; so does `blum fsck --repair`");
 }
 
 export function* transactionIndexLines(bytes: Buffer): Generator<string> {

@@ -67,7 +67,7 @@ export async function consumeTopic(io: CliIo, flags: KcatFlags): Promise<void> {
   const countMax = messageCountMax(flags);
   const { startAt, stopTimestamp } = placesOf(flags);
   if (startAt === "stored")
-    throw usage("-o stored needs a group", "use -G GROUP TOPIC, which goes on where the group was");
+    throw usage("-o stored needs a group", "use -G GROUP TOPIC, which resumes at the group's offsets");
   const leaders = new Map<number, number>();
   const write = writerOf(flags, (_topic, partition) => leaders.get(partition) ?? -1);
   const consumer = createConsumer(io, flags, { autoOffsetReset: "earliest" });

@@ -10,7 +10,7 @@ import { onParentGone } from "../cluster/stop-request.ts";
 import { bootstrapOf, type ConnectionFlags, profileVariable, securityPropertiesOf } from "../connection/connection.ts";
 import { collect, parsePairs } from "../connection/flags.ts";
 import { runUntilStopped } from "./run-until-stopped.ts";
-import type { ServiceRow } from "./service-table.ts";
+import { type ServiceRow, titleWithArticle } from "./service-table.ts";
 import { besideVariable } from "./surroundings.ts";
 
 interface ServiceFlags extends ConnectionFlags {
@@ -42,7 +42,7 @@ export function createServiceCommand(io: CliIo, row: ServiceRow, options: Servic
   const { properties, switches = [] } = options;
   const start: Command = command
     .command("start", { isDefault: options.isStartDefault === true })
-    .description(`Start the ${row.title} on this machine.`)
+    .description(`Start ${titleWithArticle(row)} on this machine.`)
     .option("-c, --config <file>", "the properties file of the original service")
     .option("-s, --set <name=value>", "a setting by its name; may be repeated", collect, [])
     .option(

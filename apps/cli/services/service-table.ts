@@ -71,3 +71,8 @@ export const serviceTable: readonly ServiceRow[] = [
     load: async () => (await import("../../console/index.ts")).consoleService as unknown as Service,
   },
 ];
+
+/** The service's title as it stands in a sentence: "the REST Proxy", but "Kafka Connect", which is a proper name. */
+export function titleWithArticle({ title }: ServiceRow): string {
+  return title.startsWith("Kafka ") ? title : `the ${title}`;
+}

@@ -97,7 +97,7 @@ test("a page as text, as many lines as the screen has", () => {
     "",
     "",
     "",
-    "q end  tab or t g p b page  ← → sort  r reverse  ↑ ↓ scroll  space hold",
+    "q quit  tab or t g p b page  ← → sort  r reverse  ↑ ↓ scroll  space pause",
   ]);
   expect(draw(figures, viewAtStart, size, { problem: "no broker answers\nat all" })[2]).toBe("no broker answers");
   const groups = draw(figures, press(viewAtStart, "tab"), size);

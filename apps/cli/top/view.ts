@@ -157,7 +157,7 @@ export function draw(
   const body = table.slice(0, rowCountOf(size)).map((line, at) => (at === 0 ? mark(fit(line)) : fit(line)));
   const lines = [fit(summary(figures, state)), fit(tabs(state)), fit(problem?.split("\n")[0] ?? ""), ...body];
   while (lines.length < size.rows - 1) lines.push("");
-  const keys = "q end  tab or t g p b page  ← → sort  r reverse  ↑ ↓ scroll  space hold";
+  const keys = "q quit  tab or t g p b page  ← → sort  r reverse  ↑ ↓ scroll  space pause";
   return [...lines.slice(0, size.rows - 1), fit(keys)];
 }
 
@@ -171,7 +171,7 @@ function summary(figures: Figures | null, { isPaused }: ViewState): string {
     `${rateText(figures.recordsIn)} records/s in`,
     `${rateText(figures.recordsOut)} out`,
     ...(figures.isPartial ? ["not all are shown"] : []),
-    ...(isPaused ? ["held"] : []),
+    ...(isPaused ? ["paused"] : []),
   ];
   return `${time}  ${facts.join("  ")}`;
 }

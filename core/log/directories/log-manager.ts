@@ -411,7 +411,7 @@ export class LogManager {
     if (this.foreignFolders.has(log.path)) {
       logger.warn(
         { folder: log.path },
-        "the partition does not belong to this broker, and its folder may belong to somebody else: the folder is not changed",
+        "the partition does not belong to this broker, and its folder may belong to another program: the folder is not changed",
       );
       this.take(topicPartition)?.release();
       return;

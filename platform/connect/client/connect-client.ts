@@ -43,7 +43,7 @@ export class ConnectCallError extends Error {
 
 const nextSteps: Readonly<Record<number, string>> = {
   401: "log in with a user and a password, or with a token that is still valid",
-  403: "log in as a user who may do this",
+  403: "log in as a user with the permission for this",
   409: "try again in a moment, or choose another name if the connector exists already",
 };
 

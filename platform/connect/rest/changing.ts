@@ -126,7 +126,7 @@ async function restartPart(parts: RestParts, request: RestRequest, item: string)
     return done(204);
   }
   if (forwarding === null || (worker.isLeader && place === null))
-    throw new HttpError(409, "The workers are sharing their work anew. Send the request again.");
+    throw new HttpError(409, "The workers are rebalancing. Send the request again.");
   return place === null
     ? forwarding.onLeader(request, () => restartPart(parts, request, item))
     : forwarding.forward(place, request);

@@ -53,10 +53,7 @@ export class Forwarding {
       if (worker.leaderUrl !== null) return { url: worker.leaderUrl };
       await new Promise<void>((resolve) => timers.after(leaderPollMs, resolve));
     }
-    throw new HttpError(
-      409,
-      "The workers are sharing their work anew, and none leads yet. Send the request again later.",
-    );
+    throw new HttpError(409, "The workers are rebalancing, and there is no leader yet. Send the request again later.");
   }
 
   /** Answers the request here if this worker leads. Otherwise sends it to the leader, and returns the leader's answer. */

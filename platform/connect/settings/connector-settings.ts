@@ -58,7 +58,7 @@ export const restartSettings = definePluginSettings({
   ),
   "blumfeld.task.retry.timeout.ms": pluginSetting(
     blumfeldOnly(long(3_600_000, medium, atLeast(-1))),
-    "How long a task waits for another system that is away before it fails. -1: for ever, as in Kafka Connect.",
+    "How long a task waits for another system that is unavailable before it fails. -1: forever, as in Kafka Connect.",
     restarts("Longest wait for another system"),
   ),
 });
@@ -132,7 +132,7 @@ const commonSettings = definePluginSettings({
   ),
   "errors.retry.timeout": pluginSetting(
     long(0, medium, atLeast(-1)),
-    "How long to try a record again that a converter or transform cannot handle for now. 0: not at all; -1: for ever.",
+    "How long to try a record again that a converter or transform cannot handle for now. 0: not at all; -1: forever.",
     errors("Retry Timeout for Errors", "MEDIUM"),
   ),
   "errors.retry.delay.max.ms": pluginSetting(

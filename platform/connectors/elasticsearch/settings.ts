@@ -63,7 +63,7 @@ export const commonSettings = definePluginSettings({
   ),
   "max.in.flight.requests": pluginSetting(
     int(5, medium, between(1, 1000)),
-    "How many bulk requests may be under way at the same time.",
+    "How many bulk requests may be in flight at the same time.",
     requests,
   ),
   "max.buffered.records": pluginSetting(
@@ -134,7 +134,7 @@ export const elasticsearchSettings = definePluginSettings({
   ),
   "flush.synchronously": pluginSetting(
     bool(false, low),
-    "Whether to write all records before offsets are committed. False: the offsets of the written records are committed, and the others go on meanwhile.",
+    "Whether to write all records before offsets are committed. False: the offsets of the written records are committed, and the others continue meanwhile.",
     requests,
   ),
   "write.method": pluginSetting(
@@ -149,7 +149,7 @@ export const elasticsearchSettings = definePluginSettings({
   ),
   "behavior.on.malformed.documents": pluginSetting(
     string("FAIL", low, oneOfAnyCase("FAIL", "IGNORE", "WARN")),
-    "What to do with a document that the cluster refuses, for example because a field has another type in the index. `IGNORE` and `WARN` go on, and send it to the dead letter queue if there is one.",
+    "What to do with a document that the cluster refuses, for example because a field has another type in the index. `IGNORE` and `WARN` continue, and send it to the dead letter queue if there is one.",
     conversion,
   ),
   "external.version.header": pluginSetting(
@@ -227,7 +227,7 @@ export const openSearchSettings = definePluginSettings({
   ),
   "behavior.on.malformed.documents": pluginSetting(
     string("fail", low, oneOfAnyCase("fail", "ignore", "warn", "report")),
-    "What to do with a document that the cluster refuses. All but `fail` go on, and send it to the dead letter queue if there is one.",
+    "What to do with a document that the cluster refuses. All but `fail` continue, and send it to the dead letter queue if there is one.",
     conversion,
   ),
   "data.stream.enabled": pluginSetting(bool(false, medium), "Whether to write to data streams.", dataStream),

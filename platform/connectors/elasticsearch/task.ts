@@ -120,7 +120,7 @@ export class SearchSinkTask implements SinkTask {
   }
 
   #slowness(): string {
-    return `${this.#queue.size} records were not written within flush.timeout.ms=${this.#options.flushMsMax}; the cluster is slow or away`;
+    return `${this.#queue.size} records were not written within flush.timeout.ms=${this.#options.flushMsMax}; the cluster is slow or unavailable`;
   }
 
   /** Waits until the condition holds, there is a problem, or `flush.timeout.ms` is over. */

@@ -151,7 +151,7 @@ test.each<Reply>([{ status: 503 }, "hang up"])("a server that is away (%o) costs
     true,
   );
   const error = await sink.put([recordMaker("t")("a")]).catch((failure: unknown) => failure);
-  expect(String(error)).toContain("the server is away");
+  expect(String(error)).toContain("the server is unavailable");
   expect(error).not.toBeInstanceOf(RecordFailure);
   expect(sink.reported).toEqual([]);
 });
@@ -275,7 +275,7 @@ test.each([302, 401, 403, 404])(
       { "http.api.url": server.url, "max.retries": "0", "errors.tolerance": "all" },
       true,
     );
-    await expect(sink.put([recordMaker("t")("a")])).rejects.toThrow("the server is away");
+    await expect(sink.put([recordMaker("t")("a")])).rejects.toThrow("the server is unavailable");
     expect(sink.reported).toEqual([]);
   },
 );

@@ -154,7 +154,7 @@ class HttpSinkTask implements SinkTask {
       const isUrlFixed = !settings.get("http.api.url").includes("${");
       const isAway = status === null || outageStatuses.includes(status) || (isUrlFixed && urlStatuses.includes(status));
       if (isAway && settings.get("behavior.on.error").toLowerCase() === "fail")
-        throw new Error(`the server is away: ${message}${tries}`);
+        throw new Error(`the server is unavailable: ${message}${tries}`);
       return await this.#refuse(request.records, message + tries, status !== null && status >= 500);
     }
     this.#failures++;

@@ -74,7 +74,7 @@ function checkLog({ isMariadb, variables, version }: ServerFacts): DatabaseFindi
   }
   if (!isMariadb && variables.get("gtid_mode") !== "ON")
     findings.push(
-      lacking("warning", "GTIDs", "gtid_mode is not ON, so a connector cannot go on at another server", {
+      lacking("warning", "GTIDs", "gtid_mode is not ON, so a connector cannot resume on another server", {
         nextStep: "Set enforce_gtid_consistency=ON and gtid_mode=ON if there are replicas",
       }),
     );
@@ -90,7 +90,7 @@ async function checkKeptLog(connection: ServerConnection): Promise<DatabaseFindi
   if (seconds === 0) return fine("kept log", "the server removes no log by itself");
   const text = `the log is kept for ${(seconds / daySeconds).toFixed(1)} days`;
   if (seconds >= daySeconds) return fine("kept log", text);
-  return lacking("warning", "kept log", `${text}; a connector that is away for longer needs a new snapshot`, {
+  return lacking("warning", "kept log", `${text}; a connector that is stopped for longer needs a new snapshot`, {
     sql: ["SET GLOBAL binlog_expire_logs_seconds = 604800;"],
   });
 }

@@ -55,7 +55,7 @@ test("changes are not lost in silence", () => {
     startPlan({ config: { ...config, "snapshot.mode": mode }, stored: at(200), slot, hasStarted: false, ...facts });
   expect(() => start({ slot: null })).toThrow("the replication slot s is gone");
   expect(() => start({ slot: { ...slot, isLost: true } })).toThrow("max_slot_wal_keep_size");
-  expect(() => start({ slot: { ...slot, confirmedLsn: 300n } })).toThrow("somebody else has moved the slot");
+  expect(() => start({ slot: { ...slot, confirmedLsn: 300n } })).toThrow("another program has moved the slot");
   const trusting = { config: { ...config, "offset.mismatch.strategy": "trust_slot" } };
   expect(start({ ...trusting, slot: { ...slot, confirmedLsn: 300n } }).reads).toBe("log");
   expect(() => start({ slot: { ...slot, plugin: "wal2json" } })).toThrow("belongs to the plugin wal2json");

@@ -47,7 +47,7 @@ export const placeSettings = definePluginSettings({
   ),
   "s3.part.retries": pluginSetting(
     int(3, medium),
-    "Accepted and without effect: a request is tried four times, and then the worker repeats it with growing waits.",
+    "Accepted and without effect: a request is tried four times, and then the worker retries it with exponential backoff.",
     group,
   ),
   ...needlessSettings({

@@ -68,7 +68,7 @@ export function repeatDeliveries(session: Session, parts: RepeatingParts, done: 
     done(error) {
       if (session.client !== client) return;
       if (error === null) finish();
-      else client?.disconnectForError("messages under way cannot be read from Kafka now");
+      else client?.disconnectForError("in-flight messages cannot be read from Kafka now");
     },
   });
 }

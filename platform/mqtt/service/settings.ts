@@ -30,7 +30,7 @@ export const mqttSettings = defineServiceSettings({
   ),
   "blumfeld.session.expiry.max.seconds": setting(
     long(4_294_967_295, medium, between(0, 4_294_967_295)),
-    "The longest time that a session may outlive its connection. 4294967295: for ever.",
+    "The longest time that a session may outlive its connection. 4294967295: forever.",
   ),
   "blumfeld.session.count.max": setting(
     int(100_000, medium, atLeast(0)),

@@ -94,7 +94,7 @@ export const restSettings = defineServiceSettings({
   "api.v3.produce.batch.maximum.entries": setting(int(10, low, between(1, 50)), "The most entries of `records:batch`."),
   "streaming.connection.max.duration.ms": setting(
     long(86_400_000, low, atLeast(1)),
-    "How long one produce stream may go on. It then ends with an error 408.",
+    "How long one produce stream may stay open. It then ends with an error 408.",
   ),
   "schema.registry.basic.auth.user.info": setting(
     password(null, low),

@@ -119,6 +119,6 @@ function refuseUnless(isAllowed: boolean | undefined, what: string, left: readon
   const titles = left.map(({ title }) => title).join("; ");
   throw new SqlError(
     "run",
-    `${what} has state that fits no part of the query: ${titles}. To go on without it, SET 'execution.state-recovery.ignore-unclaimed-state' = 'true'.`,
+    `${what} has state that fits no part of the query: ${titles}. To continue without it, SET 'execution.state-recovery.ignore-unclaimed-state' = 'true'.`,
   );
 }

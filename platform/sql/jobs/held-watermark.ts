@@ -24,6 +24,6 @@ export class HeldWatermark {
     for (const name of names) this.#named.add(name);
     const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
     const [what, gets] = names.length === 1 ? ["partition", "gets"] : ["partitions", "get"];
-    return `The watermark waits for the ${what} ${names.slice(0, namedMax).join(", ")}${more}, which ${gets} no rows, so windows do not close. To go on without partitions that are silent, SET 'table.exec.source.idle-timeout' = '10 s'.`;
+    return `The watermark waits for the ${what} ${names.slice(0, namedMax).join(", ")}${more}, which ${gets} no rows, so windows do not close. To continue without partitions that are silent, SET 'table.exec.source.idle-timeout' = '10 s'.`;
   }
 }

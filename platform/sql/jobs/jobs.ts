@@ -88,7 +88,7 @@ export class Jobs {
       if (isContinued && !isSame)
         throw new SqlError(
           "run",
-          `The job ${job.name} cannot go on, because its steps with state have changed. Give it a new name to begin anew, or delete ${directory}/${id}.`,
+          `The job ${job.name} cannot continue, because its steps with state have changed. Give it a new name to start over, or delete ${directory}/${id}.`,
         );
       // This comes before the script, because a stored job without an owner runs without limits.
       if (job.guard !== undefined && !isStored) checkpoints.ownership = { ...job.guard.ownership, id, name: job.name };

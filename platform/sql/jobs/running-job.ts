@@ -172,7 +172,7 @@ export class RunningJob {
     if (this.#job.settings.isBatch !== true)
       await this.#run?.stop().catch((error: unknown) => {
         const { logger } = this.#host.connector;
-        logger.warn({ job: this.#job.name, id: this.id, err: error }, "a job will go on at an earlier checkpoint");
+        logger.warn({ job: this.#job.name, id: this.id, err: error }, "a job will resume from an earlier checkpoint");
       });
     await this.#endRun();
     await this.#end("SUSPENDED");

@@ -155,7 +155,7 @@ test("a savepoint is refused if the query has no use for a part of it, unless th
     lists.of("orders").push([3, "Ulm", 5]);
     const other = "INSERT INTO a SELECT city, SUM(total) FROM orders GROUP BY city";
     await expect(run(other)).rejects.toThrow(
-      /^The savepoint has state that fits no part of the query: GroupAggregate\(groupBy=\[city\], select=\[city, COUNT\(\*\).*\. To go on without it, SET 'execution\.state-recovery\.ignore-unclaimed-state' = 'true'\.$/,
+      /^The savepoint has state that fits no part of the query: GroupAggregate\(groupBy=\[city\], select=\[city, COUNT\(\*\).*\. To continue without it, SET 'execution\.state-recovery\.ignore-unclaimed-state' = 'true'\.$/,
     );
     await runner.execute("SET 'execution.state-recovery.ignore-unclaimed-state' = 'true'");
     await run(other);

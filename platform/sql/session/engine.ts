@@ -108,9 +108,9 @@ export class SqlEngine {
           stored,
           guardOf && ((needs) => guardOf(stored.ownership, needs)),
         );
-        logger.info({ id: stored.id }, "a job goes on");
+        logger.info({ id: stored.id }, "a job resumes");
       } catch (error) {
-        logger.error({ id: stored.id, err: error }, "a stored job cannot go on: its state stays where it is");
+        logger.error({ id: stored.id, err: error }, "a stored job cannot resume: its state stays where it is");
       }
     }
   }

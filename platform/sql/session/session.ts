@@ -193,7 +193,7 @@ export class Session {
         throw runError("JAR files run on a Flink cluster only. Functions are written in TypeScript here.");
       case "executePlan":
       case "compilePlan":
-        throw runError("Plans are not kept in files. A job goes on with its state when its script runs again.");
+        throw runError("Plans are not kept in files. A job resumes with its state when its script runs again.");
       case "describeJob":
       case "stopJob":
         throw runError(`There is no job ${statement.job}. SHOW JOBS lists them.`);

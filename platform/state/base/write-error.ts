@@ -15,7 +15,7 @@ export class StateWriteError extends Error {
   constructor(directory: string, cause: DiskError) {
     const reason = reasons[cause.code] ?? cause.message;
     super(
-      `the state store in ${directory} cannot write: ${reason}. Mend that and open the store again; it has everything up to its last commit`,
+      `the state store in ${directory} cannot write: ${reason}. Fix that and open the store again; it has everything up to its last commit`,
       {
         cause,
       },

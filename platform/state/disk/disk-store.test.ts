@@ -152,7 +152,7 @@ test("a full disk: a clear error, and everything up to the last commit", () => {
     for (; ; offset++) store.write([entry(offset, "x".repeat(100))], offsetAt(offset + 1));
   };
   expect(fill).toThrow(StateWriteError);
-  expect(fill).toThrow("the state store in state cannot write: the disk is full. Mend that and open the store again");
+  expect(fill).toThrow("the state store in state cannot write: the disk is full. Fix that and open the store again");
   disk.setBytesMax(1_000_000);
   const after = openDiskStore(directory, { disk, memtableBytes: 4000 });
   // The commit that failed may have reached the log before the disk was full.

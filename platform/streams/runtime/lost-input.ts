@@ -82,7 +82,7 @@ export class LostInput {
         `${what}, and offsetReset is "none": move the group's offset with blum kafka-consumer-groups, or choose "earliest"`,
       );
     const { partition, topic } = input;
-    logger.warn({ ...alert, topic, partition }, `${what}: the application goes on with the records that are left`);
+    logger.warn({ ...alert, topic, partition }, `${what}: the application continues with the records that are left`);
   }
 
   #taskOf(input: TopicPartitionInput): RunningTask {

@@ -62,7 +62,7 @@ export class StateDirectory {
       if (!(error instanceof StateDamagedError)) throw error;
       if (hasChangelog) return openDiskStore(folder, { ...options, isRebuilt: true });
       throw new StreamsError(
-        `the file ${error.path} of the store ${store} is damaged, and the store has no changelog to restore it from: delete the folder ${folder} to go on with an empty store`,
+        `the file ${error.path} of the store ${store} is damaged, and the store has no changelog to restore it from: delete the folder ${folder} to continue with an empty store`,
       );
     }
   }

@@ -134,7 +134,7 @@ export class TaskManager {
       const counts = await Promise.all(sources.map((topic) => consumer.partitionsFor(topic, { signal })));
       if (new Set(counts.map(({ length }) => length)).size < 2) continue;
       const texts = sources.map((topic, index) => `${topic} has ${counts[index]!.length}`);
-      return `joined topics need equal numbers of partitions, but ${texts.join(" and ")}: put a repartition({ partitions }) before the join, or create one topic anew`;
+      return `joined topics need equal numbers of partitions, but ${texts.join(" and ")}: put a repartition({ partitions }) before the join, or re-create one topic`;
     }
     return "";
   }

@@ -31,7 +31,7 @@ describe("the console's page", () => {
   test(
     "a new browser shows the overview without a login; a group says why it is behind",
     async () => {
-      await page.getByRole("heading", { name: /need you|needs you/ }).waitFor();
+      await page.getByRole("heading", { name: /needs? attention/ }).waitFor();
       await visit("#/group?id=billing");
       await page.getByText(/behind: nobody is in the group/).waitFor();
       expect(await accessibilityFindings(page)).toEqual([]);

@@ -71,7 +71,7 @@ test("records that were deleted unread stop the application, or are counted", { 
   await app.start();
   expect(await world.recordsOf("rest", 1)).toEqual(["e=e"]);
   expect(app.droppedRecords()).toMatchObject([{ reason: "deletedUnread", count: 3, last: { offset: 3 } }]);
-  expect(printed.mock.calls.join()).toContain("the application goes on with the records that are left");
+  expect(printed.mock.calls.join()).toContain("the application continues with the records that are left");
 });
 
 test.each(["streams", "classic"] as const)(

@@ -53,7 +53,7 @@ import { test } from "node:test";
 import { runSource } from "@blumfeld/connect";
 import { ${constant} } from "./index.js";
 
-test("goes on after the last number that was stored", async () => {
+test("resumes after the last number that was stored", async () => {
   const config = { topic: "numbers", "interval.ms": "1" };
   const first = await runSource(${constant}, config, { recordsMax: 2 });
   const second = await runSource(${constant}, config, { recordsMax: 2, offsets: first.offsets });

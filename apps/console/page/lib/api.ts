@@ -76,7 +76,7 @@ async function sendOnce(path: string, init: RequestInit): Promise<Response> {
     throw new RequestFailed({
       code: "CONSOLE_AWAY",
       message: "The console itself does not answer",
-      nextStep: "Start it again. This page goes on by itself.",
+      nextStep: "Start it again. This page continues by itself.",
     });
   }
   serviceAwaySince.set(null);

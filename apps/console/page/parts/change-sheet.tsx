@@ -111,7 +111,7 @@ function TypedName({ plan, typed, onInput }: { plan: Plan; typed: string; onInpu
   return (
     <label class="label">
       <span>
-        Type <code>{plan.typed}</code> to go on
+        Type <code>{plan.typed}</code> to continue
       </span>
       <input
         class="field data"

@@ -54,7 +54,7 @@ export function PlanView({ plan, isOld }: { plan: Plan; isOld: boolean }) {
         <Notice level="warn">
           {plan.waitsFor.length === 1 ? "A member runs" : `${plan.waitsFor.length} members run`}:{" "}
           {plan.waitsFor.map((member) => `${member.clientId} on ${hostText(member.host)}`).join(", ")}. Stop{" "}
-          {plan.waitsFor.length === 1 ? "it" : "them"}; this then goes on by itself.
+          {plan.waitsFor.length === 1 ? "it" : "them"}; this then continues by itself.
         </Notice>
       )}
       {plan.hit.length > 0 && (

@@ -33,7 +33,7 @@ export function readable(setting: Pick<Setting, "name" | "value">): string {
   const value = Number(setting.value);
   if (setting.value === null || setting.value === "" || !Number.isSafeInteger(value)) return "";
   if (value === -1 && /retention/.test(setting.name)) return "without a limit";
-  if (/\.ms$/.test(setting.name) && value >= 1000) return value > 1e14 ? "for ever" : duration(value);
+  if (/\.ms$/.test(setting.name) && value >= 1000) return value > 1e14 ? "forever" : duration(value);
   if (/bytes$/.test(setting.name) && value >= 1024 && value < 1e15) {
     const power = Math.min(4, Math.floor(Math.log2(value) / 10));
     const size = value / 2 ** (10 * power);

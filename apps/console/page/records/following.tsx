@@ -1,5 +1,5 @@
 // Shows new records in the list of records as soon as they arrive. Starts and ends the `RecordFollower` that reads them, and draws the bar that says whether it
-// runs or the user has pressed "Hold".
+// runs or the user has pressed "Pause".
 import { useEffect, useRef, useState } from "preact/hooks";
 import { changeQuery } from "../lib/navigation.ts";
 import { count } from "../lib/numbers.ts";
@@ -30,7 +30,7 @@ export function useFollower(isOn: boolean, reader: RecordReader): Following {
         setState(made.state.get());
       });
     });
-    // A user who scrolls away from the newest records wants to read. So no new records are added to the list, as if the user had pressed "Hold".
+    // A user who scrolls away from the newest records wants to read. So no new records are added to the list, as if the user had pressed "Pause".
     const onScroll = (): void => {
       const top = document.querySelector(".records .list")?.getBoundingClientRect().top ?? 0;
       if (top < -80) made.hold(true);
@@ -64,7 +64,7 @@ export function FollowBar({ follower }: { follower: Following }) {
     <div class={`follow-bar${isHeld ? " held" : ""}`}>
       <button type="button" class="button small" onClick={() => follower.toggle()}>
         <Icon name={isHeld ? "play" : "pause"} />
-        {isHeld ? "Go on" : "Hold"} <kbd>space</kbd>
+        {isHeld ? "Resume" : "Pause"} <kbd>space</kbd>
       </button>
       <span>
         {state?.failure ? (

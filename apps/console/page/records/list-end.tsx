@@ -36,7 +36,7 @@ export function ListEnd({ reader, state, topic, canWrite, days }: ListEndProps) 
       <p class="edge">
         {pauseWords[pause]}{" "}
         <button type="button" class="button small" onClick={() => void reader.goOn()}>
-          {pause === "missing" ? "Try again" : "Go on"}
+          {pause === "missing" ? "Try again" : "Continue"}
         </button>
       </p>
     );
@@ -117,7 +117,7 @@ function SearchEnd({ reader, state }: { reader: RecordReader; state: ReaderState
         )}
         {!isReading && !isComplete && (
           <button type="button" class="button small" onClick={() => void reader.goOn()}>
-            {pause === "missing" ? "Try again" : "Go on"}
+            {pause === "missing" ? "Try again" : "Continue"}
           </button>
         )}
       </div>

@@ -16,7 +16,8 @@ export function AwayNotice() {
     return (
       <div class="away-notice" role="alert">
         <Notice level="bad">
-          The console has not answered since {since(awaySince)}. What you see is from then; the page goes on by itself.
+          The console has not answered since {since(awaySince)}. What you see is from then; the page continues by
+          itself.
         </Notice>
       </div>
     );
@@ -25,7 +26,7 @@ export function AwayNotice() {
       <div class="away-notice" role="alert">
         <Notice level="bad">
           No broker of {value.cluster.label ?? value.cluster.bootstrap} has answered since{" "}
-          {since(value.cluster.awaySinceMs)}. What you see is from then; the page goes on by itself.
+          {since(value.cluster.awaySinceMs)}. What you see is from then; the page continues by itself.
         </Notice>
       </div>
     );

@@ -25,7 +25,7 @@ const keys: readonly [part: string, rows: readonly (readonly [keys: string, what
       ["n", "the newest"],
       ["b", "the beginning"],
       ["f", "follow new records"],
-      ["space", "hold, and go on"],
+      ["space", "pause and resume"],
       ["[ ]", "same key, earlier and later"],
       ["c", "copy the value"],
       ["y", "copy a link to this view"],

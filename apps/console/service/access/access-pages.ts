@@ -86,7 +86,7 @@ export async function whoCan(view: ClusterView, { name, operation, principal, ty
     throw badRequest(`${type} is not a type of resource`, `use ${resourceTypeNames.join(", ")}`);
   const { admin } = view;
   if (name === null || type === null) {
-    if (principal === null) throw badRequest("name a principal, or a thing with its type");
+    if (principal === null) throw badRequest("name a principal, or a resource with its type");
     const rows = whatMay(await admin.describeAcls({}, options), principal, operation);
     return { rows: rows.filter(({ resourceType }) => type === null || resourceType === type), notes };
   }

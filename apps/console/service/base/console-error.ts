@@ -35,7 +35,7 @@ export class PlanOutdated extends ConsoleError {
   declare readonly failure: OutdatedPlan;
 
   constructor(plan: Plan) {
-    const message = `"${plan.title}" was planned for a topic that was deleted and created anew since`;
+    const message = `"${plan.title}" was planned for a topic that was deleted and created again since`;
     super("PLAN_OUTDATED", message, "what is shown now is the plan for the new one");
     Object.assign(this.failure, { plan });
   }

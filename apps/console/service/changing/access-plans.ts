@@ -78,7 +78,7 @@ export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }
         ...(isFirst
           ? [
               warning(
-                "Where a thing has no entry yet, the first one shuts out all others, if the brokers let everybody in without entries.",
+                "Where a resource has no entry yet, the first one shuts out all others, if the brokers let everybody in without entries.",
               ),
             ]
           : []),

@@ -130,7 +130,11 @@ async function moveSheet(view: ClusterView, change: Move, { moves }: OffsetPlan)
       ...(again + skipped === 0 ? [info("The group stays where it is.")] : []),
       ...(waitsFor.length === 0
         ? []
-        : [warning(`${countText(waitsFor.length, "member runs", "members run")}. Stop them; this goes on by itself.`)]),
+        : [
+            warning(
+              `${countText(waitsFor.length, "member runs", "members run")}. Stop them; this continues by itself.`,
+            ),
+          ]),
       ...(partitions === undefined ? [] : [info("The command moves all partitions of these topics.")]),
     ],
     moves: await shownMoves(view, moves),

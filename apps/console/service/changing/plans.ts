@@ -83,7 +83,7 @@ export class Plans {
       0,
     );
     if (things > thingsMax)
-      throw new ConsoleError("LIMIT", `the plan has ${things} things; ${thingsMax} are allowed`, "make several plans");
+      throw new ConsoleError("LIMIT", `the plan has ${things} changes; ${thingsMax} are allowed`, "make several plans");
     const plan = (await planners[kind]()) as Planner<Change["kind"]>;
     const made = await plan(asked, change);
     const planned = made.sheet.delayMs === 0 ? made : { ...made, sheet: { ...made.sheet, delayMs: this.#delayMs } };

@@ -25,7 +25,7 @@ export const planElection: Planner<"leaders.elect"> = async ({ view }, { electio
         ? [loss("Records that only the lost replicas had are gone for good."), info(`${what} can be used again.`)]
         : [
             info("The preferred replicas lead again, where they are in sync."),
-            info("Clients notice the change and go on."),
+            info("Clients notice the change and continue."),
           ],
       commands:
         partitions === null
@@ -90,7 +90,7 @@ export const planReplicas: Planner<"replicas.move"> = async ({ view }, { moves }
             ),
             ...(copies === 0
               ? []
-              : [warning("Copying takes bandwidth from clients. It goes on if this page is closed.")]),
+              : [warning("Copying takes bandwidth from clients. It continues if this page is closed.")]),
           ],
       commands: isCancel ? [blum("cluster", "moves", "--cancel")] : commandsFor(places),
       undo: isCancel ? null : commandsFor(places.map((place) => ({ ...place, replicas: place.present }))).join("\n"),
@@ -129,7 +129,7 @@ export const planAbort: Planner<"transaction.abort"> = async ({ view }, { at }) 
     sheet: sheet(`Abort the transaction at ${topic}-${partition}`, {
       effects: [
         loss("The records of this transaction are never seen by readers of committed records."),
-        info("Readers that wait behind it go on."),
+        info("Readers that wait behind it continue."),
       ],
       commands: [blum("transaction", "abort", "--topic", topic, "--partition", partition, "--start-offset", offset)],
       delayMs: regretMs,

@@ -196,7 +196,7 @@ export const planDeadLetters: Planner<"deadLetters.send"> = async (asked, { reco
         yield {
           kind: "end",
           outcome: "partly",
-          text: "Not all were sent. The next attempt goes on behind those that were.",
+          text: "Not all were sent. The next attempt resumes after those that were.",
         };
       }
     },

@@ -163,7 +163,13 @@ const actions: Readonly<
     effect: "It stops working and keeps its tasks.",
     done: "is paused",
   },
-  resume: { method: "PUT", path: "/resume", words: ["resume"], effect: "It goes on where it was.", done: "runs again" },
+  resume: {
+    method: "PUT",
+    path: "/resume",
+    words: ["resume"],
+    effect: "It resumes where it stopped.",
+    done: "runs again",
+  },
   stop: {
     method: "PUT",
     path: "/stop",

@@ -26,7 +26,7 @@ export const planStatements: Planner<"sql.run"> = async (asked, { statements: sc
     sheet: sheet("Start a job", {
       effects: [
         info("The SQL gateway runs these statements. What they write into tables stays."),
-        info("A job goes on when this page is closed, until its input ends or somebody stops it."),
+        info("A job continues when this page is closed, until its input ends or it is stopped."),
       ],
       commands: [blum("sql", "--gateway", target.url, script.trim())],
     }),
@@ -50,7 +50,7 @@ export const planStopJob: Planner<"job.stop"> = async (asked, { id, name }) => {
   return {
     sheet: sheet(`Stop ${name}`, {
       effects: [
-        loss("The job ends, and its state is deleted. Started again, it begins anew."),
+        loss("The job ends, and its state is deleted. If it is started again, it starts from scratch."),
         info("What it has written stays."),
       ],
       commands: [blum("sql", "--gateway", target.url, statement)],

@@ -154,7 +154,7 @@ async function leftOf({ neighbours, view }: Asked, names: readonly string[]): Pr
   const schemas = (subjects ?? []).filter((subject) =>
     names.some((name) => subject === `${name}-key` || subject === `${name}-value`),
   );
-  return [...(rights === 0 ? [] : [countText(rights, "right")]), ...schemas.map((subject) => `schema ${subject}`)];
+  return [...(rights === 0 ? [] : [countText(rights, "permission")]), ...schemas.map((subject) => `schema ${subject}`)];
 }
 
 export const planDelete: Planner<"topic.delete"> = async (asked, { topics }) => {

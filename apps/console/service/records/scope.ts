@@ -105,7 +105,7 @@ export async function scopeOf(view: ClusterView, request: RecordsRequest): Promi
 export const anotherTopic = (name: string): ConsoleError =>
   new ConsoleError(
     "ANOTHER_TOPIC",
-    `topic ${name} was deleted and created anew; this was made for the old one`,
+    `topic ${name} was deleted and created again; this was made for the old one`,
     `open ${name} as it is now`,
   );
 

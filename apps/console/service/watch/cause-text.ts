@@ -12,7 +12,7 @@ function reasonOf(cause: Cause): string {
     case "nobody":
       return "it has no members";
     case "rebalancing":
-      return `the console has found its members sharing the partitions anew ${cause.times} times in ten minutes`;
+      return `the console has found its members rebalancing ${cause.times} times in ten minutes`;
     case "stuck":
       return `${cause.topic}-${cause.partition} stands still at offset ${cause.offset}`;
     case "transaction":

@@ -93,7 +93,10 @@ export class Patience {
         cause: error,
       });
     const count = this.#retries.failureCount;
-    logger.warn({ ...id, attempts: count, delayMs, error: String(error) }, "the other system is away; the task waits");
+    logger.warn(
+      { ...id, attempts: count, delayMs, error: String(error) },
+      "the other system is unavailable; the task waits",
+    );
     this.#control.waiting(`Waits for the other system and tries again (${count} attempts so far): ${String(error)}`);
     return delayMs;
   }

@@ -323,7 +323,7 @@ export const commonSettings = definePluginSettings({
   ),
   "retriable.restart.connector.wait.ms": pluginSetting(
     long(10_000, low, atLeast(0)),
-    "Accepted and ignored: after an error that may pass, the worker tries again in growing intervals.",
+    "Accepted and ignored: after an error that may pass, the worker retries with exponential backoff.",
     engine("Retriable restart wait (ms)"),
   ),
   "errors.max.retries": pluginSetting(

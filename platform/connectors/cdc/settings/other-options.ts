@@ -19,7 +19,7 @@ export const otherCommonOptions = otherOptions({
       "remove it, and change records with a transform. In place of ReselectColumnsPostProcessor, let the database log whole rows",
     ],
     "openlineage.integration.enabled": ["remove it", "false"],
-    "notification.enabled.channels": ["remove it; the worker's log tells how snapshots go on", "log"],
+    "notification.enabled.channels": ["remove it; the worker's log shows the progress of snapshots", "log"],
     "snapshot.query.mode": ["use snapshot.select.statement.overrides", "select_all"],
     "sourceinfo.struct.maker": [
       "use a transform to change the field source",

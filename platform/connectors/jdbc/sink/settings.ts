@@ -106,7 +106,7 @@ export const sinkSettings = definePluginSettings({
   ),
   "max.retries": pluginSetting(
     int(10, medium, atLeast(0)),
-    "How often the same records are tried again while the database is away, before the task fails.",
+    "How often the same records are tried again while the database is unavailable, before the task fails.",
     display("Retries", "Maximum Retries", "SHORT"),
   ),
   "retry.backoff.ms": pluginSetting(

@@ -53,7 +53,7 @@ export class JdbcSinkTask implements SinkTask {
     const { retriesMax, retryWaitMs, words } = this.#plan;
     this.#failures++;
     if (this.#failures > retriesMax)
-      throw new Error(`the database is still away after ${words.retries}=${retriesMax}: ${error.message}`, {
+      throw new Error(`the database is still unavailable after ${words.retries}=${retriesMax}: ${error.message}`, {
         cause: error,
       });
     await pause(retryWaitMs, this.#context.signal);

@@ -21,7 +21,7 @@ export function readOffset(offset: Position): LogStart {
   const numbers = [pos, event, row].map(Number);
   if (typeof file !== "string" || numbers.some((number) => !Number.isSafeInteger(number) || number < 0))
     throw new Error(
-      `the stored offset ${JSON.stringify(offset, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value))} does not belong to this connector; delete the connector's offsets to begin anew`,
+      `the stored offset ${JSON.stringify(offset, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value))} does not belong to this connector; delete the connector's offsets to start over`,
     );
   const known = typeof gtids === "string" && gtids !== "" ? gtids : null;
   return { file, position: numbers[0]!, gtids: known, eventsDone: numbers[1]!, rowsDone: numbers[2]! };

@@ -231,7 +231,7 @@ const nextSteps: readonly NextStep[] = [
     states: /^(58P01|55000)/,
     text: /has already been removed|can no longer get changes|invalidated/,
     nextStep:
-      "The database has removed log that the connector had not read, so changes are lost. Delete the connector's offsets and drop the slot: the connector then reads all tables anew. Raise max_slot_wal_keep_size to keep more log",
+      "The database has removed log that the connector had not read, so changes are lost. Delete the connector's offsets and drop the slot: the connector then reads all tables again. Raise max_slot_wal_keep_size to keep more log",
   },
   {
     states: /^42501/,
@@ -243,7 +243,7 @@ const nextSteps: readonly NextStep[] = [
     states: /^(22021|22P05)/,
     text: /encoding/,
     nextStep:
-      "A string in the database cannot be converted to UTF-8. Correct it; if it is in the log, also drop the slot and read the tables anew",
+      "A string in the database cannot be converted to UTF-8. Correct it; if it is in the log, also drop the slot and read the tables again",
   },
   {
     states: /^25006/,

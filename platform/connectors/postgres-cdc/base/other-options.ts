@@ -8,7 +8,7 @@ export const unusedPostgresSettings: UnusedSettings = {
   "lsn.flush.timeout.ms": ["30000", "the connector does not wait while it confirms its place"],
   "lsn.flush.timeout.action": ["fail", "the connector does not wait while it confirms its place"],
   "snapshot.isolation.mode": ["serializable", "snapshots are read in one transaction with REPEATABLE READ"],
-  "schema.refresh.mode": ["columns_diff", "columns are read anew after each change of a table"],
+  "schema.refresh.mode": ["columns_diff", "columns are read again after each change of a table"],
   "database.tcpKeepAlive": ["true", "connections are always kept alive"],
 };
 

@@ -118,7 +118,7 @@ export const postgresSettings = definePluginSettings({
   ),
   "slot.failover": pluginSetting(
     bool(false, medium),
-    "Whether the slot is copied to standby servers, so that the connector can go on after a failover (PostgreSQL 17).",
+    "Whether the slot is copied to standby servers, so that the connector can resume after a failover (PostgreSQL 17).",
     replication("Enable failover slots"),
   ),
   "slot.stream.params": pluginSetting(
@@ -128,7 +128,7 @@ export const postgresSettings = definePluginSettings({
   ),
   "slot.max.retries": pluginSetting(
     int(6, low, atLeast(0)),
-    "Accepted and ignored: the worker tries again in growing intervals.",
+    "Accepted and ignored: the worker retries with exponential backoff.",
     replication("Retry count"),
   ),
   "slot.retry.delay.ms": pluginSetting(
@@ -158,7 +158,7 @@ export const postgresSettings = definePluginSettings({
   ),
   "lsn.flush.mode": pluginSetting(
     string(null, low, oneOfAnyCase("connector", "manual", "connector_and_driver")),
-    "manual: somebody else confirms to the database what it may remove of its log. Default: the connector does, when Kafka has the records.",
+    "manual: another program confirms to the database what it may remove of its log. Default: the connector does, when Kafka has the records.",
     replication("LSN flush mode"),
   ),
   "flush.lsn.source": pluginSetting(

@@ -43,7 +43,7 @@ export function startPlan({ config, hasStarted, slot, stored }: StartFacts): Sta
   if (mode === "when_needed" || mode === "always" || (isConfigured && configured("snapshot.on.data.error")))
     return { reads: "snapshot", isFollowed, slot: slot === null ? "create" : "replace" };
   throw new Error(
-    `${loss}, so changes may be lost. To read all tables anew, set snapshot.mode=when_needed, or stop the connector, delete its offsets and start it again`,
+    `${loss}, so changes may be lost. To read all tables again, set snapshot.mode=when_needed, or stop the connector, delete its offsets and start it again`,
   );
 }
 
@@ -65,5 +65,5 @@ function lossOf(slot: SlotFacts | null, stored: StoredPosition, name: string, is
   const { commitLsn, lsn } = stored;
   const reached = commitLsn !== null && commitLsn > lsn ? commitLsn : lsn;
   if (isSlotTrusted || slot.confirmedLsn === null || slot.confirmedLsn <= reached) return null;
-  return `the slot ${name} begins at ${lsnText(slot.confirmedLsn)}, and the connector has read up to ${lsnText(reached)}: somebody else has moved the slot or made a new one`;
+  return `the slot ${name} begins at ${lsnText(slot.confirmedLsn)}, and the connector has read up to ${lsnText(reached)}: another program has moved the slot or made a new one`;
 }

@@ -193,7 +193,7 @@ export const sinkSettings = definePluginSettings({
     "s3.elastic.buffer.init.capacity": "memory is only taken for bytes that wait to be uploaded",
     "retry.backoff.ms": "the waits grow by themselves",
     "shutdown.timeout.ms": "the worker's task.shutdown.graceful.timeout.ms counts",
-    "max.write.duration.ms": "uploads go on while the worker polls",
+    "max.write.duration.ms": "uploads continue while the worker polls",
     "max.files.scan.limit": "no files are searched",
     "enable.conditional.writes": "a repeated upload has the same name and content",
     "connect.meta.data": "Avro's schemas always have Connect's own properties",

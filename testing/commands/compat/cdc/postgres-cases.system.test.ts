@@ -252,7 +252,7 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
     await expect(restart()).rejects.toThrow(/the replication slot kept is gone, so changes may be lost.*when_needed/);
     await client.query("INSERT INTO kept VALUES (2)");
     await client.query("SELECT pg_create_logical_replication_slot('kept', 'pgoutput')");
-    await expect(restart()).rejects.toThrow("somebody else has moved the slot");
+    await expect(restart()).rejects.toThrow("another program has moved the slot");
     expect(shown((await restart({ "snapshot.mode": "when_needed" })).records)).toEqual(["r 1", "r 2"]);
     await client.query("SELECT pg_create_physical_replication_slot('foreign_one')");
     await expect(restart({ "slot.name": "foreign_one" })).rejects.toThrow("of a physical standby");

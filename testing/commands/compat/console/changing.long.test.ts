@@ -12,7 +12,7 @@ describe("changes on the page", { timeout: testMsMax }, () => {
     await page.getByTitle("More to do with this topic").click();
     await page.getByRole("menuitem", { name: "Delete the topic…" }).click();
     await page.locator("dialog").getByRole("link", { name: "billing" }).waitFor();
-    await page.getByLabel(/Type orders to go on/).fill("orders");
+    await page.getByLabel(/Type orders to continue/).fill("orders");
     // The page waits five seconds before it begins to delete, and shows the button Stop only in this time. On a busy machine a click by the test could come
     // too late. So a script in the page itself clicks Stop as soon as the button appears.
     await page.evaluate(`new MutationObserver((_, observer) => {
@@ -38,10 +38,10 @@ describe("changes on the page", { timeout: testMsMax }, () => {
     await lab().admin.createTopic({ name: "renewed", partitions: 1 });
     await lab().admin.alterGroupOffsets("newcomer", [{ topic: "renewed", partition: 0, offset: 0 }]);
     await remove.click();
-    await page.getByText(/was deleted and created anew since/).waitFor();
+    await page.getByText(/was deleted and created again since/).waitFor();
     expect((await lab().admin.listTopics()).map(({ name }) => name)).toContain("renewed");
     // The page now shows a new plan, which deletes the new topic of the same name. The user can confirm this plan.
-    const typed = page.getByLabel(/Type renewed to go on/);
+    const typed = page.getByLabel(/Type renewed to continue/);
     if ((await typed.count()) > 0) await typed.fill("renewed");
     await remove.click();
     await closed(page);

@@ -23,9 +23,9 @@ async function search(page: Page, text: string): Promise<void> {
   await page.keyboard.press("Enter");
 }
 
-/** Presses "Go on" until the search has read everything. On a slow machine, a search stops by itself several times. */
+/** Presses "Continue" until the search has read everything. On a slow machine, a search stops by itself several times. */
 async function goOnToTheEnd(page: Page): Promise<void> {
-  const goOn = page.getByRole("button", { name: "Go on" });
+  const goOn = page.getByRole("button", { name: "Continue" });
   while ((await page.getByRole("meter").count()) > 0) {
     if (await goOn.isVisible()) await goOn.click();
     await page.waitForTimeout(250);
@@ -62,7 +62,7 @@ describe("searching in the console", { timeout: testMsMax }, () => {
     await page.getByText("This search was stopped before").waitFor();
     const [resumed] = await Promise.all([
       page.waitForRequest("**/api/records"),
-      page.getByRole("button", { name: "Go on" }).click(),
+      page.getByRole("button", { name: "Continue" }).click(),
     ]);
     expect(resumed.postDataJSON().position).toBe(stoppedAt);
     await expect
@@ -83,7 +83,7 @@ describe("searching in the console", { timeout: testMsMax }, () => {
     const nothing = page.getByText(/nothing found/i);
     expect(await nothing.count()).toBe(0);
     await page.getByRole("button", { name: /^Stop/ }).click();
-    await page.getByRole("button", { name: "Go on" }).waitFor();
+    await page.getByRole("button", { name: "Continue" }).waitFor();
     expect(await nothing.count()).toBe(0);
     await page.unrouteAll();
     await goOnToTheEnd(page);

@@ -19,7 +19,7 @@ describe("SQL on the page", { timeout: testMsMax }, () => {
     await page
       .getByRole("textbox", { name: "Statements" })
       .fill("SELECT city, SUM(total) AS total FROM orders GROUP BY city");
-    await page.getByRole("checkbox", { name: "Go on with new records" }).check();
+    await page.getByRole("checkbox", { name: "Continue with new records" }).check();
     await page.keyboard.press("Tab");
     await page.getByRole("button", { name: "Run" }).click();
     await expect.poll(cells, patiently).toEqual(["Wien", "12004", "Prague", "18220"]);

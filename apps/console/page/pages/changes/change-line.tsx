@@ -14,7 +14,7 @@ const signs = {
   added: ["+", "new"],
   removed: ["–", "gone"],
   changed: ["~", "changed"],
-  replaced: ["↻", "created anew"],
+  replaced: ["↻", "re-created"],
 } as const;
 
 export function ChangeLine({ change }: { change: ChangeRow }) {

@@ -46,7 +46,7 @@ export function NewConnector({ name: known, config: first, onClose, onDone }: Ne
             ? "It needs a name."
             : form === null
               ? undefined
-              : `${many(form.errorCount, "field")} to fill in or mend.`
+              : `${many(form.errorCount, "field")} to fill in or fix.`
       }
     >
       <div class="fields two">

@@ -29,7 +29,7 @@ export function FindPage() {
       {query.q ? (
         <Search key={JSON.stringify(query)} query={query} stopped={stopped} />
       ) : (
-        <Empty title="Find one thing in many topics">
+        <Empty title="Search across topics">
           An order's number, a customer's name, or an expression such as value.total {">"} 100: whatever stands in a
           key, a value or a header.
         </Empty>
@@ -178,7 +178,7 @@ function Progress({ reader, state, found }: { reader: RecordReader; state: Reade
         )}
         {!isReading && !isComplete && (
           <button type="button" class="button small" onClick={() => void reader.goOn()}>
-            Go on
+            Continue
           </button>
         )}
       </div>

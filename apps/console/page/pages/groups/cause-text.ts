@@ -17,7 +17,7 @@ export function causeText(cause: Cause, now: number): string {
     case "nobody":
       return cause.sinceMs === null ? "nobody is in the group" : `nobody has been in the group${since(cause.sinceMs)}`;
     case "rebalancing":
-      return `its members are often busy sharing the partitions anew: the console has found them so ${cause.times} times in ten minutes`;
+      return `its members rebalance often: the console has seen them rebalancing ${cause.times} times in ten minutes`;
     case "stuck":
       return `${cause.topic}-${cause.partition} has stood at offset ${count(cause.offset)}${since(cause.sinceMs)}${othersText(cause)}`;
     case "transaction":

@@ -54,8 +54,8 @@ function Needs({ overview }: { overview: Overview }) {
           {isLooking
             ? "Looking …"
             : found.length === 0
-              ? "Nothing needs you"
-              : `${many(found.length, "thing needs", "things need")} you`}
+              ? "Nothing needs attention"
+              : `${many(found.length, "problem needs", "problems need")} attention`}
         </h2>
         {needs.atMs > 0 && <span class="muted small push">{ago(needs.atMs, serviceNow())}</span>}
       </header>

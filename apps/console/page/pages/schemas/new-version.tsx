@@ -95,7 +95,7 @@ export function NewVersion({
       </label>
       {verdict !== null && (
         <Notice level={verdict.isCompatible ? "ok" : "bad"}>
-          {verdict.isCompatible ? "Programs that read the version before go on working." : "This would break programs."}
+          {verdict.isCompatible ? "Programs that read the version before keep working." : "This would break programs."}
           <ul>
             {verdict.reasons.map((reason) => (
               <li key={reason.path + reason.rule}>

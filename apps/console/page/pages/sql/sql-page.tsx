@@ -87,7 +87,7 @@ export function SqlPage() {
               checked={isLive}
               onChange={(event) => changeQuery({ live: event.currentTarget.checked || undefined })}
             />
-            Go on with new records
+            Continue with new records
           </label>
           <span class="grow" />
           <button type="button" class="button" disabled={text.trim() === ""} onClick={startJob}>
@@ -139,7 +139,7 @@ function Jobs({ answer }: { answer: ReturnType<typeof useAnswer<"api/jobs">> }) 
       )}
       {value !== undefined && rows.length === 0 && (
         <Empty title="No jobs">
-          An INSERT INTO a table or topic starts a job, which goes on when this page is closed.
+          An INSERT INTO a table or topic starts a job, which continues when this page is closed.
         </Empty>
       )}
     </section>

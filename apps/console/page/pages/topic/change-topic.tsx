@@ -15,7 +15,7 @@ export function AddPartitions({ topic, now, onClose }: { topic: TopicIdentity; n
       change={change}
       verb="Add"
       onClose={onClose}
-      missing={`It has ${many(now, "partition")}. Partitions cannot be taken away, so the new number has to be larger.`}
+      missing={`It has ${many(now, "partition")}. Partitions cannot be removed, so the new number has to be larger.`}
     >
       <label class="label">
         <span>Partitions in all</span>

@@ -178,7 +178,7 @@ function factsOf({ row, producers, readers }: Topic): string {
     many(row.partitions, "partition"),
     row.bytes !== null && bytes(row.bytes),
     row.isCompacted && "compacted",
-    row.keptMs !== null && (row.keptMs < 0 ? "kept for ever" : `kept ${duration(row.keptMs)}`),
+    row.keptMs !== null && (row.keptMs < 0 ? "kept forever" : `kept ${duration(row.keptMs)}`),
     row.rate !== null && `${rate(row.rate)}/s`,
     producers.value !== null &&
       producers.value.length > 0 &&

@@ -22,7 +22,7 @@ export function UsedByTab({ topic }: { topic: TopicPage }) {
           {isUsed
             ? `Deleting ${row.name} would be noticed${noticedBy(live.length, before)}.`
             : `Nobody uses ${row.name}: no group has read it, nothing has written to it lately, and no connector knows it.`}
-          {topic.isCreatedByWriting && " A program that writes to it creates it anew."}
+          {topic.isCreatedByWriting && " A program that writes to it creates it again."}
         </Notice>
       )}
       <div class="cards">

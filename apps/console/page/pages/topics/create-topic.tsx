@@ -10,7 +10,7 @@ const keeps = [
   ["86400000", "1 day"],
   ["604800000", "7 days"],
   ["2592000000", "30 days"],
-  ["-1", "for ever"],
+  ["-1", "forever"],
 ] as const;
 
 export function CreateTopic({ onClose, name: firstName = "" }: { onClose: () => void; name?: string }) {

@@ -21,7 +21,7 @@ export function noteText(note: TopicNote): { text: string; level: "warn" | "bad"
     case "deadLetters":
       return { text: many(note.count, "dead letter"), level: "warn" };
     case "replicasAway":
-      return { text: `${many(note.count, "replica")} away`, level: "warn" };
+      return { text: `${many(note.count, "replica")} unavailable`, level: "warn" };
     case "offline":
       return { text: `${many(note.count, "partition")} offline`, level: "bad" };
   }
