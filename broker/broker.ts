@@ -146,7 +146,7 @@ export class Broker {
     );
     meter.gauge(
       "blumfeld_response_buffer_bytes",
-      "Bytes of fetch answers that have not been sent yet.",
+      "Bytes of fetch responses that have not been sent yet.",
       () => responseBuffers.givenBytes,
     );
   }

@@ -25,7 +25,7 @@ see("/tea", 30);
 see("/nowhere", 71);
 assert.equal(counts.size, 0);
 const dropped = driver.droppedRecords().map(({ count, reason }) => `${count} ${reason}`);
-console.log(`left out: ${dropped.join(", ")}`);
+console.log(`skipped: ${dropped.join(", ")}`);
 
 // prints
 // the first minute is open for ten more seconds

@@ -48,7 +48,7 @@ export const commandTable: readonly CommandRow[] = [
   },
   {
     name: "role",
-    summary: "grant sets of rights by name",
+    summary: "grant sets of permissions by name",
     load: async (io) => (await import("./commands/role.ts")).createRoleCommand(io),
   },
   {
@@ -83,7 +83,7 @@ export const commandTable: readonly CommandRow[] = [
   },
   {
     name: "sniff",
-    summary: "show each request and answer between clients and a cluster",
+    summary: "show each request and response between clients and a cluster",
     load: async (io) => (await import("./commands/sniff.ts")).createSniffCommand(io),
   },
   {

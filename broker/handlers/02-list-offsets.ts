@@ -202,7 +202,7 @@ async function findTimestamp(
 ): Promise<TimestampedOffset | null> {
   const log = partition.log!;
   if (log.localLogStartOffset > log.logStartOffset && partitions.remote !== null) {
-    const late = new RemoteStorageError(`remote storage did not answer within ${timeoutMs} ms`);
+    const late = new RemoteStorageError(`remote storage did not respond within ${timeoutMs} ms`);
     const found = await new Promise<TimestampedOffset | null>((resolve, reject) => {
       const timer = timers.after(timeoutMs, () => reject(late));
       const search = partitions.remote!.offsetForTimestamp(partition, timestamp);

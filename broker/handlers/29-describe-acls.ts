@@ -15,7 +15,7 @@ export function createDescribeAclsHandler(
     if (!authorizer.authorize(context, AclOperation.Describe, ResourceType.Cluster, clusterResourceName)) {
       throw new RequestError(
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-        "describing ACLs needs the right Describe on the cluster",
+        "describing ACLs requires the Describe permission on the cluster",
       );
     }
     if (!authorizer.isConfigured) {

@@ -168,7 +168,7 @@ function settingsOf(parts: Parts, loggers: BrokerLoggers, resource: Resource, in
 }
 
 function otherBroker(parts: Parts, name: string): Found {
-  const message = `This is broker ${parts.config.nodeId}: send requests for ${name} to that broker. This broker answers for its own id and the empty name.`;
+  const message = `This is broker ${parts.config.nodeId}: send requests for ${name} to that broker. This broker responds for its own id and the empty name.`;
   return failure(ErrorCode.INVALID_REQUEST, message);
 }
 

@@ -42,7 +42,7 @@ export function createAlterReplicaLogDirsHandler(
     if (!authorizer.authorize(context, AclOperation.Alter, ResourceType.Cluster, clusterResourceName)) {
       throw new RequestError(
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-        "moving replicas needs the right Alter on the cluster",
+        "moving replicas requires the Alter permission on the cluster",
       );
     }
     const byTopic = new Map<string, { partitionIndex: number; errorCode: number }[]>();

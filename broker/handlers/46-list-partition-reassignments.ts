@@ -11,7 +11,7 @@ export function createListPartitionReassignmentsHandler(
     if (!parts.authorizer.authorize(context, AclOperation.Describe, ResourceType.Cluster, clusterResourceName)) {
       throw new RequestError(
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-        "the request needs the right Describe on the cluster",
+        "the request requires the Describe permission on the cluster",
       );
     }
     const { topicsByName } = parts.metadata.image;

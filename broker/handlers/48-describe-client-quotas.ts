@@ -19,7 +19,7 @@ export function createDescribeClientQuotasHandler(
     if (!parts.authorizer.authorize(context, AclOperation.DescribeConfigs, ResourceType.Cluster, clusterResourceName)) {
       throw new RequestError(
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-        "the request needs the right DescribeConfigs on the cluster",
+        "the request requires the DescribeConfigs permission on the cluster",
       );
     }
     checkComponents(request.components);

@@ -15,7 +15,7 @@ export function createListConfigResourcesHandler(
     if (!parts.authorizer.authorize(context, AclOperation.DescribeConfigs, ResourceType.Cluster, clusterResourceName)) {
       throw new RequestError(
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-        "the request needs the right DescribeConfigs on the cluster",
+        "the request requires the DescribeConfigs permission on the cluster",
       );
     }
     const asked = context.apiVersion === 0 ? [clientMetrics] : request.resourceTypes;

@@ -11,7 +11,7 @@ export function raftVoterRefusal(
 ): { readonly errorCode: ErrorCode; readonly message: string } | null {
   if (!parts.authorizer.authorize(context, AclOperation.Alter, ResourceType.Cluster, clusterResourceName)) {
     const errorCode = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-    return { errorCode, message: "the request needs the right Alter on the cluster" };
+    return { errorCode, message: "the request requires the Alter permission on the cluster" };
   }
   if (clusterId !== null && clusterId !== parts.clusterId) {
     return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, message: `this is cluster ${parts.clusterId}` };

@@ -318,7 +318,7 @@ export class BrokerLifecycle {
         if (!isComplete)
           logger.warn(
             { nodeId },
-            "the broker stops without the controller's permission: no controller answered in time",
+            "the broker stops without the controller's permission: no controller responded in time",
           );
         resolve(isComplete);
       };

@@ -85,7 +85,7 @@ export class ControllerRouter implements ControllerChannel {
         if (this.isClosed || clock.monotonicMs() + retryMs >= deadlineMs) {
           throw new RequestError(
             ErrorCode.REQUEST_TIMED_OUT,
-            `no active controller answered in time: ${error.message}`,
+            `no active controller responded in time: ${error.message}`,
           );
         }
       }

@@ -450,7 +450,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
         loggedMs = clock.monotonicMs();
         logger.warn(
           { leader: this.leader },
-          "the start waits for the cluster's metadata: no active controller has answered yet",
+          "the start waits for the cluster's metadata: no active controller has responded yet",
         );
       }
       await new Promise<void>((resolve) => void timers.after(catchUpRetryMs, resolve));

@@ -141,7 +141,7 @@ export class PeerLink {
   }
 
   private onDeadline(entry: Waiting, timeoutMs: number): void {
-    const reason = `the node did not answer within ${timeoutMs} ms`;
+    const reason = `the node did not respond within ${timeoutMs} ms`;
     if (this.waiting.delete(entry)) {
       entry.reject(this.failure(this.state === "ready" ? "timeout" : "unreachable", reason));
       // If no other request waits for this connection, do not try to open it again after the back-off.
@@ -152,7 +152,7 @@ export class PeerLink {
     if (at < 0) return;
     const [late] = this.inFlight.splice(at, 1);
     late!.reject(this.failure("timeout", reason));
-    this.end("closed", "the node answered too late");
+    this.end("closed", "the node responded too late");
   }
 
   // --- connecting --------------------------------------------------------------------------------
@@ -328,15 +328,15 @@ export class PeerLink {
     const first = this.inFlight[0];
     let answer: ResponseOf<ApiKey>;
     try {
-      if (first === undefined) throw new Error("the node sent an answer without a request");
+      if (first === undefined) throw new Error("the node sent a response without a request");
       const correlationId = decodeCorrelationId(frame);
       if (correlationId !== first.correlationId)
-        throw new Error(`the node sent the answer to request ${correlationId} instead of ${first.correlationId}`);
+        throw new Error(`the node sent the response to request ${correlationId} instead of ${first.correlationId}`);
       answer = decodeResponseFrame(first.key, first.version, frame);
     } catch (error) {
       this.options.logger.warn(
         { peer: this.address, error: String(error) },
-        "the answer of another node cannot be decoded",
+        "the response of another node cannot be decoded",
       );
       return this.end("malformed", String(error), error);
     }

@@ -238,14 +238,14 @@ export class ReplicaFetcher {
         hasOwnSetting: true,
         lane: this.lane,
       });
-      if (this.hasFailed) logger.info({ leader: this.leaderId }, "a leader answers again");
+      if (this.hasFailed) logger.info({ leader: this.leaderId }, "a leader responds again");
       this.hasFailed = false;
       return answer;
     } catch (error) {
       if (!this.hasFailed && !this.isClosed)
         logger.warn(
           { leader: this.leaderId, error: String(error) },
-          "a leader does not answer; the broker tries again",
+          "a leader does not respond; the broker tries again",
         );
       this.hasFailed = true;
       this.session.reset(true);

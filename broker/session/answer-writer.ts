@@ -36,7 +36,7 @@ export class AnswerWriter {
     } catch (error) {
       this.writer = new ByteWriter(answerBufferBytes);
       this.accounting.failed(error, request);
-      request.connection.close("an answer could not be encoded");
+      request.connection.close("a response could not be encoded");
       return null;
     }
   }
@@ -53,7 +53,7 @@ export class AnswerWriter {
       request.apiVersion,
     );
     if (response === null)
-      request.connection.close(`${request.api.name} failed, and its answer has no field for the error`);
+      request.connection.close(`${request.api.name} failed, and its response has no field for the error`);
     return response;
   }
 

@@ -20,12 +20,12 @@ export function createApiMetrics(meter: Meter): (key: number) => ApiMetrics {
   for (const api of apis.values()) {
     const labels = { api: api.name };
     byKey[api.key] = {
-      requests: meter.counter("blumfeld_requests_total", "Number of answered requests, by API.", labels),
+      requests: meter.counter("blumfeld_requests_total", "Number of completed requests, by API.", labels),
       requestBytes: meter.counter("blumfeld_request_bytes_total", "Bytes of requests, by API.", labels),
       responseBytes: meter.counter("blumfeld_response_bytes_total", "Bytes of responses, by API.", labels),
       seconds: meter.histogram(
         "blumfeld_request_seconds",
-        "Time from receiving a request to sending its answer, by API.",
+        "Time from receiving a request to sending its response, by API.",
         secondsBoundaries,
         labels,
       ),

@@ -36,7 +36,7 @@ export async function listOffsetsOfGroups(
     }
   await Promise.all(requests.map((request) => request()));
   const missing = (groupId: string): OffsetsOfGroup =>
-    failed(groupId, clientError("COORDINATOR_NOT_AVAILABLE", `the brokers' answers do not contain group ${groupId}`));
+    failed(groupId, clientError("COORDINATOR_NOT_AVAILABLE", `the brokers' responses do not contain group ${groupId}`));
   return groupIds.map((groupId) => results.get(groupId) ?? missing(groupId));
 }
 

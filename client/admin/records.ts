@@ -139,7 +139,9 @@ async function deleteOf(
     });
     const result = answer.topics[0]?.partitions[0];
     if (result === undefined)
-      return failed(clientError("NETWORK_EXCEPTION", `${where}: the broker's answer does not contain this partition`));
+      return failed(
+        clientError("NETWORK_EXCEPTION", `${where}: the broker's response does not contain this partition`),
+      );
     if (result.errorCode !== 0) return failed(errorFromCode(result.errorCode, where));
     return { topic, partition, lowWatermark: numberFromInt64(result.lowWatermark) ?? -1, error: null };
   } catch (error) {

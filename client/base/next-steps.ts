@@ -2,20 +2,20 @@
 import type { ErrorName } from "@blumfeld/core/protocol";
 
 const rights = (kind: string): string =>
-  `Grant this principal the right on the ${kind} with \`blum acl add\` or kafka-acls.`;
+  `Grant this principal the permission on the ${kind} with \`blum acl add\` or kafka-acls.`;
 const fenced = "Another producer with this id has taken over: stop this producer.";
 const rejoin =
   "If it happens once, no action is needed: the member joins again. If it happens repeatedly, raise max.poll.interval.ms or process fewer records at once.";
 const soon =
   "No action is needed: the client tries again, and the cluster usually recovers within seconds. If the error persists, `blum doctor` shows which broker is missing.";
 const betweenNodes =
-  "The error is between nodes of the cluster: read the log of the broker that answered, and check with `blum cluster quorum` that the cluster has a controller.";
+  "The error is between nodes of the cluster: read the log of the broker that responded, and check with `blum cluster quorum` that the cluster has a controller.";
 const session =
   "No action is needed: the client opens a new session. If it happens repeatedly, raise the brokers' limit of sessions.";
 const quorum = "List the voters with `blum cluster quorum`, and name them exactly as they are listed.";
 
 export const nextSteps: Readonly<Record<ErrorName, string>> = {
-  UNKNOWN_SERVER_ERROR: "Read the log of the broker that answered: it contains the cause.",
+  UNKNOWN_SERVER_ERROR: "Read the log of the broker that responded: it contains the cause.",
   NONE: "Nothing.",
   OFFSET_OUT_OF_RANGE:
     "Seek to an offset that the partition still has, or set auto.offset.reset to earliest or latest.",

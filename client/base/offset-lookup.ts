@@ -210,7 +210,7 @@ async function askLeader(
       if (!outcomes.has(question))
         outcomes.set(
           question,
-          clientError("LEADER_NOT_AVAILABLE", "the brokers' answers do not contain all partitions"),
+          clientError("LEADER_NOT_AVAILABLE", "the brokers' responses do not contain all partitions"),
         );
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

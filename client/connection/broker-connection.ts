@@ -379,14 +379,14 @@ export class BrokerConnection {
 
   #onFrame(frame: Buffer): void {
     const entry = this.#inFlight.shift();
-    if (entry === undefined) return this.close("the broker sent an answer without a request");
+    if (entry === undefined) return this.close("the broker sent a response without a request");
     entry.deadline.cancel();
     let body: ResponseOf<ApiKey>;
     try {
       const correlationId = decodeCorrelationId(frame);
       if (correlationId !== entry.correlationId) {
         throw new MalformedMessage(
-          `the broker sent the answer to request ${correlationId} instead of ${entry.correlationId}`,
+          `the broker sent the response to request ${correlationId} instead of ${entry.correlationId}`,
         );
       }
       const { key, readAnswer, version } = entry;
@@ -395,7 +395,7 @@ export class BrokerConnection {
     } catch (error) {
       if (!(error instanceof MalformedMessage)) throw error;
       entry.settle?.reject(this.#malformed(error.reason));
-      return this.close(`the answer cannot be decoded: ${error.reason}`);
+      return this.close(`the response cannot be decoded: ${error.reason}`);
     }
     this.#isServing ||= entry.key !== ApiKey.ApiVersions;
     this.lastUsedMs = this.#context.clock.monotonicMs();
@@ -441,10 +441,10 @@ export class BrokerConnection {
     const { name } = apiOf(entry.key);
     const where = `${this.address.host}:${this.address.port}`;
     entry.settle?.reject(
-      clientError("REQUEST_TIMED_OUT", `${name} to ${where}: the broker did not answer within ${timeoutMs} ms`),
+      clientError("REQUEST_TIMED_OUT", `${name} to ${where}: the broker did not respond within ${timeoutMs} ms`),
     );
     entry.settle = null;
-    this.close(`the broker did not answer ${name} within ${timeoutMs} ms`);
+    this.close(`the broker did not respond to ${name} within ${timeoutMs} ms`);
   }
 
   #onClose(reason: string): void {
@@ -477,7 +477,7 @@ export class BrokerConnection {
   #malformed(reason: string): KafkaError {
     return clientError(
       "NETWORK_EXCEPTION",
-      `${this.address.host}:${this.address.port} sent a malformed answer: ${reason}`,
+      `${this.address.host}:${this.address.port} sent a malformed response: ${reason}`,
     );
   }
 }

@@ -90,13 +90,13 @@ export class ClusterClient {
       askBrokers: async (node) => {
         const connection = await this.pool.connect(node, this.#addresses().get(node)!, "main");
         const { body } = await connection.request(ApiKey.Metadata, { topics: [], allowAutoTopicCreation: false });
-        if (body.brokers.length === 0) throw clientError("BROKER_NOT_AVAILABLE", "the answer names no broker");
+        if (body.brokers.length === 0) throw clientError("BROKER_NOT_AVAILABLE", "the response names no broker");
         // A bootstrap address has no id. It is given up only while it connects, because another one has answered.
         const connected = this.#bootstrap().filter((each) => this.pool.ready(each.node, "main") !== null);
         return new Set([...body.brokers.map(({ nodeId }) => String(nodeId)), ...connected.map((each) => each.node)]);
       },
       giveUp: (node) => {
-        this.pool.closeNode(node, "the broker does not answer, and the cluster continues without it");
+        this.pool.closeNode(node, "the broker does not respond, and the cluster continues without it");
         this.metadata.requestRefresh();
       },
     });
@@ -205,7 +205,7 @@ export class ClusterClient {
     const answer = await this.requestAny(ApiKey.FindCoordinator, body, { signal });
     const found = answer.coordinators.find((coordinator) => coordinator.key === id);
     if (found === undefined)
-      throw clientError("COORDINATOR_NOT_AVAILABLE", `the broker's answer contains no coordinator of ${id}`);
+      throw clientError("COORDINATOR_NOT_AVAILABLE", `the broker's response contains no coordinator of ${id}`);
     if (found.errorCode !== 0) throw errorFromCode(found.errorCode, `coordinator of ${kind} ${id}`, found.errorMessage);
     if (!this.metadata.brokers.has(found.nodeId)) await untilAborted(this.metadata.refresh(), signal);
     this.#coordinators.set(`${kind}:${id}`, found.nodeId);
@@ -244,7 +244,7 @@ export class ClusterClient {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     let last: KafkaError | null = null;
     const late = (): KafkaError => {
-      const error = last ?? clientError("CLIENT_TIMEOUT", `no broker answered within ${timeoutMs} ms`);
+      const error = last ?? clientError("CLIENT_TIMEOUT", `no broker responded within ${timeoutMs} ms`);
       ended.abort(error);
       return error;
     };
@@ -342,7 +342,7 @@ export class ClusterClient {
     if (silentMs < this.context.options.rebootstrapAfterMs || this.metadata.brokers.size === 0) return;
     this.context.logger.warn(
       { silentMs },
-      "none of the cluster's known brokers answers: the client connects to the bootstrap addresses again",
+      "none of the cluster's known brokers responds: the client connects to the bootstrap addresses again",
     );
     this.#unansweredSinceMs = null;
     this.metadata.forgetBrokers();

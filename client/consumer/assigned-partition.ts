@@ -165,10 +165,10 @@ export class AssignedPartition {
       next = storedNextOffset(buffer, at);
       at += size;
     }
-    if (at === 0) return this.#corrupt("the broker's answer does not contain a complete batch", null);
+    if (at === 0) return this.#corrupt("the broker's response does not contain a complete batch", null);
     if (!Number.isSafeInteger(next) || next <= this.fetchOffset) {
       return this.#corrupt(
-        `the broker's answer ends at offset ${next} and does not continue from offset ${this.fetchOffset}`,
+        `the broker's response ends at offset ${next} and does not continue from offset ${this.fetchOffset}`,
         null,
       );
     }

@@ -421,7 +421,10 @@ export class Sender implements AccumulatorListener {
       const { batch } = shipment;
       const partition = byPartition.get(`${batch.topic}-${batch.partition}`);
       if (partition === undefined) {
-        this.#retryOrFail(shipment, clientError("NETWORK_EXCEPTION", "the broker's answer does not contain the batch"));
+        this.#retryOrFail(
+          shipment,
+          clientError("NETWORK_EXCEPTION", "the broker's response does not contain the batch"),
+        );
       } else this.#judge(shipment, partition, nodeEndpoints);
     }
   }

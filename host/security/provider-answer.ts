@@ -48,7 +48,7 @@ export async function askProvider(url: string, question: ProviderQuestion): Prom
     if (error instanceof TokenRefused) throw error;
     const { code, name } = error as NodeJS.ErrnoException;
     throw new TokenRefused(
-      `the request to ${url} failed: ${name === "AbortError" ? `no answer in ${answerMsMax} ms` : (code ?? name)}`,
+      `the request to ${url} failed: ${name === "AbortError" ? `no response in ${answerMsMax} ms` : (code ?? name)}`,
     );
   }
   try {

@@ -203,6 +203,6 @@ describe("TCP network", () => {
     await ask(14_000_000);
     await ask(19_000_000);
     await until(() => closed.length === 2);
-    expect(closed[1]).toMatch(/memory for answers is exhausted/);
+    expect(closed[1]).toMatch(/memory for responses is exhausted/);
   });
 });

@@ -240,7 +240,9 @@ export class TcpNetwork implements Network, ConnectionContext {
     for (const connection of this.connections.all()) {
       if (largest === null || connection.unsentMemoryBytes > largest.unsentMemoryBytes) largest = connection;
     }
-    largest?.fail(`the peer has not read ${largest.unsentMemoryBytes} bytes, and the memory for answers is exhausted`);
+    largest?.fail(
+      `the peer has not read ${largest.unsentMemoryBytes} bytes, and the memory for responses is exhausted`,
+    );
   }
 
   ended(connection: TcpConnection): void {

@@ -47,7 +47,7 @@ export async function cliDocument(): Promise<string> {
 
 Generated from the commands' own help by \`npm run codegen\`.
 
-- Answers go to standard output: tables for people, \`--json\` for programs. What went wrong goes to standard error, with the next step.
+- Results go to standard output: tables for people, \`--json\` for programs. What went wrong goes to standard error, with the next step.
 - Exit codes: 0 done, 1 failed, 2 called wrongly, 130 interrupted twice.
 - \`--bootstrap HOST:PORT\` or \`BLUM_BOOTSTRAP\` names the cluster; 127.0.0.1:9092 without either.
 - \`blum completion bash|zsh|fish\` prints what a shell needs to complete commands and options.

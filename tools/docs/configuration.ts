@@ -87,7 +87,7 @@ registered: how it would dial them cannot be known. The port is the one written;
 
 ### Bounds of one listener
 
-\`listener.name.NAME.max.connections\` and \`listener.name.NAME.max.connection.creation.rate\` bound one listener beside all others. Clients never fill the place of
+\`listener.name.NAME.max.connections\` and \`listener.name.NAME.max.connection.creation.rate\` bound one listener beside all others. Clients never fill the slots of
 the listener that brokers use among themselves, where it is not the only one.
 
 ## Of topics

@@ -56,7 +56,7 @@ export function entryProblem(entry: NamedAcl): Problem | null {
   if (permission === "allow" && host !== "*")
     return {
       problem: `a permission on a ${type} cannot be limited to the address ${host}`,
-      nextStep: "leave out the address: services also act for users who are not connected",
+      nextStep: "omit the address: services also act for users who are not connected",
     };
   if (name === "")
     return { problem: `the ${type} has no name`, nextStep: `write ${type}:NAME, or '${type}:*' for all` };
@@ -146,14 +146,15 @@ export function decisionsAbout(acls: readonly Acl[], right: PlatformRight): Deci
 }
 
 const byOwner = "Its owner may too, unless an entry denies it. If it has no owner, only administrators may change it.";
-const byList = "If the service has a list of allowed places, that list decides for all users whom no entry denies it.";
+const byList =
+  "If the service has a list of allowed locations, that list decides for all users whom no entry denies it.";
 
 /** Who else has rights on resources of a type, without an entry that says so. */
 export const otherRights: Readonly<Partial<Record<PlatformResourceType, string>>> = {
   connector: byOwner,
   job: byOwner,
-  subject: "Rights on a topic also apply to its subjects, unless an entry denies them.",
-  "mqtt-topic": "The user also needs the same right on the Kafka topic that holds the messages.",
+  subject: "Permissions on a topic also apply to its subjects, unless an entry denies them.",
+  "mqtt-topic": "The user also needs the same permission on the Kafka topic that holds the messages.",
   file: byList,
   host: byList,
 };

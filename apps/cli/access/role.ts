@@ -122,7 +122,7 @@ export function grantProblem(role: Role, grant: Grant): Problem | null {
   }
   if (entriesOf(role, grant).length > 0) return null;
   const problem = `${role.name} applies to the whole cluster, so it has no scope ${grant.scope}`;
-  return { problem, nextStep: "leave out the scope" };
+  return { problem, nextStep: "omit the scope" };
 }
 
 /** What a grant gives less or more than its user may expect. Null: nothing. */

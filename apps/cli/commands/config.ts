@@ -45,7 +45,7 @@ export function createConfigCommand(io: CliIo): Command {
     withConnection(
       command
         .argument("<kind>", Object.keys(kinds).join(", "))
-        .argument("[name]", "a topic, a broker id or a group; leave it out for cluster"),
+        .argument("[name]", "a topic, a broker id or a group; omit it for cluster"),
     );
   withResource(config.command("describe").description("Show settings and where their values come from."))
     .option("-a, --all", "include inherited and default values")

@@ -52,7 +52,7 @@ export function createConnectorCommand(io: CliIo): Command {
         "--command-config <file>",
         `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
       )
-      .option("--json", "the answer as JSON, for programs");
+      .option("--json", "the result as JSON, for programs");
   add("list", "all connectors with their states").action((flags: ConnectorFlags) => list(io, flags));
   add("create <files...>", "create connectors, or change those that exist")
     .option("--dry-run", "show what the transforms make of ten records, and create nothing")
@@ -99,7 +99,7 @@ export function createConnectorCommand(io: CliIo): Command {
     .addOption(
       new Option("--kind <kind>", "what it is").choices(["source", "sink", "transform", "converter"]).default("source"),
     )
-    .option("--json", "the answer as JSON, for programs")
+    .option("--json", "the result as JSON, for programs")
     .action(async (name: string, flags: Parameters<typeof newPlugIn>[2]) => {
       const { newPlugIn } = await import("../connect/plug-in/new-plug-in.ts");
       newPlugIn(io, name, flags);

@@ -46,7 +46,7 @@ test("an address that leads nowhere is a problem, with the setting to look at", 
     "3",
   );
   expect(code).toBe(1);
-  expect(out).toMatch(/✗ listeners .*broker 1 advertises 127\.0\.0\.1:1, but does not answer there/);
+  expect(out).toMatch(/✗ listeners .*broker 1 advertises 127\.0\.0\.1:1, but does not respond there/);
   expect(out).toContain("advertised.listeners");
 });
 

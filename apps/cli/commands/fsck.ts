@@ -49,7 +49,7 @@ async function fsck(io: CliIo, directory: string, flags: FsckFlags): Promise<voi
   if (!existsSync(path))
     throw new CliFailure(`${path} does not exist`, "name one of the node's log.dirs", exitCode.usage);
   if (flags.copyTo !== undefined && flags.repair !== true)
-    throw new CliFailure("--copy-to needs --repair", "add --repair, or leave out --copy-to", exitCode.usage);
+    throw new CliFailure("--copy-to needs --repair", "add --repair, or omit --copy-to", exitCode.usage);
   const disk = new FileDisk();
   const lock = lockOf(disk, path, flags.repair === true);
   const startMs = performance.now();
@@ -213,11 +213,11 @@ function verdict(before: DirectoryCheck, after: DirectoryCheck, repaired: readon
     const next =
       left === 0
         ? `${after.path} has no damage now. ${damage === 0 ? "Nothing was lost." : "The lost records are listed above: restore them from a replica or a backup before the offsets are written again."}`
-        : `${left} damaged places remain in ${after.path}: restore those files from a replica or a backup.`;
+        : `${left} damaged locations remain in ${after.path}: restore those files from a replica or a backup.`;
     return `${table}${next}\n`;
   }
   if (damage > 0)
-    return `${colors.red(`${damage} damaged places`)}, ${repairable} that a start repairs.${rest}\nLook for the lost records in a replica or a backup. To continue without them: blum fsck ${before.path} --repair --copy-to NEW\n`;
+    return `${colors.red(`${damage} damaged locations`)}, ${repairable} that a start repairs.${rest}\nLook for the lost records in a replica or a backup. To continue without them: blum fsck ${before.path} --repair --copy-to NEW\n`;
   if (repairable > 0) return `Nothing is lost: ${repairable} problems that the next start repairs.${rest}\n`;
   return `${colors.green("sound")}.${rest}\n`;
 }

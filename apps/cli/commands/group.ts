@@ -29,7 +29,7 @@ export function createGroupCommand(io: CliIo): Command {
     .addHelpText("after", examples);
   withConnection(group.command("list").description("all groups and their lag"))
     .option("--state <state,…>", "only groups in these states")
-    .option("--no-lag", "leave out the lag, which needs each group's offsets")
+    .option("--no-lag", "omit the lag, which needs each group's offsets")
     .option("--all", "include the hidden groups that remember offsets for --undo")
     .action((flags: ListFlags) => list(io, flags));
   withConnection(group.command("describe <group>").description("members, offsets and lag")).action(

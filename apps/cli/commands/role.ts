@@ -41,7 +41,7 @@ interface GrantFlags extends ConnectionFlags {
 }
 
 export function createRoleCommand(io: CliIo): Command {
-  const role = new Command("role").description("Roles: named sets of rights.").addHelpText("after", examples);
+  const role = new Command("role").description("Roles: named sets of permissions.").addHelpText("after", examples);
   withConnection(role.command("list").description("list the roles and who has them")).action((flags: ConnectionFlags) =>
     list(io, flags),
   );

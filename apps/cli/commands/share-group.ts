@@ -24,7 +24,7 @@ export function createShareGroupCommand(io: CliIo): Command {
     .addHelpText("after", examples);
   withConnection(group.command("list").description("all share groups and their lag"))
     .option("--state <state,…>", "only groups in these states")
-    .option("--no-lag", "leave out the lag, which needs each group's offsets")
+    .option("--no-lag", "omit the lag, which needs each group's offsets")
     .action((flags: ShareListFlags) => listShareGroups(io, flags));
   withConnection(
     group.command("describe <group>").description("show members with their assignments, start offsets and lag"),

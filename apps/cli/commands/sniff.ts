@@ -31,7 +31,7 @@ records only as their size. Clients connect without TLS, and log in as ever; to 
 
 export function createSniffCommand(io: CliIo): Command {
   return new Command("sniff")
-    .description("Show each request and answer between clients and a cluster.")
+    .description("Show each request and response between clients and a cluster.")
     .requiredOption("--to <host:port>", "a broker to forward to")
     .option("-l, --listen <host:port>", "where clients connect; port 0 takes a free one", "127.0.0.1:9192")
     .option("--api <names>", "only these requests, by name or number, separated by commas")

@@ -60,7 +60,7 @@ test("Records that cannot be read are counted in a warning, once for each job", 
   expect((await blum("", "topic", "create", "mixed")).code).toBe(0);
   // The columns are found in the newest records, which are all JSON.
   expect((await blum(`one\none\n${'{"id": 1}\n'.repeat(100)}`, "produce", "mixed")).code).toBe(0);
-  const warning = /^Warning: 2 rows left out: .+\. The last one: one\n$/;
+  const warning = /^Warning: 2 rows skipped: .+\. The last one: one\n$/;
   const asked = await blum("", "sql", "--json", "SELECT SUM(id) AS n FROM mixed; SELECT 1 AS n");
   expect(asked).toEqual({ code: 0, out: '{"n":100}\n{"n":1}\n', error: expect.stringMatching(warning) });
   const script = `SET 'execution.runtime-mode' = 'batch';

@@ -24,7 +24,7 @@ import { type Script, statementFailure } from "../sql/statement-failure.ts";
 const examples = `
 Examples:
   blum sql                                     a prompt
-  blum sql "SELECT * FROM orders LIMIT 10"     topics are tables; the answer is what they hold now
+  blum sql "SELECT * FROM orders LIMIT 10"     topics are tables; the result is what they hold now
   blum sql "SELECT * FROM orders" -s execution.runtime-mode=streaming
                                                continues with new rows
   blum sql --file job.sql                      all statements of a script, up to the first that fails

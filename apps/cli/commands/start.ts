@@ -89,7 +89,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       if (flags.env === true && (flags.secure === true || flags.brokers !== undefined))
         throw new CliFailure(
           "--secure and --brokers create their own settings",
-          "leave out --env, and use --set",
+          "omit --env, and use --set",
           exitCode.usage,
         );
       if (flags.env !== true && Object.keys(io.environment).some((name) => name.startsWith("KAFKA_")))
@@ -124,7 +124,7 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
   if (flags.config !== undefined || flags.memory === true || flags.metrics !== undefined || flags.secure === true)
     throw new CliFailure(
       "--brokers creates its own nodes on disk",
-      "leave out --config, --memory, --metrics and --secure; the nodes' files are in --data",
+      "omit --config, --memory, --metrics and --secure; the nodes' files are in --data",
       exitCode.usage,
     );
   const [server, { awaitOrphans, brokersDirectory, clientAddressOf, localNodes }, { Supervisor }] = await Promise.all([
@@ -326,7 +326,7 @@ async function secureFolderOf(
   if (flags.config !== undefined)
     throw new CliFailure(
       "--secure creates its own settings",
-      "leave out --config, or configure listeners as in docs/security.md",
+      "omit --config, or configure listeners as in docs/security.md",
       exitCode.usage,
     );
   const { openSecureFolder } = await import("../secure/secure-folder.ts");

@@ -18,8 +18,8 @@ interface TopFlags extends ConnectionFlags {
 }
 
 const examples = `
-Keys: q ends; tab or t g p b change the page (topics, groups, partitions, brokers); ← → choose the column to sort by, r turns it round; ↑ ↓ scroll;
-space holds what is shown.
+Keys: q quits; tab or t g p b change the page (topics, groups, partitions, brokers); ← → choose the column to sort by, r reverses the order; ↑ ↓ scroll;
+space pauses the display.
 
 Examples:
   blum top

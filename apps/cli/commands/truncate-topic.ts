@@ -25,7 +25,7 @@ interface Cut {
 export function addTruncateCommand(topic: Command, io: CliIo): void {
   const command = topic.command("truncate").description("Delete the records before a position.");
   withYes(withConnection(command.argument("<topic>", "its name")))
-    .requiredOption("--before <place>", "end (all records), an offset, -N (all but the last N), or a time in UTC")
+    .requiredOption("--before <position>", "end (all records), an offset, -N (all but the last N), or a time in UTC")
     .action((name: string, flags: TruncateFlags) => truncate(io, name, flags));
 }
 

@@ -59,7 +59,10 @@ export interface PlaceFlags {
 
 export function withPlace(command: Command): Command {
   return command
-    .option("--to <place>", "earliest, latest, an offset, -N (before the end), or a time such as 2026-01-31T08:00:00Z")
+    .option(
+      "--to <position>",
+      "earliest, latest, an offset, -N (before the end), or a time such as 2026-01-31T08:00:00Z",
+    )
     .addOption(new Option("--to-earliest", "the same as --to earliest").hideHelp())
     .addOption(new Option("--to-latest", "the same as --to latest").hideHelp())
     .addOption(new Option("--to-datetime <time>", "the same as --to <time>").hideHelp());

@@ -39,7 +39,7 @@ export async function checkListeners(admin: Admin, cluster: ClusterDescription, 
       } catch (error) {
         return problem(
           check,
-          `${place}, but does not answer there: ${(error as Error).message}`,
+          `${place}, but does not respond there: ${(error as Error).message}`,
           "check whether the broker runs, its advertised.listeners, and the network: names, firewalls, TLS",
         );
       }
@@ -52,8 +52,8 @@ export async function checkListeners(admin: Admin, cluster: ClusterDescription, 
     ok(
       check,
       count === 1
-        ? "the broker answers at its advertised address"
-        : `${count} brokers answer at their advertised addresses`,
+        ? "the broker responds at its advertised address"
+        : `${count} brokers respond at their advertised addresses`,
     ),
   ];
 }
@@ -101,7 +101,7 @@ export async function checkOpenFiles(pages: readonly string[]): Promise<Finding[
       } catch (error) {
         return problem(
           check,
-          `${url} does not answer: ${(error as Error).message}`,
+          `${url} does not respond: ${(error as Error).message}`,
           "start the broker with --metrics HOST:PORT",
         );
       }

@@ -68,7 +68,7 @@ async function produce(io: CliIo, flags: ConsoleFlags): Promise<void> {
   if (ownClass(flags.lineReader, { [lineReader]: true }) === undefined)
     throw new CliFailure(
       `--line-reader ${flags.lineReader} is a Java class that cannot run here`,
-      `leave it out to use Kafka's own ${lineReader}; \`blum produce --help\` shows other input formats`,
+      `omit it to use Kafka's own ${lineReader}; \`blum produce --help\` shows other input formats`,
     );
   const given = flags as unknown as Readonly<Record<string, string | undefined>>;
   const own: Record<string, string | undefined> = {

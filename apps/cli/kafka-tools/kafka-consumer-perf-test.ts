@@ -39,7 +39,7 @@ export function withPerf(command: Command): Command {
     .option("--reporting-interval <ms>", "with --show-detailed-stats: how often a line is written", "5000")
     .option("--show-detailed-stats", "a line for each interval")
     .option("--hide-header", "without the names of the columns")
-    .option("--fetch-size <bytes>", `of one partition in one answer (default: ${fetchBytesDefault})`)
+    .option("--fetch-size <bytes>", `of one partition in one response (default: ${fetchBytesDefault})`)
     .option(
       "--date-format <format>",
       "how times are written, by the letters of Java's SimpleDateFormat",

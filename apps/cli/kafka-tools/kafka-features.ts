@@ -88,7 +88,7 @@ function levelOf(name: string, text: string): number {
 async function update(io: CliIo, flags: FeaturesFlags, upgradeType: UpgradeType): Promise<void> {
   const { metadata, releaseVersion } = flags;
   if (releaseVersion !== undefined && (metadata !== undefined || flags.feature.length > 0))
-    throw usageFailure("--release-version sets the levels of all features: leave out --feature and --metadata");
+    throw usageFailure("--release-version sets the levels of all features: omit --feature and --metadata");
   const levels = new Map(releaseVersion === undefined ? [] : levelsOf(metadataVersionOf(releaseVersion)));
   for (const text of flags.feature) {
     const at = text.indexOf("=");

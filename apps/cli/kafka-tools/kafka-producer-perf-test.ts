@@ -45,7 +45,7 @@ export function createKafkaProducerPerfTestCommand(io: CliIo): Command {
     .option("--transactional-id <id>", "write in transactions of this producer (default with a duration: a new one)")
     .option("--transaction-duration-ms <ms>", `so long each takes (default with an id: ${transactionMsDefault})`)
     .option("--print-metrics", "what the client has counted, at the end")
-    .option("--warmup-records <count>", "the first records, which a second summary leaves out", "0")
+    .option("--warmup-records <count>", "the first records, which a second summary omits", "0")
     .option("--reporting-interval <ms>", "how often a line is written", "5000");
   for (const older of ["--producer-props", "--producer-property"]) withOlderName(tool, "--command-property", older);
   return withOlderName(tool, "--command-config", "--producer.config").action((flags: PerfFlags) => run(io, flags));

@@ -169,7 +169,7 @@ async function execute(io: CliIo, admin: Admin, flags: ReassignFlags, wanted: re
   if (flags.disallowReplicationFactorChange === true && changed.length > 0)
     throw new CliFailure(
       `The replication factor of ${changed.map(nameOf).join(", ")} would change`,
-      "name as many replicas as the partition has now, or leave out --disallow-replication-factor-change",
+      "name as many replicas as the partition has now, or omit --disallow-replication-factor-change",
     );
   const moves = wanted.map((place, at): PlannedMove => ({ ...place, from: now[at]!.replicas }));
   if (flags.throttle !== undefined) {

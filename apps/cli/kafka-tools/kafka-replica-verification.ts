@@ -90,7 +90,7 @@ async function run(io: CliIo, flags: VerificationFlags): Promise<void> {
   } finally {
     stopListening();
   }
-  if (differenceCount > 0) throw new CliFailure(`the replicas differ in ${differenceCount} places`);
+  if (differenceCount > 0) throw new CliFailure(`the replicas differ at ${differenceCount} positions`);
 }
 
 async function beginningsOf(admin: Admin, flags: VerificationFlags): Promise<Progress[]> {

@@ -87,7 +87,7 @@ export function recordFromJson(bytes: Buffer, topic: string, place: InputPlace):
 }
 
 const listStep = "write one object per line: jq -c '.[]' FILE";
-const plainStep = "leave out --input json to store each line as it is";
+const plainStep = "omit --input json to store each line as it is";
 
 /** Returns the JSON text of each known field. Refuses unknown fields. Otherwise a JSON document that is no record would become a record without a value. */
 function fieldsOf(

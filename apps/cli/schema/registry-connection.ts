@@ -36,7 +36,7 @@ export function withRegistry(command: Command): Command {
       "--command-config <file>",
       `a Java client's properties file with schema.registry.url, its login and encryption ($${commandConfigVariable})`,
     )
-    .option("--json", "the answer as JSON, for programs");
+    .option("--json", "the result as JSON, for programs");
 }
 
 export const registryOf = (io: CliIo, flags: RegistryFlags): RegistryClient =>

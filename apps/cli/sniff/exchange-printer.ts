@@ -61,7 +61,7 @@ export class ExchangePrinter {
     const { api, apiKey, atMs, broker, client, clientId, correlationId, request, requestBytes, version } = exchange;
     const name = api ?? `API ${apiKey}`;
     const time = new Date(atMs).toISOString().slice(11, 23);
-    const ms = answer === null ? "no answer" : `${answer.ms.toFixed(1)} ms`;
+    const ms = answer === null ? "no response" : `${answer.ms.toFixed(1)} ms`;
     const head = `${time}  ${colors.bold(name)} v${version}  ${clientId ?? "-"}  #${correlationId}  ${ms}  ${colors.dim(`${client} → ${broker}`)}\n`;
     const lines = [`  → ${this.#fields(request, requestBytes)}\n`];
     if (answer !== null) lines.push(`  ← ${this.#fields(answer.response, answer.responseBytes)}\n`);

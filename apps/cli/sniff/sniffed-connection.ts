@@ -105,7 +105,7 @@ export class SniffedConnection {
    */
   #hold(direction: Direction, sizeBytes: number, isNeeded: boolean): boolean {
     const { held } = this.#parts;
-    if (isNeeded && sizeBytes > changedAnswerBytesMax) throw new NoFrame(`an answer of ${sizeBytes} bytes`);
+    if (isNeeded && sizeBytes > changedAnswerBytesMax) throw new NoFrame(`a response of ${sizeBytes} bytes`);
     if (!isNeeded && (sizeBytes > frameBytesLookedInto || held.count + sizeBytes > heldBytesMax)) return false;
     this.#held[direction] = sizeBytes;
     held.count += sizeBytes;

@@ -67,7 +67,7 @@ async function* untilAborted(result: AsyncIterable<ShownPage>, signal: AbortSign
 /** Tells the user of the rows that jobs have dropped, and the values that they have changed, since the last warning. A result would otherwise look complete. */
 export function warnOfDropped(io: CliIo, session: ShellSession): void {
   for (const { count, reason, sample, what } of session.takeDropped()) {
-    const fate = what === "rows" ? `${counted(count, "row")} left out` : `${counted(count, "value")} changed`;
+    const fate = what === "rows" ? `${counted(count, "row")} skipped` : `${counted(count, "value")} changed`;
     warn(io, `${fate}: ${reason}${sample === "" ? "" : `. The last one: ${sample}`}`);
   }
 }

@@ -20,7 +20,7 @@ back earlier statements. Ctrl+C ends a query, QUIT or Ctrl+D the shell.
   DESCRIBE orders;                  the columns of one
   SELECT * FROM orders LIMIT 10;    some of its rows
   SET 'execution.runtime-mode' = 'batch';
-                                    answer with what is there now, and end
+                                    return what is there now, and end
 
 `;
 

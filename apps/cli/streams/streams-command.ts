@@ -38,7 +38,7 @@ export function createStreamsCommand(io: CliIo): Command {
       "Let an application process its input again: reset its offsets, and delete its own topics with its state.",
     )
     .option(
-      "--to <place>",
+      "--to <position>",
       "where it continues: beginning, end, an offset, -N (N before the end), or a time in UTC",
       "beginning",
     )

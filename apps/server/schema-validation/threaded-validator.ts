@@ -81,7 +81,7 @@ export class ThreadedValidator implements SchemaValidator {
     );
     this.uncheckedBatches = parts.meter.counter(
       "blumfeld_schema_unchecked_batches_total",
-      "Batches that were refused because the Schema Registry did not answer, so that clients send them again.",
+      "Batches that were refused because the Schema Registry did not respond, so that clients send them again.",
     );
   }
 

@@ -66,7 +66,7 @@ export function createEnvelopeHandler(parts: ControllerParts, table: HandlerTabl
       response = errorResponseOf(head.api.key, message, error.errorCode, error.message, head.version);
     }
     if (response === null || typeof response === "symbol") {
-      throw new RequestError(ErrorCode.UNKNOWN_SERVER_ERROR, `${head.api.name} has no answer to send back`);
+      throw new RequestError(ErrorCode.UNKNOWN_SERVER_ERROR, `${head.api.name} has no response to send back`);
     }
     requireController(head.api.key, (response as { readonly errorCode?: number }).errorCode);
     const frame = Buffer.concat(encodeResponseFrame(head.api.key, head.version, head.correlationId, response));

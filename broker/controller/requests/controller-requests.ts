@@ -52,7 +52,10 @@ export function mayOnTopic(
 export function requireOnCluster(parts: ControllerRequestParts, origin: RequestOrigin, operation: AclOperation): void {
   if (mayOnCluster(parts, origin, operation)) return;
   const [name] = Object.entries(AclOperation).find(([, code]) => code === operation)!;
-  throw new RequestError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, `the request needs the right ${name} on the cluster`);
+  throw new RequestError(
+    ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+    `the request requires the ${name} permission on the cluster`,
+  );
 }
 
 /** Turns a refusal by the controller or by the quorum into the error that handlers throw. */

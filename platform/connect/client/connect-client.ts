@@ -69,7 +69,7 @@ export class ConnectClient {
     const answered = parsed(text);
     if (response.ok) return answered;
     const { message } = (answered ?? {}) as { readonly message?: string };
-    throw new ConnectCallError(message ?? `${this.#url} answered ${response.status}`, response.status);
+    throw new ConnectCallError(message ?? `${this.#url} responded with ${response.status}`, response.status);
   }
 
   async connectors(): Promise<readonly ShownStatus[]> {
@@ -96,7 +96,7 @@ export class ConnectClient {
       const { cause, message } = error as Error;
       const reason = cause instanceof Error && cause.message !== "" ? cause.message : message;
       const nextStep = "start a worker with `blum start --with connect` or `blum connect start`";
-      throw new ConnectCallError(`no Connect worker answers at ${this.#url}: ${reason}`, 0, nextStep);
+      throw new ConnectCallError(`no Connect worker responds at ${this.#url}: ${reason}`, 0, nextStep);
     }
   }
 }

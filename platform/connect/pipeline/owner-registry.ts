@@ -79,7 +79,7 @@ async function isBlumfeld(urls: string, settings: Config): Promise<boolean> {
     return text === "ok\n";
   };
   return Promise.any(listIn(urls).map(ask)).catch(({ errors }: AggregateError) => {
-    throw new RegistryCallError(`no answer from the Schema Registry at ${urls}: ${errors[0].cause ?? errors[0]}`);
+    throw new RegistryCallError(`no response from the Schema Registry at ${urls}: ${errors[0].cause ?? errors[0]}`);
   });
 }
 

@@ -143,7 +143,7 @@ export const registrySettings = definePluginSettings({
       "http.connect.timeout.ms": "http.read.timeout.ms includes the time to connect",
       "retries.wait.ms": "retries use exponential backoff from 100 ms",
       "retries.max.wait.ms": "retries use exponential backoff from 100 ms",
-      "missing.*": "answers about missing schemas are not cached",
+      "missing.*": "responses about missing schemas are not cached",
       "schema.registry.url.randomize": "the addresses are tried in their order",
     },
   }),

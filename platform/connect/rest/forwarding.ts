@@ -132,7 +132,7 @@ export class Forwarding {
     );
     const answered = await response.text();
     if (response.status >= 300)
-      throw new Error(`${method} ${path}: the leader answered ${response.status} ${answered}`);
+      throw new Error(`${method} ${path}: the leader responded with ${response.status} ${answered}`);
   }
 
   async #send(

@@ -13,7 +13,7 @@ export function connectServiceOf(plugins: readonly ConnectPlugin[]): Service<Con
     for (const entry of loaded.skipped)
       logger.info(
         { entry },
-        "plugin.path names a folder without package.json, which is left out: Java plug-ins cannot run here",
+        "plugin.path names a folder without package.json, which is skipped: Java plug-ins cannot run here",
       );
     const table = new PluginTable([...plugins, ...builtInPlugins, ...loaded.plugins]);
     return {

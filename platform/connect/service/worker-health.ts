@@ -17,7 +17,7 @@ const lookMs = 50;
 export async function canWork(parts: HealthParts, msMax: number): Promise<boolean> {
   const { isMember, logger, readToEnd, timers } = parts;
   const late = new AbortController();
-  const timer = timers.after(msMax, () => late.abort(new Error(`no answer within ${msMax} ms`)));
+  const timer = timers.after(msMax, () => late.abort(new Error(`no response within ${msMax} ms`)));
   try {
     // During a rebalance, a worker is out of the group for a moment.
     while (!isMember() && !late.signal.aborted) await pause(timers, lookMs, late.signal);

@@ -49,7 +49,7 @@ export const runtimeSettings = defineServiceSettings({
   ),
   "blumfeld.connector.placeholders": setting(
     list([], low),
-    "The placeholders that every user's connectors may read without a right, such as `env:REGION` or `file:/etc/shared/*`.",
+    "The placeholders that every user's connectors may read without a permission, such as `env:REGION` or `file:/etc/shared/*`.",
   ),
   "blumfeld.connector.hosts": setting(
     list(null, medium),

@@ -28,7 +28,7 @@ export const maskField = forKeyAndValue("MaskField", settings, (given) => {
     if (value === null) return null;
     const found = replacement === null ? emptyLike(schema, value) : replaced(schema, value, replacement);
     if (found !== undefined) return found;
-    const hint = replacement === null ? "leave it out with ReplaceField" : "remove `replacement`";
+    const hint = replacement === null ? "omit it with ReplaceField" : "remove `replacement`";
     throw new DataError(`the field ${name} is ${typeOfValue(value)}, which cannot be masked; ${hint}`);
   };
   const replacesNulls = nullRule(given);

@@ -16,7 +16,7 @@ const pairs: Validator = {
 };
 
 const settings = definePluginSettings({
-  exclude: pluginSetting(list([], medium), "The fields to leave out, also where `include` names them."),
+  exclude: pluginSetting(list([], medium), "The fields to omit, also where `include` names them."),
   include: pluginSetting(list([], medium), "The fields to keep. Default: all."),
   renames: pluginSetting(list([], medium, pairs), "New names for fields, as `OLD:NEW,OLD:NEW`."),
   "replace.null.with.default": nullReplaced,

@@ -61,7 +61,7 @@ export class HttpClient {
       let timer: NodeJS.Timeout | undefined = late("connection", connectMsMax);
       const isConnected = (): void => {
         clearTimeout(timer);
-        timer = answerMsMax === undefined ? undefined : late("whole answer", answerMsMax);
+        timer = answerMsMax === undefined ? undefined : late("complete response", answerMsMax);
       };
       request.once("socket", (socket) => {
         if (socket.connecting) socket.once(isSecure ? "secureConnect" : "connect", isConnected);
@@ -96,7 +96,7 @@ async function readText(
     chunks.push(chunk.subarray(0, answerBytesMax - bytes));
     bytes += chunk.length;
     if (bytes <= answerBytesMax) continue;
-    if (isWholeNeeded) throw new Error(`its answer is longer than ${answerBytesMax} bytes`);
+    if (isWholeNeeded) throw new Error(`its response is longer than ${answerBytesMax} bytes`);
     // Leaving this loop over the response closes the connection.
     break;
   }

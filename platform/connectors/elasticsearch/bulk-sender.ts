@@ -159,7 +159,7 @@ export class BulkSender {
       retry: operations,
       refused: [],
       failed: [],
-      retryReason: `the request got no answer about its documents: ${reason}${advice}`,
+      retryReason: `the request got no response about its documents: ${reason}${advice}`,
     };
   }
 

@@ -44,7 +44,7 @@ export class SearchClient {
       });
     } catch (error) {
       this.changeNode();
-      throw new Error(`${node.origin} does not answer: ${(error as Error).message}`, { cause: error });
+      throw new Error(`${node.origin} does not respond: ${(error as Error).message}`, { cause: error });
     }
   }
 

@@ -105,7 +105,7 @@ test("repeats what fails, and nothing that the server has taken", async () => {
   await sink.put(["v1", "v2", "v3", "v4"].map((value) => make(value)));
   expect(server.seen.map(({ body }) => body)).toEqual(["v1", "v2", "v2", "v2", "v3", "v4"]);
   expect(sink.reported).toMatchObject([
-    { message: expect.stringMatching(/^t-0@2: POST http.* answered 400: no v3 here$/) },
+    { message: expect.stringMatching(/^t-0@2: POST http.* responded with 400: no v3 here$/) },
   ]);
 });
 
@@ -136,7 +136,9 @@ test("gives up after max.retries, and then does as configured", async () => {
   const make = recordMaker("t");
   const config = { "http.api.url": server.url, "max.retries": "2" };
   await using failing = await startHttp(config);
-  await expect(failing.put([make("a")])).rejects.toThrow(/t-0@0: .*answered 500: x{500} \(after max\.retries=2\)$/);
+  await expect(failing.put([make("a")])).rejects.toThrow(
+    /t-0@0: .*responded with 500: x{500} \(after max\.retries=2\)$/,
+  );
   expect(server.seen).toHaveLength(3);
   await using passing = await startHttp({ ...config, "behavior.on.error": "log" }, true);
   await passing.put([make("b")]);
@@ -243,7 +245,7 @@ test("errors do not show secrets", async () => {
   await using sink = await startHttp({ "http.api.url": server.url, "retry.on.status.codes": "500-", ...secrets });
   const error = await sink.put([recordMaker("t")("a")]).catch((refused: unknown) => refused);
   const shown = inspect(error, { depth: 10 });
-  expect(shown).toContain("answered 403");
+  expect(shown).toContain("responded with 403");
   expect(shown).not.toContain("s3cret");
   expect(shown).not.toContain(btoa("me:s3cret"));
 });

@@ -49,7 +49,8 @@ type ReporterOption =
  * writes no answers to topics.
  */
 function reporterReasons(): Readonly<Record<ReporterOption, string>> {
-  const reason = "answers are not written to topics; records that were refused go to errors.deadletterqueue.topic.name";
+  const reason =
+    "responses are not written to topics; records that were refused go to errors.deadletterqueue.topic.name";
   const ofTopics = ["result", "error"].flatMap((kind) =>
     ["name", "replication.factor", "partitions", "key.format", "value.format"].map(
       (option) => `reporter.${kind}.topic.${option}`,
@@ -101,7 +102,7 @@ export const httpSettings = definePluginSettings({
   ),
   "http.request.timeout.ms": connection(
     int(30_000, low, atLeast(1)),
-    "The longest wait for an answer.",
+    "The longest wait for a response.",
     "Request timeout",
   ),
   "auth.type": login(
@@ -135,7 +136,7 @@ export const httpSettings = definePluginSettings({
   ),
   "oauth2.token.property": login(
     string("access_token", low),
-    "The field of the answer that has the token.",
+    "The field of the response that has the token.",
     "OAuth2 Token Property Name",
   ),
   "max.retries": retries(int(10, medium, atLeast(0)), "How often a request is repeated.", "Maximum Retries"),
@@ -187,7 +188,7 @@ export const httpSettings = definePluginSettings({
   ),
   ...licenceSettings,
   ...needlessSettings({
-    "report.errors.as": "answers are not written to topics",
+    "report.errors.as": "responses are not written to topics",
     ...reporterReasons(),
   }),
   ...tlsOptions("https."),

@@ -129,7 +129,7 @@ class HttpSinkTask implements SinkTask {
       if (record.value !== null || behavior === "delete") sent.push(record);
       else if (behavior === "fail")
         await this.#refuse([record], "the record has no value, and behavior.on.null.values=fail");
-      else if (behavior === "log") this.#context.logger.warn(placeOf(record), "left out a record without a value");
+      else if (behavior === "log") this.#context.logger.warn(placeOf(record), "skipped a record without a value");
     }
     return sent;
   }
@@ -169,7 +169,7 @@ class HttpSinkTask implements SinkTask {
       const { retryAfterMs, status, text } = await this.#call(request);
       if (status >= 200 && status < 300) return null;
       const hint = status >= 300 && status < 400 ? " (redirects are not followed; name the final URL)" : "";
-      const message = `${target} answered ${status}${hint}: ${text.slice(0, 500)}`;
+      const message = `${target} responded with ${status}${hint}: ${text.slice(0, 500)}`;
       return { message, askedMs: retryAfterMs, mayRetry: hasStatus(this.#retryOn, status), status };
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;

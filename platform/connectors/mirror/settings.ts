@@ -63,7 +63,10 @@ const commonSettings = definePluginSettings({
     string(required, high),
     "The cluster that is written: the one that the worker uses. All settings of Kafka's clients can stand behind target.cluster.",
   ),
-  "admin.timeout.ms": clusters(long(60_000, low, atLeast(1)), "The longest wait for an answer about topics or groups."),
+  "admin.timeout.ms": clusters(
+    long(60_000, low, atLeast(1)),
+    "The longest wait for a response about topics or groups.",
+  ),
   "replication.policy.class": names(
     knownClass("DefaultReplicationPolicy", "IdentityReplicationPolicy"),
     "DefaultReplicationPolicy: orders becomes SOURCE.orders. IdentityReplicationPolicy: topics keep their names.",
@@ -103,7 +106,7 @@ const topicChoice = definePluginSettings({
   topics: topics(list([".*"], high), "Patterns for the topics to mirror."),
   "topics.exclude": topics(
     list(["mm2.*\\.internal", ".*\\.replica", "__.*"], high),
-    "Patterns for the topics to leave out.",
+    "Patterns for the topics to exclude.",
   ),
   "topic.filter.class": topics(knownClass("DefaultTopicFilter"), "What reads the two settings above."),
   ...otherOptions({ renamed: { "topics.blacklist": "topics.exclude" } }),
@@ -165,7 +168,7 @@ export const checkpointSettings = definePluginSettings({
   groups: groups(list([".*"], high), "Patterns for the groups to take along."),
   "groups.exclude": groups(
     list(["console-consumer-.*", "connect-.*", "__.*"], high),
-    "Patterns for the groups to leave out.",
+    "Patterns for the groups to exclude.",
   ),
   "group.filter.class": groups(knownClass("DefaultGroupFilter"), "What reads the two settings above."),
   "refresh.groups.enabled": groups(bool(true, low), "Whether to look for new groups."),

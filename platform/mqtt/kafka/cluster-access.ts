@@ -162,7 +162,7 @@ export class ClusterAccess {
         this.isWarned = true;
         this.parts.logger.warn(
           {},
-          "rights by MQTT topic name have no effect: allow the gateway's user to describe the cluster",
+          "permissions by MQTT topic name have no effect: allow the gateway's user to describe the cluster",
         );
       }
       return null;

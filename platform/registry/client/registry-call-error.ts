@@ -43,7 +43,7 @@ export class RegistryCallError extends Error {
 /** What the caller can do about an error. The keys are the registry's error codes and, for errors whose code is not listed, HTTP statuses. */
 const nextSteps: Readonly<Record<number, string>> = {
   401: "log in with a user and a password, or with a token that is still valid",
-  403: "ask for rights on the subject's topic, or log in as another user",
+  403: "ask for permissions on the subject's topic, or log in as another user",
   409: "change the schema so that it is compatible: `blum schema check` tells what would be",
   413: "register a smaller schema",
   429: "ask less often",

@@ -67,7 +67,7 @@ test("errors have the registry's code and a next step, and no login", async () =
 
 test("a registry that never answers, or never ends, costs bounded time and memory", async () => {
   const silent = await serve(() => {});
-  expect((await failureOf({ url: silent, timeoutMs: 50, retryCount: 1 })).message).toContain("no answer");
+  expect((await failureOf({ url: silent, timeoutMs: 50, retryCount: 1 })).message).toContain("no response");
   const chunk = Buffer.alloc(1024 * 1024, " ");
   let sentBytes = 0;
   const endless = await serve((_, response) => {

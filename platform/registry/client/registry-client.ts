@@ -84,7 +84,7 @@ export class RegistryClient {
     const http = this.mock === null ? new RegistryHttp(connection) : null;
     this.address = http?.addresses.join() ?? String(connection.url);
     this.#http = http ?? {
-      ask: (method, path) => Promise.reject(new RegistryCallError(`a mock registry does not answer ${method} ${path}`)),
+      ask: (method, path) => Promise.reject(new RegistryCallError(`a mock registry does not serve ${method} ${path}`)),
     };
   }
 
@@ -260,7 +260,7 @@ interface SchemaAnswer {
 /** Converts a response. The result has the subject, the version and the id if the response has them, which depends on the request. */
 function schemaOf(answer: unknown): StoredSchema & Partial<SchemaVersion> {
   const { metadata, references = [], ruleSet, schema, schemaType = "AVRO", ...rest } = answer as SchemaAnswer;
-  if (typeof schema !== "string") throw new RegistryCallError("the Schema Registry answered without a schema");
+  if (typeof schema !== "string") throw new RegistryCallError("the Schema Registry responded without a schema");
   const { guid, id, subject, version } = rest;
   const rules = Object.values(ruleSet ?? {}).flatMap((list): readonly SchemaRule[] =>
     Array.isArray(list) ? list : [],

@@ -168,9 +168,12 @@ function materialOf(options: TlsOptions): Parameters<typeof securedFetch>[0] {
 }
 
 const noAnswer = (failures: readonly RegistryCallError[]): RegistryCallError =>
-  new RegistryCallError(`no answer from the Schema Registry at ${failures.map(({ message }) => message).join("; ")}`, {
-    nextStep: "check the address, and whether a registry runs there",
-  });
+  new RegistryCallError(
+    `no response from the Schema Registry at ${failures.map(({ message }) => message).join("; ")}`,
+    {
+      nextStep: "check the address, and whether a registry runs there",
+    },
+  );
 
 function reasonOf(error: unknown): string {
   const { cause, code, message } = error as NodeJS.ErrnoException & {
@@ -187,7 +190,7 @@ async function textOf({ body, status }: Response, address: string): Promise<stri
     size += chunk.length;
     // This error ends the loop that reads the response, which closes the connection.
     if (size > answerBytesMax)
-      throw new RegistryCallError(`${address} answered with more than ${answerBytesMax} bytes`, {
+      throw new RegistryCallError(`${address} responded with more than ${answerBytesMax} bytes`, {
         status,
         nextStep: "is that a Schema Registry? If it is, ask for fewer subjects, by a prefix",
       });
@@ -204,7 +207,7 @@ function read(text: string, status: number, address: string, request: string): u
   } catch {
     const excerpt = JSON.stringify(text.slice(0, excerptLengthMax));
     throw new RegistryCallError(
-      `${address} answered ${request} with status ${status} and ${excerpt}, which is not valid JSON`,
+      `${address} responded to ${request} with status ${status} and ${excerpt}, which is not valid JSON`,
       {
         status,
         isForeign: true,

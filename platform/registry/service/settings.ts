@@ -49,7 +49,7 @@ export const registrySettings = defineServiceSettings({
   ),
   "leader.eligibility": setting(
     bool(true, medium),
-    "Whether this instance may lead. One that may not only answers and forwards.",
+    "Whether this instance may lead. One that may not only serves reads and forwards writes.",
   ),
   "mode.mutability": setting(bool(true, low), "Whether requests may change the mode of a subject or of the registry."),
   "host.name": setting(
@@ -102,7 +102,7 @@ export const registrySettings = defineServiceSettings({
     },
     refused: {
       "*resource.extension.class": [
-        "this program runs no Java classes. Rules and encryption keys are built in, and rights come from the cluster's ACLs",
+        "this program runs no Java classes. Rules and encryption keys are built in, and permissions come from the cluster's ACLs",
         onlyClasses(/(DekRegistry|RuleSet|SchemaExporter|DataCatalog)ResourceExtension$/),
       ],
       "schema.providers": [

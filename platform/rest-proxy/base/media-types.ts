@@ -48,7 +48,7 @@ export function formatOfContent(headers: Pick<IncomingHttpHeaders, "content-type
 export function checkAccept(accept: string | undefined): void {
   if (accept === undefined || accept.trim() === "") return;
   if (accept.split(",").every((part) => formatOf(nameIn(part)) === null))
-    throw new HttpError(406, `HTTP 406 Not Acceptable: the answer has the type ${v2Type}`);
+    throw new HttpError(406, `HTTP 406 Not Acceptable: the response has the type ${v2Type}`);
 }
 
 /** Throws an HttpError unless the client accepts records in this format. Media types that name no format, such as `application/json`, stand for binary. */

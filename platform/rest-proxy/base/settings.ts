@@ -48,9 +48,9 @@ export const restSettings = defineServiceSettings({
   ),
   "advertised.listeners": setting(
     list([], medium, distinct),
-    "The addresses in answers, such as in `base_uri`, as `http://HOST:PORT`. Default: the address that the client has used.",
+    "The addresses in responses, such as in `base_uri`, as `http://HOST:PORT`. Default: the address that the client has used.",
   ),
-  "host.name": setting(string("", medium), "The host in answers, if `advertised.listeners` is not set."),
+  "host.name": setting(string("", medium), "The host in responses, if `advertised.listeners` is not set."),
   "api.v2.enable": setting(bool(true, low), "Whether the v2 API is there."),
   "api.v3.enable": setting(bool(true, low), "Whether the v3 API is there."),
   "api.endpoints.allowlist": setting(
@@ -64,7 +64,7 @@ export const restSettings = defineServiceSettings({
   ),
   "consumer.request.max.bytes": setting(
     long(64 * mebibyte, medium, between(1, 64 * mebibyte)),
-    "The most bytes of keys and values in the answer to a read. One larger record is still returned.",
+    "The most bytes of keys and values in the response to a read. One larger record is still returned.",
   ),
   "consumer.instance.timeout.ms": setting(
     int(300_000, low, atLeast(1)),

@@ -96,7 +96,7 @@ export class PartEncoder {
     if ([request.schema, request.schemaId, request.schemaVersion].filter((one) => one !== null).length > 1)
       throw refusal(restCodes.invalidPayload, "Only one of schema, schema_id and schema_version may be given");
     if (type !== null && (request.schemaId !== null || request.schemaVersion !== null))
-      throw refusal(restCodes.invalidPayload, "schema_id and schema_version tell the type: leave out type");
+      throw refusal(restCodes.invalidPayload, "schema_id and schema_version tell the type: omit type");
     if (request.subject !== null && request.strategy !== null)
       throw refusal(restCodes.invalidPayload, "Only one of subject and subject_name_strategy may be given");
     const { mayWrite, schemas, topic } = this.#parts;

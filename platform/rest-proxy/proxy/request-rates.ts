@@ -24,16 +24,18 @@ export class RequestRates {
     meter.gauge("kafka_rest_jersey_metrics_request_rate", "Requests a second.", () =>
       read(({ requestCount }, seconds) => requestCount / seconds),
     );
-    meter.gauge("kafka_rest_jersey_metrics_request_error_rate", "Requests a second whose answer was an error.", () =>
+    meter.gauge("kafka_rest_jersey_metrics_request_error_rate", "Requests a second whose response was an error.", () =>
       read(({ errorCount }, seconds) => errorCount / seconds),
     );
     meter.gauge(
       "kafka_rest_jersey_metrics_request_latency_avg",
-      "Time until the answer of a request begins, on average, in ms.",
+      "Time until the response of a request begins, on average, in ms.",
       () => read(({ latencySum, requestCount }) => latencySum / Math.max(1, requestCount)),
     );
-    meter.gauge("kafka_rest_jersey_metrics_request_latency_max", "The longest time until an answer began, in ms.", () =>
-      read(({ latencyMax }) => latencyMax),
+    meter.gauge(
+      "kafka_rest_jersey_metrics_request_latency_max",
+      "The longest time until a response began, in ms.",
+      () => read(({ latencyMax }) => latencyMax),
     );
   }
 

@@ -44,7 +44,7 @@ async function events(call: RestCall): Promise<unknown> {
   const { headers, proxy, query, signal } = call;
   const { accept = "*/*" } = headers;
   if (!/text\/event-stream|text\/\*|\*\/\*/.test(accept))
-    throw new HttpError(406, "HTTP 406 Not Acceptable: the answer has the type text/event-stream");
+    throw new HttpError(406, "HTTP 406 Not Acceptable: the response has the type text/event-stream");
   const stream = await TopicStream.open(call, (headers["last-event-id"] as string | undefined) ?? query.get("place"));
   const open = proxy.longAnswers.open(readingOf(call));
   signal.addEventListener("abort", () => open.end(), { once: true });

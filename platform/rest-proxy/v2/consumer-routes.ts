@@ -72,7 +72,7 @@ export const v2ConsumerRoutes: readonly RestRoute[] = [
     method: "GET",
     path: `${instance}/records`,
     name: "api.v2.consumers.consume",
-    summary: "Reads records. The answer has the format of the instance, which `Accept` has to name.",
+    summary: "Reads records. The response has the format of the instance, which `Accept` has to name.",
     query: [
       { name: "timeout", type: "integer", text: "How many milliseconds to wait for records." },
       {

@@ -29,7 +29,7 @@ export const v2ProduceRoutes: readonly RestRoute[] = [
     ...shared,
     path: "/topics/{topic_name}",
     name: "api.v2.produce-to-topic.produce",
-    summary: "Produces records to a topic. Each has an offset or an error in the answer.",
+    summary: "Produces records to a topic. Each has an offset or an error in the response.",
     bodyBytesMax: restLimits.produceBodyBytesMax,
     handle: (call) => produce(call, undefined),
   },

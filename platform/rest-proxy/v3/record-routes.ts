@@ -19,7 +19,7 @@ export const recordRoutes: readonly RestRoute[] = [
     path: records,
     name: "api.v3.produce.produce-to-topic",
     summary:
-      "Produces records. The body is one record, or any number of them one after another for as long as the client likes. Each gets an answer, in the same order.",
+      "Produces records. The body is one record, or any number of them one after another for as long as the client likes. Each gets a response, in the same order.",
     body: "stream",
     request: "ProduceRequest",
     response: "ProduceResponse",

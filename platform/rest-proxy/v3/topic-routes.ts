@@ -122,7 +122,7 @@ function newTopic(fields: Fields): NewTopic {
   if (partitions !== undefined || replicationFactor !== undefined)
     throw refusal(
       restCodes.kafkaRefuses,
-      "replicas_assignments says it all: leave out partitions_count and replication_factor",
+      "replicas_assignments says it all: omit partitions_count and replication_factor",
     );
   const byPartition: (readonly number[])[] = [];
   for (const assignment of assignments) {

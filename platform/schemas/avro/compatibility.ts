@@ -70,7 +70,7 @@ function writerRemedy({ type, reader, writer, field, message }: Difference): str
     case "FIXED_SIZE_MISMATCH":
       return `Keep the size ${sizeOf(reader)}. A type of another size needs another name and a field of its own.`;
     case "MISSING_ENUM_SYMBOLS":
-      return `Leave out the symbols ${message}. Readers take new ones only if the enum had a "default" before.`;
+      return `Omit the symbols ${message}. Readers take new ones only if the enum had a "default" before.`;
     case "MISSING_UNION_BRANCH":
       return `Leave ${nameOf(writer)} out of the union, and add a field of its own for it.`;
     case "READER_FIELD_MISSING_DEFAULT_VALUE":

@@ -85,7 +85,7 @@ export const differenceRules = {
   UNIQUE_ITEMS_REMOVED: allowed("items need not be unique any more"),
 
   REQUIRED_ATTRIBUTE_ADDED: refused(
-    "the property is required, but could be left out",
+    "the property is required, but could be omitted",
     "give the property a default, or do not require it",
   ),
   REQUIRED_ATTRIBUTE_WITH_DEFAULT_ADDED: allowed("the property is required, and has a default"),
@@ -125,7 +125,7 @@ export const differenceRules = {
     closeRemedy,
   ),
   REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL: refused(
-    "the property is new and required, but could be left out, and anything written there",
+    "the property is new and required, but could be omitted, and anything written there",
     `do not require it, and ${closeRemedy}`,
   ),
   REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL: lenient(

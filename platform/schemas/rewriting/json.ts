@@ -118,7 +118,7 @@ class Walk {
       seen.add(schema);
       const tags = followed.has(schema) || schema.has("properties") ? [] : tagsOf(schema);
       if (tags.length > 0 && this.#choice("", tags) && !this.#choice("", []))
-        found.push({ path, isChosen: true, obstacle: "has its tag in a place where clients do not look for it" });
+        found.push({ path, isChosen: true, obstacle: "has its tag in a location where clients do not look for it" });
       const reference = schema.get("$ref");
       if (typeof reference === "string") visit(this.#resources.resolve(reference, resource), reference);
       eachSubschema(schema, (inner, pointer) => {

@@ -21,7 +21,7 @@ export class ForeignPages {
   refusalOfHost({ host }: IncomingHttpHeaders, url: string): HttpError | null {
     if (this.guard.acceptsHost(host) || isProbePath(url.split("?", 1)[0]!)) return null;
     const nextStep = "use localhost or an IP address, or list the name in blumfeld.hosts";
-    return new HttpError(403, `The service does not answer to the name ${host!.slice(0, 260)}; ${nextStep}`);
+    return new HttpError(403, `The service does not respond to the name ${host!.slice(0, 260)}; ${nextStep}`);
   }
 
   refusalOfPost(headers: IncomingHttpHeaders, contentType: string | undefined): HttpError | null {

@@ -92,7 +92,7 @@ export class RequestMetrics {
       const labels = { method, route };
       time = this.#meter.histogram(
         "blumfeld_http_request_seconds",
-        "Time from a request's headers to the end of its answer.",
+        "Time from a request's headers to the end of its response.",
         secondsBoundaries,
         labels,
       );

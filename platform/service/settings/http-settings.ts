@@ -62,7 +62,7 @@ export const httpSettings = defineServiceSettings({
   ),
   "access.control.allow.origin": setting(
     string("", medium),
-    "The sites whose pages may read answers, separated by commas, or `*`. Empty: none.",
+    "The sites whose pages may read responses, separated by commas, or `*`. Empty: none.",
   ),
   "access.control.allow.methods": setting(string("", low), "The methods that these pages may use. Empty: all."),
   "access.control.allow.headers": setting(string("", low), "The headers that these pages may send. Empty: all."),

@@ -83,7 +83,7 @@ function isTaken(column: Column, own: ReadonlySet<string>, strategies: Strategie
   const feature = column.computed !== undefined ? "GENERATED" : column.metadata !== undefined ? "METADATA" : null;
   if (feature === null) {
     if (own.has(column.name))
-      throw invalid(`The other table has a column ${column.name} too. Leave it out here, or give it another name.`);
+      throw invalid(`The other table has a column ${column.name} too. Omit it here, or give it another name.`);
     return true;
   }
   if (strategies[feature] === "EXCLUDING") return false;

@@ -134,7 +134,7 @@ export async function listJobs(options: Pick<GatewayClientOptions, "fetch" | "ur
   const { jobs } = (await findOut(options, "/jobs/overview")) as { readonly jobs?: readonly ListedJob[] };
   if (jobs === undefined)
     throw new GatewayFailure(
-      `${options.url} does not answer with a list of jobs`,
+      `${options.url} does not respond with a list of jobs`,
       "for the jobs of a Flink cluster, name the cluster's address, usually with port 8081, not that of its gateway",
     );
   return jobs;
@@ -171,7 +171,7 @@ async function call(
     const { cause, message } = error as Error;
     const reason = cause instanceof Error ? cause.message : message;
     throw new GatewayFailure(
-      `no SQL gateway answers at ${url}: ${reason}`,
+      `no SQL gateway responds at ${url}: ${reason}`,
       "start one with `blum sql start`, or with `bin/sql-gateway.sh start` in Flink's folder, or name another with --gateway URL",
     );
   }
@@ -180,7 +180,7 @@ async function call(
   try {
     answer = JSON.parse(text);
   } catch {
-    throw new GatewayFailure(`${url} does not answer like a SQL gateway: ${text.slice(0, 200)}`);
+    throw new GatewayFailure(`${url} does not respond like a SQL gateway: ${text.slice(0, 200)}`);
   }
   if (response.ok) return answer;
   throw new GatewayFailure(

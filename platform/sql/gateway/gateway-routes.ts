@@ -91,7 +91,7 @@ function executeStatement(request: Request, sessions: GatewaySessions): unknown 
   const session = sessionOf(request, sessions, what);
   const { executionTimeout, statement } = bodyOf(request);
   if (typeof executionTimeout === "number" && executionTimeout > 0) {
-    throw failed(what, new SqlError("run", "There is no timeout for statements. Leave executionTimeout out."));
+    throw failed(what, new SqlError("run", "There is no timeout for statements. Omit executionTimeout."));
   }
   return { operationHandle: submit(session, typeof statement === "string" ? statement : "") };
 }

@@ -67,7 +67,7 @@ async function start(
           (found) => ({ home: found }),
           (err: unknown) => {
             // Jobs on files and databases need no cluster, and those on topics retry until it is there.
-            logger.warn({ err }, "the cluster does not answer, so stored jobs keep the addresses that they have");
+            logger.warn({ err }, "the cluster does not respond, so stored jobs keep the addresses that they have");
             return {};
           },
         );

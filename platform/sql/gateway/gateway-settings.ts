@@ -9,7 +9,7 @@ export const gatewaySettings = defineServiceSettings({
   ),
   "sql-gateway.functions.enable": setting(
     bool(false, medium),
-    "Whether clients may create functions from modules on this machine, which run with the rights of the gateway, and catalogs from its folders.",
+    "Whether clients may create functions from modules on this machine, which run with the permissions of the gateway, and catalogs from its folders.",
   ),
   "sql-gateway.catalog.dir": setting(
     string("", medium),
@@ -17,7 +17,7 @@ export const gatewaySettings = defineServiceSettings({
   ),
   "sql-gateway.folders": setting(
     list([], medium),
-    "The only folders that tables, catalogs and savepoints may use. Every user may use them. Empty: administrators may use all, and other users those for which they have a right.",
+    "The only folders that tables, catalogs and savepoints may use. Every user may use them. Empty: administrators may use all, and other users those for which they have a permission.",
   ),
   "sql-gateway.hosts": setting(
     list([], medium),

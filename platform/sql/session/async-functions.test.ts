@@ -88,7 +88,7 @@ test("a call that takes too long ends the query, with all its repetitions counte
     "table.exec.async-scalar.retry-delay": "1 ms",
     "table.exec.async-scalar.max-attempts": "1000",
   };
-  await expect(answer(service, "SELECT ask(1)", settings)).rejects.toThrow("has not answered for 60 ms");
+  await expect(answer(service, "SELECT ask(1)", settings)).rejects.toThrow("has not responded for 60 ms");
   await expect(answer(service, "SELECT ask(1)", { "table.exec.async-scalar.timeout": "soon" })).rejects.toThrow(
     "table.exec.async-scalar.timeout is 'soon': it must be a time",
   );

@@ -473,7 +473,7 @@ function refuseAnalysis(table: CatalogTable, { columns, partition, table: name }
     ? columns.find(({ path }) => !table.columns.some((column) => column.name === path[0]))
     : undefined;
   if (unknown !== undefined) throw invalid(`The table has no column ${unknown.path[0]}.`, unknown.at);
-  throw runError("ANALYZE TABLE changes no plan here. Leave it out.");
+  throw runError("ANALYZE TABLE changes no plan here. Omit it.");
 }
 
 /** Refuses a view whose SELECT has two items with the same name, since the view would have two columns with this name. */

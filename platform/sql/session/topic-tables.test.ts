@@ -244,7 +244,7 @@ describe("a Kafka table", () => {
         'topic' = 't', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset')`,
       "SELECT v FROM t",
     );
-    await expect.poll(() => warnings.join(), { timeout: 100_000 }).toContain(`Kafka at ${address} does not answer`);
+    await expect.poll(() => warnings.join(), { timeout: 100_000 }).toContain(`Kafka at ${address} does not respond`);
     await running.close();
   });
 });

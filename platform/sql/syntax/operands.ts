@@ -42,7 +42,7 @@ function parseStart(reader: Reader): ExpressionNode {
     reader.later(
       new SqlError(
         "validate",
-        "A statement takes no parameters. Write the value in the place of '?'.",
+        "A statement takes no parameters. Write the value instead of '?'.",
         placeOf(token, token),
       ),
     );

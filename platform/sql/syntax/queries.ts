@@ -180,9 +180,7 @@ function parseRowList(reader: Reader): ExpressionNode[] {
     const { token } = reader;
     if (reader.take("DEFAULT")) {
       const at = placeOf(token, token);
-      reader.later(
-        new SqlError("validate", "Columns have no default values. Write NULL, or leave the column out.", at),
-      );
+      reader.later(new SqlError("validate", "Columns have no default values. Write NULL, or omit the column.", at));
       values.push({ kind: "null", at });
     } else {
       values.push(parseQueryOrExpression(reader));

@@ -81,9 +81,7 @@ export function parseWindow(reader: Reader): WindowNode {
   if (reader.isOneOf("ALLOW", "DISALLOW")) {
     reader.next();
     reader.expect("PARTIAL");
-    reader.later(
-      new SqlError("plan", `${partial.text} PARTIAL is not supported. Leave it out.`, reader.placeFrom(partial)),
-    );
+    reader.later(new SqlError("plan", `${partial.text} PARTIAL is not supported. Omit it.`, reader.placeFrom(partial)));
   }
   reader.expect(")");
   return { base, partitionBy, orderBy, frame, at: reader.placeFrom(start) };

@@ -94,7 +94,7 @@ export function parseDescribe(reader: Reader): ShowNode | ClientNode {
   const word = reader.token.key;
   if (reader.take("TABLE")) {
     const name = parseObjectName(reader);
-    reader.later(new SqlError("validate", `Leave out TABLE: DESCRIBE ${name.path.join(".")}`, name.at));
+    reader.later(new SqlError("validate", `Omit TABLE: DESCRIBE ${name.path.join(".")}`, name.at));
     return { kind: "describe", object: "table", name, isExtended: false };
   }
   const isObject = reader.isOneOf("CATALOG", "DATABASE", "FUNCTION", "MODEL", "CONNECTION");

@@ -84,7 +84,7 @@ export function encodeAnswer({ hash, value }: SubscriptionAnswer, marksEmpty = f
 }
 
 export function decodeAnswer(bytes: Buffer): SubscriptionAnswer {
-  const format = "the answer to a foreign-key subscription";
+  const format = "the response to a foreign-key subscription";
   requireBytes(format, bytes, 1);
   const hasEmptyValue = (bytes[0]! & emptyValue) !== 0;
   const version = bytes[0]! & ~(noHash | emptyValue);

@@ -28,7 +28,7 @@ export const subscriptionSerde: Serde<Subscription> = {
 };
 
 export const answerSerde: Serde<SubscriptionAnswer> = {
-  name: "answer to a foreign-key subscription",
+  name: "response to a foreign-key subscription",
   serialize: (answer) => encodeAnswer(answer),
   deserialize: decodeAnswer,
 };

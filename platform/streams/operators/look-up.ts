@@ -81,7 +81,7 @@ export class LookUpAfterGrace extends LookUp {
     const { acceptsNullKeys, graceMs, waiting } = this.#options;
     if (key === null && !acceptsNullKeys)
       throw new TypeError(
-        "a record without a key cannot wait for a versioned table: leave such records out before the join",
+        "a record without a key cannot wait for a versioned table: filter such records out before the join",
       );
     if (key === null || time < this.#streamTime - graceMs) super.join(key, value, time, headers, tableKey);
     else {

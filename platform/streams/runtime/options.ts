@@ -209,14 +209,14 @@ function checkMembership(options: KafkaStreamsOptions): void {
     );
   if (options.groupProtocol === "streams")
     throw new TypeError(
-      'groupInstanceId is set, but the group protocol "streams" has no static members: leave out groupProtocol, or set it to "classic"',
+      'groupInstanceId is set, but the group protocol "streams" has no static members: omit groupProtocol, or set it to "classic"',
     );
 }
 
 function checkIsolation({ clients = {}, isolationLevel }: KafkaStreamsOptions, isExactlyOnce: boolean): void {
   if (isolationLevel === "read_uncommitted" && isExactlyOnce)
     throw new TypeError(
-      "isolationLevel is read_uncommitted, but exactly_once_v2 reads committed records only: leave it out",
+      "isolationLevel is read_uncommitted, but exactly_once_v2 reads committed records only: omit it",
     );
   const { consumer, globalConsumer, mainConsumer, restoreConsumer } = clients;
   const levels: readonly unknown[] = [undefined, "read_committed", "read_uncommitted"];

@@ -75,7 +75,7 @@ async function sendOnce(path: string, init: RequestInit): Promise<Response> {
     if (serviceAwaySince.get() === null) serviceAwaySince.set(Date.now());
     throw new RequestFailed({
       code: "CONSOLE_AWAY",
-      message: "The console itself does not answer",
+      message: "The console itself does not respond",
       nextStep: "Start it again. This page continues by itself.",
     });
   }
@@ -88,7 +88,7 @@ async function sendOnce(path: string, init: RequestInit): Promise<Response> {
   throw new RequestFailed(
     {
       code: code ?? `HTTP_${response.status}`,
-      message: message ?? `The console answered ${response.status} ${response.statusText} to ${path}`,
+      message: message ?? `The console responded with ${response.status} ${response.statusText} to ${path}`,
       nextStep: nextStep ?? null,
     },
     body,

@@ -45,7 +45,7 @@ function readWallTime(input: string, text: string, zone: string, now: number): T
   const found = instantsOf({ ...date, hour, minute, second, ms }, zone);
   if (found.length > 1) return { choices: found };
   const at = found[0];
-  if (at === undefined) return { error: `${text} was left out on that day: the clock went forward` };
+  if (at === undefined) return { error: `${text} does not exist on that day: the clock went forward` };
   // If a time without a day has not come yet today, yesterday's is meant.
   if (day === undefined && at > now) return readWallTime(`yesterday ${input}`, text, zone, now);
   return { at };

@@ -69,7 +69,7 @@ export function Button({ look = "", permission, reason: given, children, onClick
         class="hint stack tight"
         onKeyDown={(event) => event.key === "Escape" && hide()}
       >
-        <p>{reason ?? `You may not do this. The right that is missing: ${permission?.missing ?? "unknown"}.`}</p>
+        <p>{reason ?? `You may not do this. Missing permission: ${permission?.missing ?? "unknown"}.`}</p>
         {(reason ?? null) === null && permission?.command && (
           <>
             <p class="muted small">An administrator gives it with</p>

@@ -107,7 +107,7 @@ const startsWith = (entry: HTMLElement, letter: string): boolean =>
 function Entry({ item, close }: { item: MenuItem; close: () => void }) {
   const readOnly = readOnlyReason(item.permission);
   const isRefused = readOnly !== null || item.permission?.isAllowed === false;
-  const hint = isRefused ? (readOnly ?? `You lack the right: ${item.permission?.missing ?? "unknown"}`) : item.hint;
+  const hint = isRefused ? (readOnly ?? `Missing permission: ${item.permission?.missing ?? "unknown"}`) : item.hint;
   return (
     <>
       {item.startsPart && <hr />}

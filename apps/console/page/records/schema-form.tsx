@@ -3,7 +3,7 @@ import { useId } from "preact/hooks";
 import type { FormField } from "../../contract/index.ts";
 import { canBeLeftOut, type Draft, type FormError, initialDraft } from "./form-model.ts";
 
-const leftOut = "left out";
+const leftOut = "omitted";
 
 interface FieldProps {
   field: FormField;

@@ -150,7 +150,7 @@ export function SendRecord({ topic, copyOf, onClose }: SendRecordProps) {
             rows={8}
             spellcheck={false}
             disabled={!hasValue}
-            placeholder={isBinary ? "The bytes are copied as they are. Text typed here takes their place." : undefined}
+            placeholder={isBinary ? "The bytes are copied as they are. Text typed here replaces them." : undefined}
             value={text}
             onInput={(event) => setValue(event.currentTarget.value)}
           />

@@ -16,7 +16,7 @@ export function AwayNotice() {
     return (
       <div class="away-notice" role="alert">
         <Notice level="bad">
-          The console has not answered since {since(awaySince)}. What you see is from then; the page continues by
+          The console has not responded since {since(awaySince)}. What you see is from then; the page continues by
           itself.
         </Notice>
       </div>
@@ -25,7 +25,7 @@ export function AwayNotice() {
     return (
       <div class="away-notice" role="alert">
         <Notice level="bad">
-          No broker of {value.cluster.label ?? value.cluster.bootstrap} has answered since{" "}
+          No broker of {value.cluster.label ?? value.cluster.bootstrap} has responded since{" "}
           {since(value.cluster.awaySinceMs)}. What you see is from then; the page continues by itself.
         </Notice>
       </div>

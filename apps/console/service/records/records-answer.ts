@@ -43,7 +43,7 @@ export function checkedRequest(body: unknown): RecordsRequest {
     from !== "oldest" &&
     !(Number.isSafeInteger(place) && (place as number) >= 0)
   )
-    throw badRequest("the place to begin has to be newest, oldest, a time or an offset");
+    throw badRequest("the start position has to be newest, oldest, a time or an offset");
   return request;
 }
 

@@ -152,7 +152,7 @@ export class Neighbour {
     const init = { method: "GET", headers: {}, redirect: "manual", signal: AbortSignal.timeout(probeMsMax) } as const;
     const { body, headers, status } = await fetch(base + probePaths[name], init);
     await body?.cancel();
-    if (status >= 500) throw new Error(`it answered ${status}`);
+    if (status >= 500) throw new Error(`it responded with ${status}`);
     if (status !== 401) return null;
     const isBlumfeld = (await (await fetch(`${base}/live`, init)).text()) === "ok\n";
     return { header: headers.get("www-authenticate") ?? "", isBlumfeld };

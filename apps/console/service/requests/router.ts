@@ -90,7 +90,7 @@ export class Router {
       // The HTTP status was already sent, so it cannot show that the answer has failed. The page learns it from a last line of the kind `failed`, which the
       // answer gets instead of the line `end`.
       const failure = failureOf(error);
-      if (failure.code === "INTERNAL") this.#logger.error({ err: error }, "an answer has failed");
+      if (failure.code === "INTERNAL") this.#logger.error({ err: error }, "a response has failed");
       yield { kind: "failed", error: failure };
     } finally {
       leave();

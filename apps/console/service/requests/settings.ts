@@ -24,7 +24,7 @@ export const consoleSettings = defineServiceSettings({
   ),
   "blumfeld.read.only": setting(
     bool(false, high),
-    "Whether the console refuses every change, whatever rights its users have.",
+    "Whether the console refuses every change, whatever permissions its users have.",
   ),
   "blumfeld.oidc.issuer.url": setting(
     string("", medium),

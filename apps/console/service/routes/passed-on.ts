@@ -59,6 +59,6 @@ export async function passOn(
     };
     return answer({ status: response.status, headers, body: Buffer.from(await response.arrayBuffer()) });
   } catch (error) {
-    throw new ConsoleError("SERVICE_AWAY", `${name} does not answer: ${(error as Error).message}`);
+    throw new ConsoleError("SERVICE_AWAY", `${name} does not respond: ${(error as Error).message}`);
   }
 }

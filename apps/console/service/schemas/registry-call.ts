@@ -19,14 +19,14 @@ export async function registryCall(
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
   } catch (error) {
-    throw new RegistryCallError(`no Schema Registry answers at ${url}: ${(error as Error).message}`);
+    throw new RegistryCallError(`no Schema Registry responds at ${url}: ${(error as Error).message}`);
   }
   const answered = (await response.json().catch(() => null)) as {
     readonly error_code?: number;
     readonly message?: string;
   } | null;
   if (response.ok) return answered;
-  const { error_code: code, message = `it answered ${response.status}` } = answered ?? {};
+  const { error_code: code, message = `it responded with ${response.status}` } = answered ?? {};
   throw new RegistryCallError(`the Schema Registry refused ${method} ${path}: ${message}`, {
     status: response.status,
     code,

@@ -47,15 +47,16 @@ export async function jobAnswer(target: Target, path: string, signal: AbortSigna
       signal: AbortSignal.any([signal, AbortSignal.timeout(answerMsMax)]),
     });
   } catch (error) {
-    throw new ConsoleError("SERVICE_AWAY", `the SQL gateway does not answer: ${(error as Error).message}`);
+    throw new ConsoleError("SERVICE_AWAY", `the SQL gateway does not respond: ${(error as Error).message}`);
   }
   if (response.ok) return await response.json();
   if (response.status === 401 || response.status === 403) {
     const { errors } = (await response.json().catch(() => ({}))) as { readonly errors?: readonly string[] };
-    throw refusedBy(errors?.[0] ?? `the SQL gateway answers ${response.status}`, response.status);
+    throw refusedBy(errors?.[0] ?? `the SQL gateway responds with status ${response.status}`, response.status);
   }
   await response.body?.cancel();
-  if (response.status !== 404) throw new ConsoleError("SERVICE_AWAY", `the SQL gateway answers ${response.status}`);
+  if (response.status !== 404)
+    throw new ConsoleError("SERVICE_AWAY", `the SQL gateway responds with status ${response.status}`);
   throw path === "/jobs/overview"
     ? new ConsoleError("NOT_SUPPORTED", "this SQL gateway does not list its jobs", "run SHOW JOBS")
     : new ConsoleError("NOT_FOUND", "there is no such job any more");

@@ -39,7 +39,7 @@ function lastingEffectOf(statement: Statement): { readonly effect: string; reado
     typeof value === "bigint" ? null : value instanceof Map ? [...value] : value,
   );
   if (/"properties\.group\.id"/i.test(tree))
-    return { effect: "a query commits the offsets of its group", nextStep: "leave out properties.group.id" };
+    return { effect: "a query commits the offsets of its group", nextStep: "omit properties.group.id" };
   if (statement.kind === "createTable" && /"\w+-cdc"/i.test(tree))
     return { effect: "a CDC table may create a replication slot in its database", nextStep: null };
   return null;

@@ -40,7 +40,7 @@ const settings = definePluginSettings({
   ),
   "table.fields.additional.placement": pluginSetting(
     list(null, high),
-    "Further columns, each as COLUMN:PLACE:NAME. The place is header, envelope (a field beside the payload) or partition.",
+    "Further columns, each as COLUMN:PLACEMENT:NAME. The placement is header, envelope (a field beside the payload) or partition.",
   ),
   "table.fields.additional.error.on.missing": pluginSetting(
     bool(true, medium),
@@ -52,7 +52,7 @@ const settings = definePluginSettings({
   ),
   "table.op.invalid.behavior": pluginSetting(
     string("warn", medium, oneOfAnyCase("warn", "error", "fatal")),
-    "What happens to an update of the outbox table, which should only get inserts. warn, error: it is left out. fatal: the task fails.",
+    "What happens to an update of the outbox table, which should only get inserts. warn, error: it is skipped. fatal: the task fails.",
   ),
   "table.expand.json.payload": pluginSetting(
     bool(false, medium),
@@ -60,7 +60,7 @@ const settings = definePluginSettings({
   ),
   "table.json.payload.null.behavior": pluginSetting(
     string("ignore", medium, oneOfAnyCase("ignore", "optional_bytes")),
-    "What a null in such JSON becomes. ignore: the field is left out.",
+    "What a null in such JSON becomes. ignore: the field is omitted.",
   ),
   "field.name.adjustment.mode": pluginSetting(
     string("none", low, oneOfAnyCase("none", "avro", "avro_unicode")),

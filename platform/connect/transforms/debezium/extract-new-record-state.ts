@@ -46,10 +46,10 @@ const settings = definePluginSettings({
     string(null, low),
     "A header with a list of fields that the row does not get, as ExtractChangedRecordState writes it.",
   ),
-  "drop.fields.from.key": pluginSetting(bool(false, low), "Whether these fields are left out of the key too."),
+  "drop.fields.from.key": pluginSetting(bool(false, low), "Whether these fields are omitted from the key too."),
   "drop.fields.keep.schema.compatible": pluginSetting(
     bool(true, low),
-    "Whether only fields that may be missing are left out.",
+    "Whether only fields that may be missing are omitted.",
   ),
 });
 

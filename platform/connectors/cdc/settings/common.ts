@@ -108,7 +108,7 @@ export const commonSettings = definePluginSettings({
   ),
   "table.ignore.builtin": pluginSetting(
     bool(true, low),
-    "Whether the database's own tables are left out.",
+    "Whether the database's own tables are skipped.",
     choice("Ignore system databases", "SHORT"),
   ),
   "column.include.list": pluginSetting(
@@ -133,7 +133,7 @@ export const commonSettings = definePluginSettings({
   ),
   "skip.messages.without.change": pluginSetting(
     bool(false, low),
-    "Whether an update that changes no column of the record is left out. The database has to log the whole old row for it.",
+    "Whether an update that changes no column of the record is skipped. The database has to log the whole old row for it.",
     choice("Skip updates without change", "SHORT"),
   ),
   "decimal.handling.mode": pluginSetting(
@@ -158,7 +158,7 @@ export const commonSettings = definePluginSettings({
   ),
   "unavailable.value.placeholder": pluginSetting(
     string("__debezium_unavailable_value", medium),
-    "What stands for a value that the database leaves out of its log. Bytes are written as hex:00ff.",
+    "What stands for a value that the database omits from its log. Bytes are written as hex:00ff.",
     format("Unavailable value placeholder"),
   ),
   "tombstones.on.delete": pluginSetting(
@@ -313,7 +313,7 @@ export const commonSettings = definePluginSettings({
   ),
   "event.processing.failure.handling.mode": pluginSetting(
     string("fail", medium, oneOfAnyCase("fail", "warn", "skip", "ignore")),
-    "What happens to a change that cannot be read. fail: the task fails. warn: it is logged and left out. skip, ignore: it is left out.",
+    "What happens to a change that cannot be read. fail: the task fails. warn: it is logged and skipped. skip, ignore: it is skipped.",
     engine("Event deserialization failure handling"),
   ),
   "event.converting.failure.handling.mode": pluginSetting(

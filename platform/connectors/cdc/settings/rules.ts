@@ -69,7 +69,7 @@ export function commonProblems(
   const strange = skipped.find((each) => each !== "" && !operations.includes(each));
   if (strange !== undefined) add("skipped.operations", `has ${strange}; write c, u, d, t or none`);
   if (skipped.includes("none") && skipped.length > 1)
-    add("skipped.operations", "has none together with others; write none alone, or leave it out");
+    add("skipped.operations", "has none together with others; write none alone, or omit it");
   for (const channel of (config["signal.enabled.channels"] ?? "").split(",").map((each) => each.trim()))
     if (channel !== "" && !channels.includes(channel))
       add("signal.enabled.channels", `has ${channel}, which does not exist here; write ${channels.join(", ")}`);

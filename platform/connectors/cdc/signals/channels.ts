@@ -72,7 +72,7 @@ async function followTopic(
       if (message.keyText() !== prefix) continue;
       const id = `${topic}-${message.offset}`;
       const row = rowOf(message.valueText() ?? "", id);
-      if (row === null) logger.warn({ signal: id }, "a signal is not a JSON object with a type, and is left out");
+      if (row === null) logger.warn({ signal: id }, "a signal is not a JSON object with a type, and is skipped");
       else await onSignal(row);
     }
   } catch (error) {
@@ -99,7 +99,7 @@ async function followFile({ config, logger, onSignal }: SignalChannelsOptions, s
         if (line.trim() === "") continue;
         const row = rowOf(line, `${file}:${index + 1}`);
         if (row === null)
-          logger.warn({ file, line: index + 1 }, "a signal is not a JSON object with a type, and is left out");
+          logger.warn({ file, line: index + 1 }, "a signal is not a JSON object with a type, and is skipped");
         else await onSignal(row);
       }
     }

@@ -243,10 +243,10 @@ export class IncrementalSnapshot {
       source.mark("close", window.id).catch((again: unknown) => this.#onFailure(window, again));
       return;
     }
-    logger.error({ table, err: error }, "the incremental snapshot leaves a table out");
+    logger.error({ table, err: error }, "the incremental snapshot skips a table");
     this.#options.notices?.set(
       `stale ${table}`,
-      `The incremental snapshot has left out ${table ?? "a table"}: ${(error as Error).message}. Then send the signal again.`,
+      `The incremental snapshot has skipped ${table ?? "a table"}: ${(error as Error).message}. Then send the signal again.`,
     );
     this.#window = null;
     this.#nextTable();

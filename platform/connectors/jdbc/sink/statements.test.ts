@@ -91,5 +91,5 @@ test("a sink that creates tables refuses a decimal that MySQL would round", () =
     sqlValue(Decimal.parse(text), null, column, { dialect: mysql!, zone: utc, hasDefaults: false, canCreate });
   expect(write("1.2300", true)).toBe("1.2300");
   expect(write("1.234", false)).toBe("1.234");
-  expect(() => write("1.234", true)).toThrow("would round it to 2 places; give the column more places");
+  expect(() => write("1.234", true)).toThrow("would round it to 2 decimal places; give the column more decimal places");
 });

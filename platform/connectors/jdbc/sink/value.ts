@@ -195,8 +195,8 @@ function checkDigits(value: Decimal, column: Column, { canCreate, dialect }: Val
     value.scale > scale &&
     value.unscaled % 10n ** BigInt(Math.min(value.scale - scale, 20_000)) !== 0n
   ) {
-    const next = isAtMax ? "make the column TEXT" : "give the column more places";
-    throw misfit(value.toString(), column, `${name} would round it to ${scale} places; ${next}`);
+    const next = isAtMax ? "make the column TEXT" : "give the column more decimal places";
+    throw misfit(value.toString(), column, `${name} would round it to ${scale} decimal places; ${next}`);
   }
   if (decimalDigitsMax === null) return;
   const digits = String(value.unscaled).replace(/^-?0*/, "").replace(/0+$/, "").length;

@@ -138,7 +138,7 @@ export const sourceSettings = definePluginSettings({
     display("Connector", "Delay Interval (ms)"),
   ),
   ...needlessSettings({
-    "query.retry.attempts": "a query is repeated until the database answers",
+    "query.retry.attempts": "a query is repeated until the database responds",
     "transaction.isolation.mode": "each query is a transaction of its own, and sees only what is committed",
     "table.monitoring.startup.polling.limit.ms": "the connector starts when it has found the tables",
     "poll.linger.ms": "rows are sent as soon as they are read",

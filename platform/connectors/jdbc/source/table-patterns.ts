@@ -28,12 +28,12 @@ export const patternSettings = definePluginSettings({
   ),
   "incrementing.column.mapping": pluginSetting(
     list([], medium),
-    "The column that is counted up, for each table: entries PATTERN:COLUMN. Takes the place of incrementing.column.name.",
+    "The column that is counted up, for each table: entries PATTERN:COLUMN. Replaces incrementing.column.name.",
     display("Mode", "Table to incrementing column mappings", "LONG"),
   ),
   "timestamp.columns.mapping": pluginSetting(
     list([], medium),
-    "The columns with the time of the last change, for each table: entries PATTERN:[COLUMN|COLUMN]. Takes the place of timestamp.column.name.",
+    "The columns with the time of the last change, for each table: entries PATTERN:[COLUMN|COLUMN]. Replaces timestamp.column.name.",
     display("Mode", "Table to timestamp columns mappings", "LONG"),
   ),
 });
@@ -56,7 +56,7 @@ export function mappedColumns(settings: PatternSettings, mapping: Mapping, table
   const found = entries.map(entryOf).filter(({ pattern }) => matches(settings, pattern, table));
   if (found.length === 1) return found[0]!.columns;
   throw new Error(
-    `${found.length} entries of ${mapping} match the table ${plainTable(table)}; write exactly one for it, or leave the table out`,
+    `${found.length} entries of ${mapping} match the table ${plainTable(table)}; write exactly one for it, or exclude the table`,
   );
 }
 

@@ -82,7 +82,7 @@ export class ServerConnection {
 
   #send(command: number, data: Buffer): void {
     if (this.#failure !== null) throw this.#failure;
-    if (this.#isBusy) throw new Error("a command is sent before the answer to the last one was read");
+    if (this.#isBusy) throw new Error("a command is sent before the response to the last one was read");
     this.#isBusy = true;
     this.#socket.write(commandPacket(command, data));
   }

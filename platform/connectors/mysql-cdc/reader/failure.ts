@@ -8,7 +8,7 @@ export type FailureMode = "fail" | "warn" | "skip";
  */
 export function failed(mode: FailureMode, message: string, logger: Logger, cause?: unknown): null {
   if (mode === "fail") throw new Error(message, { cause });
-  if (mode === "warn") logger.warn({}, `${message}. It is left out`);
+  if (mode === "warn") logger.warn({}, `${message}. It is skipped`);
   return null;
 }
 

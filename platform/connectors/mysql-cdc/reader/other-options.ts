@@ -74,7 +74,7 @@ export function otherMysqlOptions(tlsDefault: string): Record<never, never> {
         "false",
         (_, other) => other("signal.data.collection") === "",
       ],
-      "gtid.new.channel.position": ["remove it, or leave the server out with gtid.source.excludes", "earliest"],
+      "gtid.new.channel.position": ["remove it, or exclude the server with gtid.source.excludes", "earliest"],
       "snapshot.minimal.locks": ["write snapshot.locking.mode=extended", "true"],
       "snapshot.new.tables": ["remove it, and read new tables with an incremental snapshot", "off"],
     },

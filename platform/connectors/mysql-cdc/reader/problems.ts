@@ -31,7 +31,7 @@ export function explained(error: unknown, start: LogStart | null): unknown {
       { cause: error },
     );
   if (deniedNumbers.has(error.number))
-    return new Error(`${error.message}. blum cdc check prints the SQL that gives the rights`, { cause: error });
+    return new Error(`${error.message}. blum cdc check prints the SQL that grants the privileges`, { cause: error });
   if (error.number !== fatalReadNumber || start === null) return error;
   if (isOtherReplica.test(error.message))
     return new Error(

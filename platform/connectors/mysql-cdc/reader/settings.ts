@@ -157,7 +157,7 @@ const ownSettings = definePluginSettings({
   ),
   "gtid.source.filter.dml.events": pluginSetting(
     bool(true, medium),
-    "Whether changes of rows by those servers are left out. false: gtid.source.includes and excludes only help to find the place at which another server continues.",
+    "Whether changes of rows by those servers are skipped. false: gtid.source.includes and excludes only help to find the position at which another server continues.",
     engine("Filter DML events"),
   ),
   "event.deserialization.failure.handling.mode": pluginSetting(
@@ -167,7 +167,7 @@ const ownSettings = definePluginSettings({
   ),
   "inconsistent.schema.handling.mode": pluginSetting(
     string("fail", medium, oneOfAnyCase(...failureModes)),
-    "What happens to a change of a table whose definition is not known. fail: the task fails. warn: it is logged and left out.",
+    "What happens to a change of a table whose definition is not known. fail: the task fails. warn: it is logged and skipped.",
     engine("Inconsistent schema failure handling"),
   ),
   "schema.history.internal": pluginSetting(
@@ -186,7 +186,7 @@ const ownSettings = definePluginSettings({
   }),
   "schema.history.internal.skip.unparseable.ddl": pluginSetting(
     bool(false, low),
-    "Whether statements that cannot be read are left out. Else the task fails.",
+    "Whether statements that cannot be read are skipped. Else the task fails.",
     history("Skip DDL statements that cannot be parsed"),
   ),
   "schema.history.internal.ddl.filter": pluginSetting(

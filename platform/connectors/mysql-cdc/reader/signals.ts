@@ -89,7 +89,7 @@ export class Signals {
     else if (type === "pause-snapshot") this.#snapshot.pause();
     else if (type === "resume-snapshot") this.#snapshot.resume();
     else if (type === "log") this.#logger.info({ signal: id }, String(data.message ?? ""));
-    else this.#logger.warn({ signal: id, type }, "the signal's type is unknown; it is left out");
+    else this.#logger.warn({ signal: id, type }, "the signal's type is unknown; it is skipped");
   }
 }
 

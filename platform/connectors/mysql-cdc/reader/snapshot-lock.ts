@@ -95,7 +95,7 @@ async function lock(locker: ServerConnection, { lockTimeoutMs, logger, tables }:
     if (!(error instanceof ServerError) || !deniedNumbers.has(error.number)) throw error;
     logger.info(
       {},
-      "the user may not lock the whole server (right RELOAD), so the snapshot locks the tables that it reads",
+      "the user may not lock the whole server (privilege RELOAD), so the snapshot locks the tables that it reads",
     );
   }
   if (tables.length > 0)

@@ -63,6 +63,6 @@ function placesOf(found: readonly ResultColumn[], definition: TableDefinition, o
   );
   if (missing.length === 0) return places;
   throw new Error(
-    `snapshot.select.statement.overrides.${database}.${name} does not return the columns ${missing.map((column) => column.name).join(", ")}; select them under these names, or leave them out of the records with column.exclude.list`,
+    `snapshot.select.statement.overrides.${database}.${name} does not return the columns ${missing.map((column) => column.name).join(", ")}; select them under these names, or exclude them from the records with column.exclude.list`,
   );
 }

@@ -45,7 +45,7 @@ export async function streamLog(options: StreamOptions): Promise<never> {
   if (!byGtid && start.position > requestPositionMax)
     logger.info(
       { file: start.file },
-      "a server cannot be asked for a position beyond 4 GiB, so it sends the whole file; the connector leaves out what it has read",
+      "a server cannot be asked for a position beyond 4 GiB, so it sends the whole file; the connector skips what it has read",
     );
   const decoder = new EventDecoder(hasChecksums);
   for (let isFirst = true; ; isFirst = false) {

@@ -133,7 +133,7 @@ export class Database {
     const message = nextStep === undefined ? known.message : `${known.message}. ${nextStep.nextStep}`;
     const isAway = nextStep?.isRetriable ?? known.refusal === "away";
     return isAway
-      ? new RetriableError(`the database does not answer as it should: ${message}`, { cause: error })
+      ? new RetriableError(`the database does not respond as it should: ${message}`, { cause: error })
       : new Error(message, { cause: error });
   }
 }
@@ -207,7 +207,7 @@ const nextSteps: readonly NextStep[] = [
   {
     states: /^28/,
     text: /replication/,
-    nextStep: 'Give the user the right: ALTER ROLE "USER" REPLICATION; and allow it in pg_hba.conf',
+    nextStep: 'Grant the user the privilege: ALTER ROLE "USER" REPLICATION; and allow it in pg_hba.conf',
   },
   { states: /^28/, text: /./, nextStep: "Check database.user, database.password and the server's pg_hba.conf" },
   { states: /^3D000/, text: /./, nextStep: "Check database.dbname" },
@@ -257,7 +257,7 @@ const nextSteps: readonly NextStep[] = [
     nextStep: "Another session holds a lock on a table: wait until it ends, or raise snapshot.lock.timeout.ms",
   },
   { states: /^57014/, text: /statement timeout/, nextStep: "Raise database.query.timeout.ms" },
-  { states: /^42501/, text: /./, nextStep: "blum cdc check prints the SQL that gives the rights" },
+  { states: /^42501/, text: /./, nextStep: "blum cdc check prints the SQL that grants the privileges" },
   {
     states: /^42704/,
     text: /publication .* does not exist/,

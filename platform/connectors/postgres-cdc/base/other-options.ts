@@ -5,8 +5,8 @@ import { reasonsOf, type UnusedSettings } from "../../cdc/index.ts";
 /** Settings of Debezium's connector that have no effect here (see `unusedSettings`). */
 export const unusedPostgresSettings: UnusedSettings = {
   "xmin.fetch.interval.ms": ["0", "the field source.xmin is always null"],
-  "lsn.flush.timeout.ms": ["30000", "the connector does not wait while it confirms its place"],
-  "lsn.flush.timeout.action": ["fail", "the connector does not wait while it confirms its place"],
+  "lsn.flush.timeout.ms": ["30000", "the connector does not wait while it confirms its position"],
+  "lsn.flush.timeout.action": ["fail", "the connector does not wait while it confirms its position"],
   "snapshot.isolation.mode": ["serializable", "snapshots are read in one transaction with REPEATABLE READ"],
   "schema.refresh.mode": ["columns_diff", "columns are read again after each change of a table"],
   "database.tcpKeepAlive": ["true", "connections are always kept alive"],

@@ -164,7 +164,7 @@ export const postgresSettings = definePluginSettings({
   "flush.lsn.source": pluginSetting(
     bool(true, low),
     "The older form of lsn.flush.mode. false: manual.",
-    replication("Whether the connector confirms its place"),
+    replication("Whether the connector confirms its position"),
   ),
   "status.update.interval.ms": pluginSetting(
     int(10_000, medium, atLeast(1)),
@@ -214,7 +214,7 @@ export const postgresSettings = definePluginSettings({
   ),
   "include.unknown.datatypes": pluginSetting(
     bool(false, medium),
-    "Whether records have columns of types that the connector does not know, as the bytes of their text. Else such columns are left out.",
+    "Whether records have columns of types that the connector does not know, as the bytes of their text. Else such columns are omitted.",
     display("Records", "Include unknown datatypes"),
   ),
   "message.prefix.include.list": pluginSetting(

@@ -202,7 +202,7 @@ export class TableCatalog {
         const form = type === undefined ? null : formOf(type, column.modifier, { ...modes, onLoss }, lookup);
         if (type !== undefined && form === null)
           onLoss(
-            `is left out, because records have no type for ${type.name}. Set include.unknown.datatypes=true to get its text as bytes, or name it in column.exclude.list.`,
+            `is omitted, because records have no type for ${type.name}. Set include.unknown.datatypes=true to get its text as bytes, or name it in column.exclude.list.`,
           );
         if (type === undefined || form === null) return hiddenColumn(column.name, type?.name ?? "unknown");
         const known = facts === null ? before?.columns.find(({ name }) => name === column.name) : undefined;

@@ -331,11 +331,11 @@ export class ChangeStream {
       const table = tableText(change.table.id);
       if (this.#failureMode === "fail")
         throw new Error(
-          `a change of ${table} cannot be read: ${(error as Error).message}. Leave the column out with column.exclude.list, or set event.processing.failure.handling.mode=warn to leave such changes out`,
+          `a change of ${table} cannot be read: ${(error as Error).message}. Leave the column out with column.exclude.list, or set event.processing.failure.handling.mode=warn to skip such changes`,
           { cause: error },
         );
       if (this.#failureMode === "warn")
-        this.#options.logger.warn({ table, err: error }, "a change cannot be read and is left out");
+        this.#options.logger.warn({ table, err: error }, "a change cannot be read and is skipped");
       return [];
     }
   }

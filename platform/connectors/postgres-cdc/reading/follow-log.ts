@@ -155,7 +155,7 @@ function answerSignal(
   const { logger } = running;
   const refuse = (error: unknown): void => {
     if (error instanceof RetriableError) throw error;
-    logger.error({ signal: row.id, err: error }, "a signal is wrong and is left out");
+    logger.error({ signal: row.id, err: error }, "a signal is wrong and is skipped");
     running.notices.set("signal", `The signal ${row.id} was not carried out: ${(error as Error).message}.`);
   };
   try {

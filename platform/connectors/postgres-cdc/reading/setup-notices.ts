@@ -40,7 +40,7 @@ export async function noticeSetup(running: Running): Promise<void> {
     "unlogged",
     unlogged.length === 0
       ? null
-      : `The connector does not read the unlogged tables ${namesOf(unlogged)}. Run ALTER TABLE ${tableSql(unlogged[0]!)} SET LOGGED; and ${readAgain}, or leave them out with table.exclude.list.`,
+      : `The connector does not read the unlogged tables ${namesOf(unlogged)}. Run ALTER TABLE ${tableSql(unlogged[0]!)} SET LOGGED; and ${readAgain}, or exclude them with table.exclude.list.`,
   );
 }
 
@@ -110,5 +110,5 @@ function generatedNotice({ config }: Running, publication: Publication, chosen: 
         .map((name) => ({ namespace: tableText(table), name })),
     );
   if (columns.length === 0) return null;
-  return `The log has no values of the generated columns ${namesOf(columns)}, so only the rows of snapshots have them. Leave them out with column.exclude.list.`;
+  return `The log has no values of the generated columns ${namesOf(columns)}, so only the rows of snapshots have them. Exclude them with column.exclude.list.`;
 }

@@ -234,7 +234,7 @@ test("asynchronous functions run side by side, in order or not, and are tried ag
   expect(await all(env.fromElements(7).asyncWait(flaky, { retries: { count: 2, delayMs: 1 } }))).toEqual([7]);
   await expect(all(env.fromElements(7).asyncWait(() => Promise.reject(new Error("never"))))).rejects.toThrow("never");
   await expect(all(env.fromElements(7).asyncWait(() => new Promise(() => {}), { timeoutMs: 20 }))).rejects.toThrow(
-    "has not answered for 20 ms",
+    "has not responded for 20 ms",
   );
 });
 

@@ -46,7 +46,7 @@ export class ClusterWatch {
       if (missing.length === 0) return null;
       return `Kafka at ${address} has no topic ${missing.join(", ")}, or this user may not see it. Still waiting; create the topic, or check the table's 'topic'`;
     } catch (error) {
-      return `Kafka at ${address} does not answer: ${(error as Error).message}. Still trying; check 'bootstrap.servers' and the security settings`;
+      return `Kafka at ${address} does not respond: ${(error as Error).message}. Still trying; check 'bootstrap.servers' and the security settings`;
     }
   }
 }

@@ -73,7 +73,7 @@ export class JsonScanner {
       return JSON.parse(this.text.slice(start, end)) as string;
     } catch {
       this.at = start;
-      return this.fail("a string with right escapes");
+      return this.fail("a string with valid escapes");
     }
   }
 

@@ -228,7 +228,7 @@ export const listAggregates: readonly AggregateDefinition[] = [
   {
     names: ["JSON_ARRAYAGG"],
     forms: ["JSON_ARRAYAGG(value [{NULL | ABSENT} ON NULL])"],
-    about: "A JSON array of the values. Nulls are left out unless NULL ON NULL is given.",
+    about: "A JSON array of the values. Nulls are omitted unless NULL ON NULL is given.",
     type: jsonArray,
   },
   {

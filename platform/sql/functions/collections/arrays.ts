@@ -228,7 +228,7 @@ export const arrayFunctions: readonly FunctionDefinition[] = [
   }),
   define("ARRAY_SLICE", {
     forms: ["ARRAY_SLICE(array, start[, end])"],
-    about: "The elements from one place to another, both included. Negative places count from the end.",
+    about: "The elements from one index to another, both included. Negative indexes count from the end.",
     takes: [takes([arrayOnly, intOrNull, intOrNull], 1)],
     gives: same0,
     make: () => sliced,
@@ -237,7 +237,7 @@ export const arrayFunctions: readonly FunctionDefinition[] = [
   define("ARRAY_MIN", { forms: ["ARRAY_MIN(array)"], about: "The smallest element.", ...extreme(-1) }),
   define("ARRAY_JOIN", {
     forms: ["ARRAY_JOIN(array, separator[, nullReplacement])"],
-    about: "The strings of an array with a separator between them. Nulls are left out, or replaced.",
+    about: "The strings of an array with a separator between them. Nulls are omitted, or replaced.",
     takes: [takes([texts, textOrNull, textOrNull], 1)],
     gives: stringType,
     make: () => (values: readonly (string | null)[], separator: string, replacement?: string) => {

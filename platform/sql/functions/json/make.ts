@@ -180,7 +180,7 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
   define(
     "JSON_ARRAY",
     "JSON_ARRAY(value, … [{NULL | ABSENT} ON NULL])",
-    "A JSON array. Nulls are left out unless NULL ON NULL is given.",
+    "A JSON array. Nulls are omitted unless NULL ON NULL is given.",
     arrayOf,
   ),
   define("JSON", "JSON(string)", "Puts a JSON string into JSON_OBJECT or JSON_ARRAY as it is.", onlyInJson),

@@ -196,7 +196,7 @@ export const textFunctions: readonly FunctionDefinition[] = [
   }),
   define("CONCAT_WS", {
     forms: ["CONCAT_WS(separator, string, …)"],
-    about: "The strings with a separator between them. Nulls are left out.",
+    about: "The strings with a separator between them. Nulls are omitted.",
     takes: [varying(text, text)],
     gives: stringType,
     takesNulls: true,
@@ -285,7 +285,7 @@ export const textFunctions: readonly FunctionDefinition[] = [
   }),
   define("LOCATE", {
     forms: ["LOCATE(part, string[, start])"],
-    about: "Like POSITION, from a place on.",
+    about: "Like POSITION, starting at a position.",
     takes: [takes([text, text, integer], 1)],
     gives: intType,
     make:
@@ -295,7 +295,7 @@ export const textFunctions: readonly FunctionDefinition[] = [
   }),
   define("INSTR", {
     forms: ["INSTR(string, part[, start[, occurrence]])"],
-    about: "Like POSITION. From a negative place it looks backwards.",
+    about: "Like POSITION. From a negative position it looks backwards.",
     takes: [takes([text, text, integer, integer], 2)],
     gives: intType,
     make: () => instr,
@@ -318,7 +318,8 @@ export const textFunctions: readonly FunctionDefinition[] = [
   }),
   define(["TRANSLATE", "TRANSLATE3"], {
     forms: ["TRANSLATE(string, from, to)"],
-    about: "Replaces each character of `from` by the one in the same place of `to`, and removes it if there is none.",
+    about:
+      "Replaces each character of `from` by the one at the same position in `to`, and removes it if there is none.",
     takes: [takes([textOrNull, textOrNull, textOrNull])],
     gives: (types) => ({ ...stringType, nullable: types[0]!.nullable }),
     nullable: "typed",

@@ -53,7 +53,7 @@ export class GatewayPlaces {
       if (rights.isAdministrator) continue;
       const name = await realPath(meant);
       if (!stateFolder.test(name) && !(await this.#isOwn(name))) continue;
-      const complaint = `leads to ${name}, which has the state of jobs or the stored tables of users; choose another place`;
+      const complaint = `leads to ${name}, which has the state of jobs or the stored tables of users; choose another location`;
       this.#refuse(rights, what, { right: { operation, type: "file", name }, complaint });
     }
   }

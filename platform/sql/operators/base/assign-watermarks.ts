@@ -18,7 +18,7 @@ abstract class TimedRows extends SingleInput {
 
   override onRow(kind: RowKind, row: Row): void {
     if (this.#timeOf(row) === null)
-      throw new RowError("the event time of a row is null: give the column a value, or leave such rows out");
+      throw new RowError("the event time of a row is null: give the column a value, or filter such rows out");
     this.output.onRow(kind, row);
   }
 }

@@ -181,4 +181,4 @@ export class CallQueue {
   }
 }
 
-const late = (ms: number): Error => new Error(`an asynchronous function has not answered for ${ms} ms`);
+const late = (ms: number): Error => new Error(`an asynchronous function has not responded for ${ms} ms`);

@@ -53,7 +53,7 @@ function invalid(name: string, value: string, wanted: string): never {
 /** Settings that change results on Flink, and of which only one value is built here: that value, and what to do. */
 const fixedSettings: Readonly<Record<string, readonly [value: string, advice: string]>> = {
   "table.exec.legacy-cast-behaviour": ["disabled", "write TRY_CAST where a CAST that fails should give null"],
-  "table.legacy-nested-row-nullability": ["false", "leave out NOT NULL where a ROW may be null"],
+  "table.legacy-nested-row-nullability": ["false", "omit NOT NULL where a ROW may be null"],
   "table.column-expansion-strategy": ["", "name the columns instead of writing *"],
   "table.sql-dialect": ["default", "write the statement in Flink's own dialect"],
 };

@@ -86,7 +86,7 @@ function streamingOver(node: OverNode, input: PhysicalNode, { context }: Planner
   if (isByTime && orderBy.length > 1)
     throw new SqlError(
       "plan",
-      "in streaming mode, OVER takes no other column in ORDER BY after a time attribute: leave out the other columns",
+      "in streaming mode, OVER takes no other column in ORDER BY after a time attribute: omit the other columns",
       at,
     );
   const preceding = -frame.from;

@@ -94,7 +94,7 @@ function groupProtocolOf(streams: KafkaStreamsOptions, topology: TopologyDefinit
   if (source === undefined) return chosen ?? (groupInstanceId === undefined ? "streams" : "classic");
   if (chosen !== "streams") return "classic";
   throw new TopologyError(
-    `${source.name} reads topics by the pattern ${source.topics}, which the group protocol "streams" does not support: leave out groupProtocol, or set it to "classic"`,
+    `${source.name} reads topics by the pattern ${source.topics}, which the group protocol "streams" does not support: omit groupProtocol, or set it to "classic"`,
   );
 }
 

@@ -75,7 +75,7 @@ test("the status names the columns whose values the records cannot hold", async 
   await using lossy = capture("lossy", "lossy", { "column.exclude.list": "public.lossy.hidden" });
   await lossy.catchUp();
   expect(lossy.notice?.split("\n")).toEqual([
-    expect.stringMatching(/public\.lossy\.area is left out.* box\. Set include\.unknown\.datatypes/),
+    expect.stringMatching(/public\.lossy\.area is omitted.* box\. Set include\.unknown\.datatypes/),
     expect.stringContaining("public.lossy.grid has arrays of several dimensions"),
   ]);
 });

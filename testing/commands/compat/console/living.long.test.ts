@@ -25,10 +25,10 @@ describe("the page of a living cluster", { timeout: testMsMax }, () => {
     const { page, faults } = await lab().open("#/topics/first?follow");
     await page.locator("td", { hasText: "from a program" }).waitFor();
     const start = await lab().stopBroker();
-    await page.getByText(/No broker of .* has answered since \d\d:\d\d:\d\d/).waitFor();
+    await page.getByText(/No broker of .* has responded since \d\d:\d\d:\d\d/).waitFor();
     await page.locator("td", { hasText: "from a program" }).waitFor();
     await start();
-    await page.getByText(/has answered since/).waitFor({ state: "detached" });
+    await page.getByText(/has responded since/).waitFor({ state: "detached" });
     await lab().producer.send({ topic: "first", value: "after the pause" });
     await page.locator("td", { hasText: "after the pause" }).waitFor();
     // The browser reports the status of every refused request as an error. Those sent while the broker was away were expected.

@@ -57,7 +57,7 @@ describe("a user with few rights", { timeout: testMsMax }, () => {
     expect(await item.getAttribute("aria-disabled")).toBe("true");
     expect((await item.innerText()).split("\n")).toEqual([
       "Delete the topic…",
-      "You lack the right: Delete on topic topic-0",
+      "Missing permission: Delete on topic topic-0",
       "An administrator gives it with blum acl add allow User:ann delete topic:topic-0",
     ]);
     await page.keyboard.press("Enter");

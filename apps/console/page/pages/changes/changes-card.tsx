@@ -27,7 +27,7 @@ export function ChangesCard() {
               <ChangeLine key={JSON.stringify(change)} change={change} />
             ))}
           </ul>
-          {value.changes.length === 0 && <p class="muted">No topic, setting, group or right has changed.</p>}
+          {value.changes.length === 0 && <p class="muted">No topic, setting, group or permission has changed.</p>}
           {value.changes.length > shownMax && <p class="muted">and {value.changes.length - shownMax} more</p>}
         </>
       )}

@@ -59,7 +59,7 @@ export function ChangesPage() {
           {value.missing.length > 0 && <Notice level="warn">Not compared: {value.missing.join(", ")}.</Notice>}
           {value.changes.length === 0 ? (
             <Empty title="Nothing has changed">
-              Topics, settings, groups, rights, users, schemas and connectors are as they were.
+              Topics, settings, groups, permissions, users, schemas and connectors are as they were.
             </Empty>
           ) : (
             <ul class="changes card">

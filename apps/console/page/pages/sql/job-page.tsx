@@ -139,7 +139,7 @@ function Progress({ job }: { job: Job }) {
           </>
         )}
       </dl>
-      <Reasons counts={job.dropped} noun="row" fate="left out" />
+      <Reasons counts={job.dropped} noun="row" fate="skipped" />
       <Reasons counts={job.changedValues} noun="value" fate="changed" />
     </section>
   );
