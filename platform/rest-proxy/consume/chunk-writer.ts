@@ -1,7 +1,5 @@
 // Collects the text of a response in a large buffer, which is sent in chunks.
 
-import { base64Length, writeBase64 } from "./base64-writer.ts";
-
 /** How large a chunk becomes before it is sent. */
 export const chunkBytes = 256 * 1024;
 /** The buffer is this much larger than a chunk, so that the records that complete the chunk still fit. */
@@ -11,7 +9,6 @@ const shortLength = 64;
 
 export class ChunkWriter {
   #buffer = Buffer.allocUnsafeSlow(chunkBytes + spareBytes);
-  #view = new DataView(this.#buffer.buffer);
   /** How many bytes of the buffer the current chunk has. */
   #end = 0;
 
@@ -38,13 +35,6 @@ export class ChunkWriter {
     this.#end += this.#buffer.write(text, this.#end, "utf8");
   }
 
-  base64(bytes: Buffer, start: number, end: number): void {
-    const length = base64Length(end - start);
-    this.#reserve(length);
-    writeBase64(bytes, start, end, this.#buffer, this.#view, this.#end);
-    this.#end += length;
-  }
-
   bytes(bytes: Buffer, start: number, end: number): void {
     this.#reserve(end - start);
     this.#end += bytes.copy(this.#buffer, this.#end, start, end);
@@ -67,6 +57,5 @@ export class ChunkWriter {
     const larger = Buffer.allocUnsafeSlow(this.#end + bytes + chunkBytes);
     this.#buffer.copy(larger, 0, 0, this.#end);
     this.#buffer = larger;
-    this.#view = new DataView(larger.buffer);
   }
 }

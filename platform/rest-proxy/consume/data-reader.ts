@@ -29,21 +29,23 @@ export class DataReader {
     this.#schemas = schemas;
   }
 
-  get isBinary(): boolean {
-    return this.#format === "binary";
-  }
-
   /**
    * Writes a record. Returns a promise if one of its schemas has to be fetched first. Throws or rejects with an HttpError if the record's data does not have
    * the format that the consumer instance was created with.
    */
   write(writer: ChunkWriter, cursor: RecordCursor, place: RecordPlace): Promise<void> | null {
-    if (this.#format !== "binary" && this.#format !== "json") return this.#writeWithSchemas(writer, cursor, place);
+    if (this.#format === "binary") {
+      const { buffer, keyLength, keyPosition, valueLength, valuePosition } = cursor;
+      const [key, value] = [base64Json(buffer, keyPosition, keyLength), base64Json(buffer, valuePosition, valueLength)];
+      writer.ascii(`${this.#startOf(place.topic)}${key},"value":${value}${endOf(cursor, place)}`);
+      return null;
+    }
+    if (this.#format !== "json") return this.#writeWithSchemas(writer, cursor, place);
     writer.ascii(this.#startOf(place.topic));
     this.#part(writer, cursor, place, cursor.keyPosition, cursor.keyLength);
     writer.ascii(',"value":');
     this.#part(writer, cursor, place, cursor.valuePosition, cursor.valueLength);
-    this.#end(writer, cursor, place);
+    writer.ascii(endOf(cursor, place));
     return null;
   }
 
@@ -56,17 +58,8 @@ export class DataReader {
     return start;
   }
 
-  #end(writer: ChunkWriter, { offset }: RecordCursor, { partition }: RecordPlace): void {
-    writer.ascii(`,"partition":${partition},"offset":${offset}}`);
-  }
-
   #part(writer: ChunkWriter, cursor: RecordCursor, place: RecordPlace, start: number, length: number): void {
     if (length < 0) return writer.ascii("null");
-    if (this.#format === "binary") {
-      writer.ascii('"');
-      writer.base64(cursor.buffer, start, start + length);
-      return writer.ascii('"');
-    }
     const bytes = cursor.buffer.subarray(start, start + length);
     const json = jsonIn(bytes);
     if (json === null) throw unreadable(place, cursor, "is not valid JSON");
@@ -84,7 +77,7 @@ export class DataReader {
       writer.text(keyText);
       writer.ascii(',"value":');
       writer.text(valueText);
-      this.#end(writer, cursor, place);
+      writer.ascii(endOf(cursor, place));
     };
     if (key instanceof Promise || value instanceof Promise)
       return Promise.all([key, value]).then(([first, second]) => write(first, second));
@@ -128,6 +121,12 @@ export class DataReader {
     return framed instanceof Promise ? framed.then(decode, refuse) : decode(framed);
   }
 }
+
+const endOf = ({ offset }: RecordCursor, { partition }: RecordPlace): string =>
+  `,"partition":${partition},"offset":${offset}}`;
+
+const base64Json = (bytes: Buffer, start: number, length: number): string =>
+  length < 0 ? "null" : `"${bytes.toString("base64", start, start + length)}"`;
 
 /** Many programs write keys without a schema. Text is returned as it is, and other bytes as one character each. */
 const plainKey = (bytes: Buffer): string =>

@@ -1,7 +1,6 @@
 // One read of a consumer instance: GET …/records. It ends when its time is over, when the next record would exceed the allowed bytes, or when no more records
 // are there and it has more than `fetch.min.bytes`. At least one record is returned if there is one, however large it is.
 import type { TimerHandle, Timers } from "@blumfeld/core/base";
-import { writeBinaryRecords } from "./binary-records.ts";
 import { ChunkWriter, chunkBytes } from "./chunk-writer.ts";
 import type { DataReader } from "./data-reader.ts";
 import type { RecordFeed } from "./record-feed.ts";
@@ -61,17 +60,13 @@ async function* readUntil(
       }
       const size = Math.max(0, cursor.keyLength) + Math.max(0, cursor.valueLength);
       if (bytes >= 0 && bytes + size > bytesMax) break;
-      const lengthBefore = writer.length;
-      if (bytes >= 0 && reader.isBinary) bytes += writeBinaryRecords(writer, feed, bytesMax - bytes);
-      if (writer.length === lengthBefore) {
-        recordAt = lengthBefore;
-        if (bytes >= 0) writer.ascii(",");
-        const waiting = reader.write(writer, cursor, feed.place);
-        if (waiting !== null) await waiting;
-        feed.take();
-        recordAt = null;
-        bytes = Math.max(bytes, 0) + size;
-      }
+      recordAt = writer.length;
+      if (bytes >= 0) writer.ascii(",");
+      const waiting = reader.write(writer, cursor, feed.place);
+      if (waiting !== null) await waiting;
+      feed.take();
+      recordAt = null;
+      bytes = Math.max(bytes, 0) + size;
       if (writer.length >= chunkBytes) yield writer.take();
     }
   } catch (error) {

@@ -34,24 +34,6 @@ export class ObjectSplitter {
     return this.#held.length;
   }
 
-  /** The beginning of an object whose rest has not arrived yet. */
-  get heldText(): Buffer {
-    const text = this.#held.take();
-    if (text.length > 0) this.#held.push(text);
-    return text;
-  }
-
-  /**
-   * Call this instead of `push` for the first bytes of a chunk, if they complete the object that is held, and others after it, and were read in another way.
-   */
-  skip(bytes: number): void {
-    this.#held.clear();
-    this.#depth = 0;
-    this.#isText = false;
-    this.#isEscaped = false;
-    this.#before += bytes;
-  }
-
   /**
    * Calls back with the objects that the chunk completes. The bytes are a view of the chunk. Only an object that has begun in an earlier chunk is copied, and
    * is passed on in a call of its own. Throws a JsonProblem if something else than an object begins, or if an object is too large. The objects before that are

@@ -126,9 +126,9 @@ function encodeWith(writer: SchemaWriter, reader: JsonReader, data: JsonPlace | 
 }
 
 /** What the response says about a key or value without a schema. */
-export const report = (type: string, size: number): string => `{"type":"${type}","size":${size}}`;
+const report = (type: string, size: number): string => `{"type":"${type}","size":${size}}`;
 
-export const hasNoSchema = ({ schema, schemaId, schemaVersion, strategy, subject }: PartRequest): boolean =>
+const hasNoSchema = ({ schema, schemaId, schemaVersion, strategy, subject }: PartRequest): boolean =>
   schema === null && schemaId === null && schemaVersion === null && subject === null && strategy === null;
 
 function refuseSchema(request: PartRequest): void {

@@ -8,18 +8,12 @@ import type { EncodedPart } from "./part-encoder.ts";
  * The JSON with which the proxy answers a record that Kafka has stored. The opening brace is missing, so that `records:batch` can put the record's id in front.
  */
 export function storedText(clusterId: string, stored: RecordMetadata, key: EncodedPart, value: EncodedPart): string {
-  return textBeforeOffset(clusterId, stored) + stored.offset + textAfterOffset(stored, key, value);
-}
-
-export function textBeforeOffset(clusterId: string, { partition, topic }: RecordMetadata): string {
+  const { offset, partition, timestamp, topic } = stored;
   // The names of Kafka topics have no characters that JSON must escape.
-  return `"error_code":200,"cluster_id":"${clusterId}","topic_name":"${topic}","partition_id":${partition},"offset":`;
-}
-
-export function textAfterOffset({ timestamp }: RecordMetadata, key: EncodedPart, value: EncodedPart): string {
+  const position = `"topic_name":"${topic}","partition_id":${partition},"offset":${offset}`;
   const keyText = key.report === null ? "" : `,"key":${key.report}`;
   const valueText = value.report === null ? "" : `,"value":${value.report}`;
-  return `,"timestamp":"${timeText(timestamp)}"${keyText}${valueText}}`;
+  return `"error_code":200,"cluster_id":"${clusterId}",${position},"timestamp":"${timeText(timestamp)}"${keyText}${valueText}}`;
 }
 
 /** The JSON with which the proxy answers a record that was refused. The opening brace is missing, so that `records:batch` can put the record's id in front. */

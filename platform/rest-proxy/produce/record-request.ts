@@ -44,9 +44,7 @@ export function readRecordRequest(reader: JsonReader): RecordRequest {
           : timeOf(reader.text("the timestamp is a string such as 2026-01-01T00:00:00Z"));
         break;
       case "headers":
-        // A record may have the field `headers` twice, first with headers and then with `null`. The result is then an empty list instead of undefined: decoding
-        // the headers has changed the record's text, and the empty list tells the caller not to use this text again.
-        record.headers = reader.takeNull() ? record.headers && [] : readHeaders(reader);
+        record.headers = reader.takeNull() ? undefined : readHeaders(reader);
         break;
       case "key":
         record.key = reader.takeNull() ? null : readPart(reader);

@@ -2,7 +2,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Producer, ProducerRecord } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
-import { systemClock } from "@blumfeld/host/process";
 import { expect, test } from "vitest";
 import { restLimits } from "../base/limits.ts";
 import { MemoryBudget } from "../clients/memory-budget.ts";
@@ -46,7 +45,6 @@ function partsOf(sent: ProducerRecord[]): RecordStreamParts {
     budget: new MemoryBudget(1e9),
     limit: null,
     counted: { stored: counter, refused: counter } as unknown as RecordStreamParts["counted"],
-    clock: systemClock,
     stop: new AbortController().signal,
   };
 }
@@ -168,7 +166,8 @@ test("records arrive as they were written, wherever the body is cut", async () =
 
 test("an error names the same place in the body, wherever the body is cut", async () => {
   const good = '{"value":{"type":"JSON","data":1}}\n';
-  const wrongs = ['{"value":{"type":"JSON","data":01}}', '{"value":{"type":"JSON","data":"\\x"}}', '{"value" 1}'];
+  const data = ["01", "nul", "1 2"].map((wrong) => `{"value":{"type":"JSON","data":${wrong}}}`);
+  const wrongs = [...data, '{"value":{"type":"JSON","data":"\\x"}}', '{"value" 1}'];
   for (const wrong of wrongs) {
     const text = good.repeat(20) + wrong;
     const whole = await produced([Buffer.from(text)]);

@@ -1,14 +1,8 @@
 // A v3 produce request: any number of JSON records in one request. Each record gets an answer, in the same order, while the request still runs. Records that
 // arrive together are sent to Kafka together. Text that is not JSON ends the stream; a refused record does not.
 import { isUtf8 } from "node:buffer";
-import {
-  KafkaError,
-  type PackedResult,
-  type Producer,
-  type ProducerRecord,
-  type RecordMetadata,
-} from "@blumfeld/client";
-import type { Clock, Counter } from "@blumfeld/core/base";
+import type { KafkaError, Producer, ProducerRecord, RecordMetadata } from "@blumfeld/client";
+import type { Counter } from "@blumfeld/core/base";
 import { HttpError } from "@blumfeld/service";
 import { unprocessable } from "../base/errors.ts";
 import { JsonProblem } from "../base/json-problem.ts";
@@ -17,12 +11,10 @@ import type { MemoryBudget } from "../clients/memory-budget.ts";
 import { JsonReader } from "../json/json-reader.ts";
 import { ObjectSplitter } from "../json/object-splitter.ts";
 import { AnswerQueue } from "./answer-queue.ts";
-import { packedAnswers, sendPacked } from "./packed-stream.ts";
 import { type EncodedPart, nothing, type PartEncoder } from "./part-encoder.ts";
 import { type RateLimit, rateExceeded } from "./rate-limit.ts";
 import { refusedText, resultsOf, storedText } from "./record-answer.ts";
-import type { RecordRequest } from "./record-request.ts";
-import { SimilarRecords } from "./similar-records.ts";
+import { type RecordRequest, readRecordRequest } from "./record-request.ts";
 
 export interface ProducedCounters {
   readonly stored: Counter;
@@ -37,7 +29,6 @@ export interface RecordStreamParts {
   readonly budget: MemoryBudget;
   readonly limit: RateLimit | null;
   readonly counted: ProducedCounters;
-  readonly clock: Clock;
   /** Aborts when the stream has to end: it has run for too long, or the proxy stops. The reason is an HttpError for the client, or null. */
   readonly stop: AbortSignal;
 }
@@ -93,7 +84,6 @@ class RecordStream {
   readonly #queue: AnswerQueue;
   readonly #parts: RecordStreamParts;
   readonly #splitter = new ObjectSplitter();
-  readonly #records = new SimilarRecords();
   #stopWaiting: (() => void) | null = null;
   /** How many bytes of an incomplete record are counted towards the memory for all produce streams. */
   #heldBytes = 0;
@@ -174,17 +164,16 @@ class RecordStream {
 
   /** Produces the records that these chunks of the body complete. Returns their number. */
   async #take(chunks: readonly Buffer[]): Promise<number> {
-    const packed = this.#takePacked(chunks);
-    let { count } = packed;
-    for (const chunk of packed.rest) {
+    let count = 0;
+    for (const chunk of chunks) {
       await this.#queue.room();
       if (this.#queue.isLeft) break;
-      count += await this.#takeSingly(chunk);
+      count += await this.#takeChunk(chunk);
     }
     return count;
   }
 
-  async #takeSingly(chunk: Buffer): Promise<number> {
+  async #takeChunk(chunk: Buffer): Promise<number> {
     const found: Objects[] = [];
     try {
       this.#splitter.push(chunk, (bytes, ends, before) => found.push({ bytes, ends, before }));
@@ -193,36 +182,6 @@ class RecordStream {
       await this.#produce(found.flatMap(readable));
     }
     return found.reduce((sum, { ends }) => sum + ends.length, 0);
-  }
-
-  /** Produces those records at the beginning of the chunks that can be packed. Returns their number, and the rest of the chunks. */
-  #takePacked(chunks: readonly Buffer[]): { readonly rest: readonly Buffer[]; readonly count: number } {
-    const { clock, limit, producer, topic } = this.#parts;
-    const { repeated } = this.#records;
-    if (repeated === null || limit !== null) return { rest: chunks, count: 0 };
-    const { records, rest } = sendPacked(this.#splitter, chunks, repeated, {
-      producer,
-      topic,
-      timestamp: clock.wallMs(),
-    });
-    let count = 0;
-    for (const { results, sizes, textBytes } of records) {
-      count += sizes.length;
-      this.#queue.push(
-        results.then((all) => this.#packedAnswers(sizes, all)),
-        sizes.length,
-        textBytes,
-      );
-    }
-    return { rest, count };
-  }
-
-  #packedAnswers(sizes: readonly number[], results: readonly PackedResult[]): Buffer {
-    const { clusterId, counted } = this.#parts;
-    const refusedCount = results.reduce((sum, { count, first }) => sum + (first instanceof KafkaError ? count : 0), 0);
-    counted.stored.add(sizes.length - refusedCount);
-    if (refusedCount > 0) counted.refused.add(refusedCount);
-    return packedAnswers(clusterId, sizes, results, lineEnd);
   }
 
   async #produce(found: readonly Objects[]): Promise<void> {
@@ -254,7 +213,7 @@ class RecordStream {
     };
     try {
       const size = end - reader.at;
-      const request = this.#records.read(reader, end);
+      const request = readRecordRequest(reader);
       if (limit?.takes(size) === false) return refused(rateExceeded());
       const key = encoder.encode(reader, request.key, "key");
       // If the value is refused at once, nothing waits for the key. Without this, an error in the key would then end the process.

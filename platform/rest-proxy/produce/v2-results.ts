@@ -3,7 +3,6 @@
 import { KafkaError, type RecordMetadata } from "@blumfeld/client";
 import { isAuthError, restCodes, restErrorOf } from "../base/errors.ts";
 import { restLimits } from "../base/limits.ts";
-import { offsetLines } from "./offset-lines.ts";
 
 /** A run is three numbers: how many records it has, their partition, and the first offset or the index of the error. */
 const runLength = 3;
@@ -43,30 +42,20 @@ export class V2Results {
   /** The response's body. */
   *pieces(keySchemaId: number | null, valueSchemaId: number | null): Generator<Buffer> {
     const errors = [...this.#errors.keys()];
-    let lines: Buffer[] = [Buffer.from('{"offsets":[')];
+    let text = '{"offsets":[';
     let lineCount = 0;
     for (const runs of [...this.#full, this.#runs])
       for (let at = 0; at < runs.length; at += runLength) {
         const [count, partition, start] = [runs[at]!, runs[at + 1]!, runs[at + 2]!];
-        for (let done = 0; done < count; ) {
-          if (lineCount === restLimits.sliceRecordsMax) {
-            yield Buffer.concat(lines);
-            [lines, lineCount] = [[], 0];
-          }
-          const some = Math.min(count - done, restLimits.sliceRecordsMax - lineCount);
-          const before = `{"partition":${partition},"offset":`;
-          lines.push(
-            partition === refused
-              ? Buffer.from(errors[start]!.repeat(some))
-              : offsetLines(before, nextOf(partition, start, done), ',"error_code":null,"error":null},', some),
-          );
-          done += some;
-          lineCount += some;
+        for (let index = 0; index < count; index++) {
+          if (lineCount > 0) text += ",";
+          text += partition === refused ? errors[start] : storedLine(partition, nextOf(partition, start, index));
+          if (++lineCount % restLimits.sliceRecordsMax !== 0) continue;
+          yield Buffer.from(text);
+          text = "";
         }
       }
-    // There is a comma after each record. The one after the last makes way for the end of the list.
-    const end = Buffer.from(`],"key_schema_id":${keySchemaId},"value_schema_id":${valueSchemaId}}`);
-    yield Buffer.concat([...lines.slice(0, -1), lines.at(-1)!.subarray(0, -1), end]);
+    yield Buffer.from(`${text}],"key_schema_id":${keySchemaId},"value_schema_id":${valueSchemaId}}`);
   }
 
   #indexOf(error: KafkaError): number {
@@ -74,13 +63,16 @@ export class V2Results {
     if (told !== null && this.status === 200) this.status = told.status;
     const code = told?.code ?? (error.retriable ? restCodes.kafkaRetriable : restCodes.kafka);
     const lineOf = (message: string): string =>
-      `${JSON.stringify({ partition: null, offset: null, error_code: code, error: message })},`;
+      JSON.stringify({ partition: null, offset: null, error_code: code, error: message });
     let line = lineOf(error.message);
     if (this.#errors.size >= messageCountMax && !this.#errors.has(line)) line = lineOf(error.code);
     if (!this.#errors.has(line)) this.#errors.set(line, this.#errors.size);
     return this.#errors.get(line)!;
   }
 }
+
+const storedLine = (partition: number, offset: number): string =>
+  `{"partition":${partition},"offset":${offset},"error_code":null,"error":null}`;
 
 /** What follows `count` records of a run. With `acks=0`, every offset is -1. */
 const nextOf = (partition: number, start: number, count: number): number =>

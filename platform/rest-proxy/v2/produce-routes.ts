@@ -1,26 +1,17 @@
 // The endpoints of the v2 API that produce records. One JSON body contains all records of a request, in the format that its media type names.
-import {
-  KafkaError,
-  type PackedRecords,
-  type PackedResult,
-  type Producer,
-  type ProducerRecord,
-  type RecordMetadata,
-} from "@blumfeld/client";
+import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
 import { answer } from "@blumfeld/service";
 import { isAuthError, unprocessable } from "../base/errors.ts";
 import { numberInPath } from "../base/fields.ts";
 import { restLimits } from "../base/limits.ts";
 import { formatOfContent, v2Type } from "../base/media-types.ts";
 import { JsonReader } from "../json/json-reader.ts";
-import { packRequest } from "../produce/packed-request.ts";
 import { resultsOf } from "../produce/record-answer.ts";
 import { v2EncoderFor } from "../produce/v2-data.ts";
 import { readV2ProduceRequest, type V2Record } from "../produce/v2-produce-request.ts";
 import { V2Results } from "../produce/v2-results.ts";
 import type { RestProxy } from "../proxy/rest-proxy.ts";
 import type { RestCall, RestRoute } from "../proxy/route.ts";
-import { recordPacker } from "../wasm/record-packer.ts";
 
 const shared = { method: "POST", body: "bytes", request: "V2ProduceRequest", response: "V2ProduceResponse" } as const;
 
@@ -48,15 +39,6 @@ async function produce(call: RestCall, partition: number | undefined): Promise<u
   const topic = params.topic_name!;
   const format = formatOfContent(headers);
   const results = new V2Results();
-  if (format === "binary") {
-    const packed = await proxy.producers.use(user, (producer) =>
-      producePacked(producer, call.body as Buffer, { topic, partition, timestamp: proxy.ports.clock.wallMs() }),
-    );
-    if (packed !== null) {
-      for (const { count, first } of packed) results.add(first, count);
-      return answerWith(proxy, results, null, null);
-    }
-  }
   const reader = new JsonReader(call.body as Buffer);
   if (reader.isAtEnd()) throw unprocessable("The body is empty: records are expected");
   const pause = () => new Promise<void>((resolve) => proxy.ports.timers.after(0, resolve));
@@ -137,18 +119,6 @@ async function send(producer: Producer, slices: Iterable<Slice>, results: V2Resu
 
 const isOutage = (result: RecordMetadata | KafkaError): result is KafkaError =>
   result instanceof KafkaError && (result.retriable || result.code === "CLIENT_TIMEOUT" || isAuthError(result));
-
-/** Sends the records of a request in which only the values differ. Null if it is another request. */
-async function producePacked(
-  producer: Producer,
-  body: Buffer,
-  where: Pick<PackedRecords, "topic" | "partition" | "timestamp">,
-): Promise<readonly PackedResult[] | null> {
-  const packed = packRequest(body, producer.packedBytesMax);
-  const sent = packed?.map(({ bytes, count }) => producer.sendPacked({ ...where, bytes, count }));
-  recordPacker.release();
-  return sent === undefined ? null : (await Promise.all(sent)).flat();
-}
 
 function answerWith(
   { counted, ports }: RestProxy,

@@ -59,7 +59,6 @@ function stream(call: RestCall): unknown {
           budget: proxy.streamBudget,
           limit: proxy.rateLimit,
           counted: proxy.counted,
-          clock: proxy.ports.clock,
           stop: open.signal,
         }),
       );
