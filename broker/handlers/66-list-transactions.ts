@@ -1,6 +1,8 @@
 // ListTransactions v0–2 (KIP-664): the transactional ids that this broker coordinates, filtered by state and producer id, from v1 by duration, from v2 by a
 // pattern for the id (KIP-1152).
-import { LinearRegex, RegexProblem, type Transaction, transactionStates } from "@blumfeld/core/coordinator";
+
+import { type Transaction, transactionStates } from "@blumfeld/core/coordinator";
+import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
 import {
   type ApiKey,
   ErrorCode,

@@ -1,6 +1,6 @@
 // One client metrics subscription, from the settings `metrics`, `interval.ms` and `match` of a CLIENT_METRICS resource.
 import type { Uuid } from "@blumfeld/core/base";
-import { LinearRegex } from "@blumfeld/core/coordinator";
+import { LinearRegex } from "@blumfeld/core/java";
 
 /** The client attributes that `match` can use. */
 export interface ClientAttributes {

@@ -5,6 +5,7 @@ export { dayNames, monthNames } from "./date-pattern.ts";
 export { Decimal } from "./decimal.ts";
 export { dateFormatter } from "./format-date.ts";
 export { dateOfDay } from "./julian-calendar.ts";
+export { LinearRegex, RegexProblem } from "./linear-regex.ts";
 export * from "./number-text.ts";
 export { dateParser } from "./parse-date.ts";
 export { parseInstant } from "./parse-instant.ts";

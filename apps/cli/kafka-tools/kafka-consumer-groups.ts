@@ -1,5 +1,7 @@
 // `kafka-consumer-groups`: lists, describes, resets and deletes consumer groups.
+
 import type { Admin, GroupDescription, GroupMember, GroupOffset } from "@blumfeld/client";
+import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import type { CliIo } from "../base/io.ts";
@@ -67,8 +69,7 @@ async function run(io: CliIo, flags: GroupsFlags): Promise<void> {
   });
 }
 
-async function validate(io: CliIo, pattern: string): Promise<void> {
-  const { LinearRegex, RegexProblem } = await import("@blumfeld/core/coordinator/group");
+function validate(io: CliIo, pattern: string): void {
   try {
     new LinearRegex(pattern);
     io.out(`The regular expression \`${pattern}\` is valid.\n`);

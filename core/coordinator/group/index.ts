@@ -17,5 +17,3 @@ export * from "./group-administration.ts";
 export * from "./group-shard.ts";
 export * from "./offsets/group-offsets.ts";
 export * from "./offsets/offset-store.ts";
-export { LinearRegex } from "./regex/linear-regex.ts";
-export { RegexProblem } from "./regex/parse.ts";

@@ -6,11 +6,11 @@
 //   all equal                                    Stable
 //   no members                                   Empty
 import type { Uuid } from "../../../base/index.ts";
+import type { LinearRegex } from "../../../java/index.ts";
 import { ErrorCode } from "../../../protocol/index.ts";
 import { type UndoLog, UndoMap, UndoSet } from "../../runtime/index.ts";
 import { AssignedGroup, firstEpochs } from "../base/assigned-group.ts";
 import type { Group, GroupRecord, OffsetCommitter, OffsetsExpireFrom } from "../base/group.ts";
-import type { LinearRegex } from "../regex/linear-regex.ts";
 import { type Assigned, type ConsumerMember, isReconciledTo, noTarget, type Target } from "./consumer-member.ts";
 import { consumerGroupTombstones } from "./consumer-records.ts";
 

@@ -1,11 +1,11 @@
 // Subscriptions by regular expression. An expression is checked when a member sends it. A little later it is matched against the names of all topics, once for
 // all members of the group. This search is repeated when topics are created or deleted.
+
+import { LinearRegex, RegexProblem } from "../../../java/index.ts";
 import { ErrorCode } from "../../../protocol/index.ts";
 import type { GroupDecision, GroupRecord } from "../base/group.ts";
 import type { GroupContext } from "../base/group-context.ts";
 import { timerKeys } from "../base/group-timers.ts";
-import { LinearRegex } from "../regex/linear-regex.ts";
-import { RegexProblem } from "../regex/parse.ts";
 import type { ConsumerGroup, RegexWork } from "./consumer-group.ts";
 import type { ConsumerMember } from "./consumer-member.ts";
 import { groupEpochRecord, regexRecord, regexTombstone } from "./consumer-records.ts";

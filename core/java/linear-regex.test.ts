@@ -2,8 +2,7 @@
 // the work of LinearRegex for hostile patterns.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { LinearRegex } from "./linear-regex.ts";
-import { RegexProblem } from "./parse.ts";
+import { LinearRegex, RegexProblem } from "./linear-regex.ts";
 
 const atom = fc.constantFrom("a", "b", ".", "-", "_", "[a-c]", "[^b]", "\\d", "\\w", "\\.", "\\b", "^", "$", "x");
 const quantifier = fc.constantFrom("", "", "", "*", "+", "?", "{2}", "{1,3}", "{0,}", "*?");
@@ -43,6 +42,7 @@ describe("LinearRegex", () => {
     ["\\x61", "a", true],
     ["(?P<name>foo|bar)-\\d{2,3}", "bar-123", true],
     ["", "", true],
+    ["\\p{L}+", "orders", true],
   ])("%s on %s", (source, input, expected) => {
     expect(new LinearRegex(source).matches(input)).toBe(expected);
   });
@@ -62,7 +62,7 @@ describe("LinearRegex", () => {
     "a++",
     "(?z)",
     "[z-a]",
-    "\\p{L}",
+    "\\p{Nothing}",
   ])("refuses %s", (source) => {
     expect(() => new LinearRegex(source)).toThrow(RegexProblem);
   });
@@ -71,6 +71,9 @@ describe("LinearRegex", () => {
     expect(() => new LinearRegex("a".repeat(10_241))).toThrow(/10241 characters/);
     expect(() => new LinearRegex("(".repeat(101) + ")".repeat(101))).toThrow(/groups are nested/);
     expect(() => new LinearRegex("((a{100}){100}){100}")).toThrow(/more than 4020 instructions/);
+    expect(() => new LinearRegex(`(${"[(a]".repeat(2000)}){1000}`)).toThrow(/more than 12008 instructions/);
+    expect(() => new LinearRegex(`(?i)${"[B-\\x{1e900}]".repeat(500)}`)).toThrow(/more than 10504 instructions/);
+    expect(() => new LinearRegex("(abcdefgh)*(?i){1000}")).toThrow(/more than 4021 instructions/);
   });
 
   it("is linear where backtracking takes forever", () => {

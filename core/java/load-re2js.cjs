@@ -1,0 +1,2 @@
+// Loads re2js when it is first needed. Unlike `import()`, this is synchronous, and bundlers still find the package.
+exports.loadRe2js = () => require("re2js");
