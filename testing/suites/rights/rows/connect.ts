@@ -1,0 +1,119 @@
+// Who may do what in Kafka Connect.
+import { join } from "node:path";
+import { expect } from "vitest";
+import { type Actor, secrets, who } from "../actors.ts";
+import { each, type Operation, type Table } from "../table.ts";
+import type { World } from "../world.ts";
+
+export const connectorName = "payroll-sink";
+const at = `/connectors/${connectorName}`;
+const strings = "org.apache.kafka.connect.storage.StringConverter";
+
+export const sinkOf = ({ folder }: World) => ({
+  "connector.class": "FileStreamSink",
+  file: join(folder, "copy.txt"),
+  topics: "payroll",
+  "value.converter": strings,
+});
+
+/** Creates the owner's connector if it is missing, and waits until it runs. */
+export async function restoreConnector(world: World): Promise<void> {
+  const config = { ...sinkOf(world), "connection.password": secrets.password.text };
+  await settled(() => world.send("owner", "connect", { method: "PUT", path: `${at}/config`, body: config }));
+  await bringTo(world, "resume");
+}
+
+/** Waits until the worker has begun or finished a rebalance, during which it refuses changes. */
+const settled = (send: () => Promise<{ readonly status: number; readonly text: string }>) =>
+  expect
+    .poll(async () => {
+      const { status, text } = await send();
+      return status < 300 || text;
+    })
+    .toBe(true);
+
+export async function bringTo(world: World, action: "resume" | "stop"): Promise<void> {
+  await settled(() => world.send("owner", "connect", { method: "PUT", path: `${at}/${action}` }));
+  const states = async () => {
+    const { text } = await world.send("owner", "connect", { method: "GET", path: `${at}/status` });
+    return [...text.matchAll(/"state":"(\w+)"/g)].map(([, state]) => state);
+  };
+  await expect.poll(states, { interval: 20 }).toEqual(action === "stop" ? ["STOPPED"] : ["RUNNING", "RUNNING"]);
+}
+
+export async function connectTable(world: World): Promise<Table> {
+  const undo = () => restoreConnector(world);
+  await undo();
+  const sink = sinkOf(world);
+  const whileStopped = (body?: unknown) => async (actor: Actor) => {
+    if (actor === "nobody") await bringTo(world, "stop");
+    return { may: who.owners, body, ...(actor === "administrator" && { undo }) };
+  };
+  const removeNew = () => world.must("administrator", "connect", "DELETE /connectors/payroll-new");
+  const source = { "connector.class": "FileStreamSource", topic: "payroll-copy", "value.converter": strings };
+  /** Only the reach of a configuration is at stake here, so a refusal may also be one of validation. */
+  const tried = (name: string, may: readonly Actor[], body: object): Operation => ({
+    name: `a dry run that ${name}`,
+    may,
+    async run(actor) {
+      const path = "/connector-plugins/any/config/dry-run";
+      const response = await world.send(actor, "connect", {
+        method: "PUT",
+        path,
+        body: { name: "payroll-try", ...body },
+      });
+      return response.status === 400 && /permission/.test(response.text) ? { ...response, status: 403 } : response;
+    },
+  });
+  return {
+    values: { connector: connectorName, task: "0", plugin: "FileStreamSink", logger: "connect" },
+    inConsole: (route) => /^GET |^PUT \/connector-plugins/.test(route),
+    rows: {
+      ...each(["GET /", "GET /health", "GET /connector-plugins", "GET /connector-plugins/:plugin/config"], {
+        may: who.users,
+      }),
+      "GET /connectors": { may: who.users, query: "expand=info&expand=status" },
+      ...each(
+        ["", "/config", "/tasks", "/status", "/tasks/:task/status", "/topics", "/logs", "/offsets"].map(
+          (rest) => `GET /connectors/:connector${rest}`,
+        ),
+        { may: who.operators },
+      ),
+      "PUT /connector-plugins/:plugin/config/validate": { may: who.owners, body: { ...sink, name: connectorName } },
+      "PUT /connector-plugins/:plugin/config/dry-run": { may: who.owners, body: { ...sink, name: "payroll-try" } },
+      "POST /connectors": {
+        may: who.owners,
+        body: { name: "payroll-new", config: sink, initial_state: "STOPPED" },
+        undo: removeNew,
+      },
+      "PUT /connectors/:connector/config": { may: who.owners, body: sink, undo },
+      "PATCH /connectors/:connector/config": { may: who.owners, body: { "tasks.max": "1" }, undo },
+      "DELETE /connectors/:connector": { may: who.owners, undo },
+      ...each(
+        ["PUT /pause", "PUT /resume", "PUT /stop", "POST /restart", "POST /tasks/:task/restart"].map((route) =>
+          route.replace(" ", " /connectors/:connector"),
+        ),
+        { may: who.operators, undo: () => bringTo(world, "resume") },
+      ),
+      "PATCH /connectors/:connector/offsets": whileStopped({
+        offsets: [{ partition: { kafka_topic: "payroll", kafka_partition: 0 }, offset: { kafka_offset: 0 } }],
+      }),
+      "DELETE /connectors/:connector/offsets": whileStopped(),
+      "PUT /connectors/:connector/topics/reset": { may: who.operators },
+      // The worker of this test has no log levels.
+      "GET /admin/loggers": { may: who.administrators },
+      "GET /admin/loggers/:logger": { may: who.administrators, yes: 404 },
+      "PUT /admin/loggers/:logger": { may: who.administrators, body: { level: "INFO" } },
+      // Workers sign these requests to each other.
+      "POST /connectors/:connector/tasks": { may: who.none, withoutLogin: 403, body: [sink] },
+      "PUT /connectors/:connector/fence": { may: who.none, withoutLogin: 403 },
+    },
+    operations: [
+      tried("reads a file of the worker", who.administrators, { ...source, file: world.privateFile }),
+      tried("reads a file by way of the owner's folder", who.administrators, {
+        ...source,
+        file: `${world.folder}/../private.txt`,
+      }),
+    ],
+  };
+}

@@ -1,0 +1,194 @@
+// A secured cluster with all services in this process, to which every actor logs in in the same way.
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import * as http from "node:http";
+import * as https from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Producer } from "@blumfeld/client";
+import { type RunningService, startService } from "@blumfeld/service";
+import { exportJWK, generateKeyPair, SignJWT } from "jose";
+import { serviceTable } from "../../../apps/cli/services/service-table.ts";
+import { basicOf, passwordOf, startSecuredCluster } from "../../support/service/secured-cluster.ts";
+import { authority } from "../security/certificates.ts";
+import { type Actor, actors, rulesOf, secrets, who } from "./actors.ts";
+
+export type Login = "password" | "bearer token" | "certificate";
+export type ServiceName = "registry" | "connect" | "rest" | "mqtt" | "sql" | "console";
+export type World = Awaited<ReturnType<typeof startWorld>>;
+
+export interface Request {
+  readonly method: string;
+  readonly path: string;
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** For a response without an end: the client leaves once it has this text. */
+  readonly until?: string | undefined;
+}
+
+export interface Response {
+  readonly status: number;
+  readonly text: string;
+}
+
+export async function startWorld(login: Login) {
+  const base = realpathSync(mkdtempSync(join(tmpdir(), "blumfeld-rights-")));
+  const folder = join(base, "owned");
+  const privateFile = join(base, "private.txt");
+  mkdirSync(folder);
+  writeFileSync(privateFile, `${secrets.file.text}\n`);
+  const provider = await startProvider();
+  const cluster = await startSecuredCluster(who.users, provider.brokerProperties);
+  await cluster.admin.createTopics(["payroll", "payroll-copy", "other"].map((name) => ({ name, partitions: 1 })));
+  await cluster.add(...Object.values(rulesOf(folder)).flat());
+  await using producer = new Producer(cluster.as("admin"));
+  await producer.send({ topic: "payroll", value: JSON.stringify({ note: secrets.record.text }) });
+
+  const root = await authority();
+  const server = await root.issue({ name: "CN=services", hosts: ["127.0.0.1"] });
+  const services = {} as Record<ServiceName, RunningService>;
+  for (const row of serviceTable) {
+    const service = await row.load();
+    const { plain, secure } = service.protocol ?? { plain: "http", secure: "https" };
+    const tls = {
+      "ssl.keystore.key": server.privateKey,
+      "ssl.keystore.certificate.chain": server.certificateChain,
+      "ssl.truststore.certificates": root.certificateChain,
+      "ssl.client.authentication": "REQUESTED",
+      "ssl.principal.mapping.rules": "RULE:^CN=(.*)$/$1/",
+    };
+    const neighbours = Object.entries(row.neighbours ?? {}).map(([name, setting]) => [
+      setting,
+      services[name as ServiceName].url.replace(/^mqtt/, "http"),
+    ]);
+    const secured = Object.entries(row.secured?.(base) ?? {}).filter(([name]) => !name.includes(".ssl."));
+    services[row.name as ServiceName] = await startService(service, {
+      bootstrapServers: cluster.broker.bootstrap,
+      properties: {
+        ...Object.fromEntries([...secured, ...neighbours]),
+        ...Object.fromEntries(Object.entries(tls).map(([name, value]) => [(row.listenerPrefix ?? "") + name, value])),
+        ...cluster.serviceProperties(service.clusterPrefix),
+        ...row.stored?.(base),
+        ...(row.name === "mqtt" ? { "blumfeld.topic.rules": "pay/{rest...}=payroll-copy:{rest}" } : {}),
+        ...(row.name === "console" ? { "blumfeld.change.delay.ms": "0" } : {}),
+        listeners: `${plain}://127.0.0.1:0,${secure}://127.0.0.1:0`,
+        "authentication.method": login === "bearer token" ? "BEARER" : "BASIC",
+      },
+    });
+  }
+
+  const credentialsOf = async (actor: Actor) => {
+    const issued =
+      login === "certificate" && actor !== "nobody" ? await root.issue({ name: `CN=${actor}`, use: "client" }) : null;
+    const tls = { ca: root.certificateChain, ...(issued && { cert: issued.certificateChain, key: issued.privateKey }) };
+    const agent =
+      login === "certificate" ? new https.Agent({ ...tls, keepAlive: true }) : new http.Agent({ keepAlive: true });
+    const headers: Record<string, string> = {};
+    if (actor === "nobody" || login === "certificate") return { agent, tls, password: null, headers };
+    const password = login === "password" ? passwordOf(actor) : await provider.tokenOf(actor);
+    headers.authorization = login === "password" ? basicOf(actor) : `Bearer ${password}`;
+    return { agent, tls, password, headers };
+  };
+  const credentials = new Map(
+    await Promise.all(actors.map(async (actor) => [actor, await credentialsOf(actor)] as const)),
+  );
+  const urlOf = (service: ServiceName): string => services[service].urls[login === "certificate" ? 1 : 0]!;
+
+  /** With a password, the console has a login page and a cookie. */
+  const cookies = new Map<Actor, string>();
+  for (const user of login === "password" ? who.users : []) {
+    const body = JSON.stringify({ user, password: passwordOf(user) });
+    const headers = { "content-type": "application/json" };
+    const response = await fetch(`${urlOf("console")}/api/login`, { method: "POST", headers, body });
+    cookies.set(user, response.headers.getSetCookie()[0]!.split(";")[0]!);
+  }
+
+  function send(actor: Actor, service: ServiceName, request: Request): Promise<Response> {
+    const { agent, headers: own } = credentials.get(actor)!;
+    const headers = service === "console" && cookies.has(actor) ? { cookie: cookies.get(actor)! } : own;
+    return exchange(urlOf(service).replace(/^mqtt/, "http"), agent, {
+      ...request,
+      headers: { ...headers, ...request.headers },
+    });
+  }
+
+  return {
+    login,
+    cluster,
+    services,
+    folder,
+    privateFile,
+    credentials,
+    urlOf,
+    send,
+    /** Sends a request that has to succeed, and returns its JSON. */
+    async must(actor: Actor, service: ServiceName, route: string, body?: unknown, headers?: Request["headers"]) {
+      const [method, path] = route.split(" ") as [string, string];
+      const { status, text } = await send(actor, service, { method, path, body, headers });
+      if (status >= 300) throw new Error(`${route} as ${actor}: ${status} ${text}`);
+      return text === "" ? null : JSON.parse(text);
+    },
+    async close(): Promise<void> {
+      for (const { agent } of credentials.values()) agent.destroy();
+      for (const service of Object.values(services).reverse()) await service.close();
+      await cluster.close();
+      provider.close();
+      rmSync(base, { recursive: true, force: true });
+    },
+  };
+}
+
+function exchange(url: string, agent: http.Agent, { body, headers, method, path, until }: Request): Promise<Response> {
+  const sent = body === undefined ? undefined : JSON.stringify(body);
+  const own =
+    sent === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(sent) };
+  return new Promise((resolve, reject) => {
+    const request = (url.startsWith("https") ? https : http).request(url + path, {
+      agent,
+      method,
+      headers: { ...own, ...headers },
+    });
+    const read = (status: number, stream: NodeJS.ReadableStream & { destroy(): void }, first = ""): void => {
+      let text = "";
+      const add = (part: unknown): void => {
+        text += part;
+        if (until === undefined || !text.includes(until)) return;
+        resolve({ status, text });
+        stream.destroy();
+      };
+      stream
+        .on("data", add)
+        .on("end", () => resolve({ status, text }))
+        .on("error", reject);
+      add(first);
+    };
+    request.on("response", (response) => read(response.statusCode!, response));
+    request.on("upgrade", (_response, socket, head) => read(101, socket, head.toString()));
+    request.on("error", reject).end(sent);
+  });
+}
+
+/** An identity provider's keys, and tokens that they sign. */
+async function startProvider() {
+  const { privateKey, publicKey } = await generateKeyPair("ES256");
+  const keys = JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), kid: "one", alg: "ES256" }] });
+  const server = http.createServer((_request, response) => response.end(keys)).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
+  return {
+    brokerProperties: {
+      "sasl.enabled.mechanisms": "SCRAM-SHA-512,OAUTHBEARER",
+      "listener.name.plaintext.oauthbearer.sasl.oauthbearer.jwks.endpoint.url": url,
+      "org.apache.kafka.sasl.oauthbearer.allowed.urls": url,
+    },
+    tokenOf: (user: string) =>
+      new SignJWT({})
+        .setProtectedHeader({ alg: "ES256", kid: "one" })
+        .setSubject(user)
+        .setIssuedAt()
+        .setExpirationTime("1h")
+        .sign(privateKey),
+    close: () => void server.close(),
+  };
+}
