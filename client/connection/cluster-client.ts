@@ -1,11 +1,11 @@
 // Sends requests to a cluster: to any broker, a certain broker, the controller or a coordinator. Keeps the metadata fresh. Producer, consumer and admin are
 // built on it. Only `retrying` retries; the other methods send a request once.
 import type { Timers } from "@blumfeld/core/base";
+import { version as softwareVersion } from "@blumfeld/core/base";
 import { ApiKey, type MetadataResponse, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
-import { version as softwareVersion } from "../base/version.ts";
 import { onAbort, untilAborted } from "../base/waiting.ts";
 import { saslAuthenticator } from "../security/sasl.ts";
 import { tlsOf } from "../security/tls.ts";

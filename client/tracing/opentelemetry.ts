@@ -8,10 +8,11 @@
 //
 // Names, kinds, links and attributes follow OpenTelemetry's conventions for messaging and for Kafka (semconv 1.37):
 // https://opentelemetry.io/docs/specs/semconv/messaging/kafka/
+
+import { version } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { KafkaError } from "../base/errors.ts";
 import { type Bytes, joinHeaders, type ProducerRecord, type TopicPartitionInput } from "../base/records.ts";
-import { version } from "../base/version.ts";
 import type { Message, MessageBatch } from "../consumer/message.ts";
 import type { ProducerInterceptor } from "../producer/interceptors.ts";
 

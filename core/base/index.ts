@@ -15,3 +15,4 @@ export * from "./secrets.ts";
 export * from "./text.ts";
 export * from "./tls.ts";
 export * from "./uuid.ts";
+export * from "./version.ts";

@@ -1,10 +1,11 @@
 // What this project's versions of Kafka's command line tools have in common. Their names, options, exit codes and standard output are those of Apache Kafka's
 // tools, so that existing scripts work. Errors are reported as by every `blum` command, without a stack trace.
+
+import { version } from "@blumfeld/core/base";
 import { Command, Option } from "commander";
 import type { ConnectionFlags } from "../connection/connection.ts";
 import { CliFailure } from "./failure.ts";
 import { exitCode } from "./io.ts";
-import { version } from "./version.ts";
 
 /** The version of Kafka whose tools these commands reproduce. */
 const kafkaVersion = "4.3.0";

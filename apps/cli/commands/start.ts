@@ -1,6 +1,7 @@
 // `blum start`: runs one node in this process until a signal stops it. With --brokers it runs several nodes, each in a process of its own.
 import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
+import { version } from "@blumfeld/core/base";
 import type { RunningBroker, StartOptions } from "blumfeld";
 import { Command } from "commander";
 import { colors } from "../base/colors.ts";
@@ -8,7 +9,6 @@ import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
 import { loadServer, type Server } from "../base/load-server.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
-import { version } from "../base/version.ts";
 import { onParentGone, onStopRequest, orphanMsMax } from "../cluster/stop-request.ts";
 import { registryOfSupervisor } from "../cluster/supervisor-registry.ts";
 import { collect, parsePairs } from "../connection/flags.ts";

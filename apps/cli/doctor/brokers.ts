@@ -1,7 +1,7 @@
 // Checks that every broker can be reached at its advertised address, has enough free disk space, and is not close to its limit of open files.
 import type { Admin, ClusterDescription } from "@blumfeld/client";
+import { version } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { version } from "../base/version.ts";
 import { type Finding, ok, problem, someOf, warning } from "./finding.ts";
 
 const answerMsMax = 5000;

@@ -1,9 +1,10 @@
 // `kafka-broker-api-versions`: lists the API versions that each broker supports, and which one a current client would use.
+
+import { version } from "@blumfeld/core/base";
 import { ApiKey, apiOf } from "@blumfeld/core/protocol";
 import type { Command } from "commander";
 import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool } from "../base/kafka-tool.ts";
-import { version } from "../base/version.ts";
 import { withAdmin } from "./client-properties.ts";
 
 export function createKafkaBrokerApiVersionsCommand(io: CliIo): Command {

@@ -1,5 +1,7 @@
 // Presents the cluster's metadata as folders and files, with the names and texts of Apache Kafka's metadata shell. Folders are created only when they are read,
 // because a cluster may have a million partitions.
+
+import { version } from "@blumfeld/core/base";
 import {
   configResourceType,
   type MetadataImage,
@@ -10,7 +12,6 @@ import {
   type TopicImage,
 } from "@blumfeld/core/controller";
 import { javaDouble } from "../base/kafka-tool.ts";
-import { version } from "../base/version.ts";
 import { aclText, brokerText, controllerText, partitionText, scramText, tokenText } from "./registration-text.ts";
 
 /** A file or a folder. A string is the content of a file. */

@@ -1,8 +1,9 @@
 // Runs a mirror between clusters until a signal stops it.
+
+import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { colors } from "../base/colors.ts";
 import type { CliIo } from "../base/io.ts";
-import { version } from "../base/version.ts";
 import { runUntilStopped } from "../services/run-until-stopped.ts";
 
 export interface MirrorRun {

@@ -1,11 +1,12 @@
 // `blum SERVICE start`: runs one service until a signal stops it.
+
+import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { collectGarbageEarly, giveBackIdleMemory, keepHeapSmall, optimizeLate } from "@blumfeld/host/process";
 import type { BesideBroker } from "@blumfeld/service";
 import { Command, Option } from "commander";
 import { colors } from "../base/colors.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
-import { version } from "../base/version.ts";
 import { onParentGone } from "../cluster/stop-request.ts";
 import { bootstrapOf, type ConnectionFlags, profileVariable, securityPropertiesOf } from "../connection/connection.ts";
 import { collect, parsePairs } from "../connection/flags.ts";

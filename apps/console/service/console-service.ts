@@ -1,7 +1,8 @@
 // The service of the web console: it serves the page and answers the page's requests. It is a program on `@blumfeld/client`, so it works with any Kafka
 // cluster.
+
+import { version } from "@blumfeld/core/base";
 import { defineService, type ServiceContext, ServiceRefused } from "@blumfeld/service";
-import { version } from "../../cli/base/version.ts";
 import { failureBody } from "./base/console-error.ts";
 import { Plans } from "./changing/plans.ts";
 import { declareLogins } from "./login/login-routes.ts";

@@ -1,5 +1,5 @@
 // The files of a new plug-in package, which `blum connector new` writes. They are complete: the package builds, passes its test, and runs in a worker.
-import { version } from "../../base/version.ts";
+import { version } from "@blumfeld/core/base";
 import { converterFiles } from "./converter.ts";
 import { sinkFiles } from "./sink.ts";
 import { sourceFiles } from "./source.ts";
