@@ -81,6 +81,7 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/rest-proxy", "platform/rest-proxy"],
   ["@blumfeld/mqtt", "platform/mqtt"],
   ["@blumfeld/console", "apps/console"],
+  ["@blumfeld/operations", "apps/operations"],
   ["@blumfeld/cli", "apps/cli"],
   ["@blumfeld/testing", "testing"],
   ["@blumfeld/testkit", "apps/testkit"],
@@ -100,6 +101,7 @@ const mayDo = /^platform\/(sql\/)?connectors\//;
 const doingInApps = /^node:(perf_hooks|os)$/;
 /** Matches the Node.js modules with which commands may read and write the files that a user names. */
 const doingInCommands = /^node:(fs|fs\/promises)$/;
+const withUsersFiles = /^apps\/(cli|kafka-tools|terminal|operations\/inspect)\//;
 /** Node.js modules that core may import. `module` is needed to load the codecs' native modules, `vm` to stop a slow pattern. */
 const pureInCore = /^node:(buffer|zlib|crypto|util|assert|module|vm)$/;
 
@@ -158,7 +160,7 @@ function builtinComplaint(layer: Layer, path: string, name: string): string | nu
   if (layer === "core") return pureInCore.test(name) ? null : `core may not import ${name}: ${reasons.core}`;
   if (!doing.test(name) || (layer === "apps" && doingInApps.test(name))) return null;
   if (mayDo.test(path)) return null;
-  if (path.startsWith("apps/cli/") && doingInCommands.test(name)) return null;
+  if (withUsersFiles.test(path) && doingInCommands.test(name)) return null;
   return `${layer} may not import ${name}: files, sockets, processes and time are host's, behind ports that a test can replace`;
 }
 

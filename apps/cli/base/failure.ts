@@ -19,14 +19,24 @@ export interface FailureText {
   readonly exitCode: number;
 }
 
+interface ThrownError extends Error {
+  readonly code: string;
+  readonly nextStep: string;
+  readonly isInvalidInput: boolean;
+}
+
 /** The text for any error that ends a command. Unexpected errors keep their stack trace, because they are bugs. */
 export function printFailure(error: unknown): FailureText {
   if (error instanceof CliFailure)
     return { message: error.message, nextStep: error.nextStep, exitCode: error.exitCode };
-  const { code, name, message, stack, nextStep } = error as Partial<Error & { code: string; nextStep: string }>;
+  const { code, isInvalidInput, name, message, stack, nextStep } = error as Partial<ThrownError>;
   // Errors that Blumfeld's packages write for users have a `nextStep`: the text that says what the user should do. It is empty if there is nothing to do.
   if (typeof nextStep === "string")
-    return { message: message ?? "", nextStep: nextStep === "" ? null : nextStep, exitCode: exitCode.failed };
+    return {
+      message: message ?? "",
+      nextStep: nextStep || null,
+      exitCode: exitCode[isInvalidInput ? "usage" : "failed"],
+    };
   if (name === "KafkaError") return { message: message ?? "", nextStep: null, exitCode: exitCode.failed };
   const known = typeof code === "string" ? systemFailures[code] : undefined;
   if (known !== undefined) return { message: `${message}`, nextStep: known, exitCode: exitCode.failed };

@@ -1,9 +1,9 @@
 // Follows moves of replicas between brokers: waits until they are done, shows a progress bar at a terminal, and sets and removes the throttle that limits their
 // speed.
 import type { Admin } from "@blumfeld/client";
+import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
 import type { SingleBar } from "cli-progress";
 import type { CliIo } from "../base/io.ts";
-import type { PlannedMove } from "./balance-plan.ts";
 
 const pollMs = 300;
 const rateSettings = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];

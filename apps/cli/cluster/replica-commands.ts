@@ -1,13 +1,13 @@
 // `blum cluster elect|reassign|balance|moves`: elects leaders and moves replicas. Plans are shown first and carried out only with --yes. A command waits until
 // the moves are done. Moves can be throttled and cancelled.
 import type { Admin, Reassignment, TopicPartitionInput } from "@blumfeld/client";
+import { type PlacedPartition, type PlannedMove, planBalance } from "@blumfeld/operations/cluster/balance-plan";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";
 import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 import { isConfirmed, type PlanFlags, parseWhole, withYes } from "../connection/flags.ts";
-import { type PlacedPartition, type PlannedMove, planBalance } from "./balance-plan.ts";
 import { MoveWatch } from "./move-watch.ts";
 
 interface MoveFlags extends ConnectionFlags, PlanFlags {

@@ -6,10 +6,16 @@ import {
   platformPattern,
   platformResourceTypes,
 } from "@blumfeld/core/security";
+import { newAcl, operationOf, patternOf, refuse, resourceOf, resourceText } from "@blumfeld/operations/access/acl-text";
+import { authorizerOf } from "@blumfeld/operations/access/authorizer-of";
+import {
+  covers,
+  decisionsAbout,
+  operationProblem,
+  otherRights,
+  stored,
+} from "@blumfeld/operations/access/platform-access";
 import { Command, Option } from "commander";
-import { newAcl, operationOf, patternOf, refuse, resourceOf, resourceText } from "../access/acl-text.ts";
-import { authorizerOf } from "../access/authorizer-of.ts";
-import { covers, decisionsAbout, operationProblem, otherRights, stored } from "../access/platform-access.ts";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";

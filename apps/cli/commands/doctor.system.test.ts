@@ -1,10 +1,10 @@
 // Runs the checks of `blum doctor` on a healthy broker, on a broker whose advertised address cannot be reached, and on descriptions of clusters with problems.
 import type { PartitionDescription, QuorumDescription } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
+import { checkClock, checkQuorum } from "@blumfeld/operations/doctor/metadata";
+import { checkReplicas } from "@blumfeld/operations/doctor/partitions";
 import { startBroker } from "blumfeld";
 import { beforeEach, expect, test } from "vitest";
-import { checkClock, checkQuorum } from "../doctor/metadata.ts";
-import { checkReplicas } from "../doctor/partitions.ts";
 import { runBlumWith } from "../fixture/run-blum.ts";
 
 beforeEach(() => {

@@ -1,11 +1,12 @@
 // `blum doctor`: checks a cluster and says for each finding what to do next.
+
+import { checkOpenFiles } from "@blumfeld/operations/doctor/brokers";
+import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
+import type { Finding } from "@blumfeld/operations/doctor/finding";
 import { Command } from "commander";
 import { colors } from "../base/colors.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { bootstrapOf, type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { checkOpenFiles } from "../doctor/brokers.ts";
-import { checkCluster } from "../doctor/check-cluster.ts";
-import type { Finding } from "../doctor/finding.ts";
 
 const examples = `
 Examples:

@@ -1,10 +1,10 @@
 // `blum dump`: prints the contents of a file from a data directory, as text or as JSON lines.
 import { statSync } from "node:fs";
+import type { DumpRow } from "@blumfeld/operations/inspect/dump-file";
 import { Command } from "commander";
 import { colors } from "../base/colors.ts";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode } from "../base/io.ts";
-import type { DumpRow } from "../inspect/dump-file.ts";
 
 interface DumpFlags {
   readonly json?: boolean;
@@ -33,7 +33,7 @@ export function createDumpCommand(io: CliIo): Command {
 async function dump(io: CliIo, path: string, flags: DumpFlags): Promise<void> {
   const [{ FileDisk }, { dumpFile, isDumpable }] = await Promise.all([
     import("@blumfeld/host/disk"),
-    import("../inspect/dump-file.ts"),
+    import("@blumfeld/operations/inspect/dump-file"),
   ]);
   const disk = new FileDisk();
   const root = path.replace(/(?<=.)\/+$/, "");

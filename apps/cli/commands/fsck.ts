@@ -3,14 +3,14 @@
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import type { Disk, DiskLock } from "@blumfeld/core/base";
 import type { Finding, FindingSeverity } from "@blumfeld/core/log/inspect";
+import type { DirectoryCheck } from "@blumfeld/operations/inspect/check-directory";
+import type { RepairedPartition } from "@blumfeld/operations/inspect/repair-directory";
 import { Command } from "commander";
 import { colors } from "../base/colors.ts";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
 import { textPairs, textTable } from "../base/text-table.ts";
-import type { DirectoryCheck } from "../inspect/check-directory.ts";
-import type { RepairedPartition } from "../inspect/repair-directory.ts";
 
 interface FsckFlags {
   readonly repair?: boolean;
@@ -43,8 +43,8 @@ async function fsck(io: CliIo, directory: string, flags: FsckFlags): Promise<voi
   const path = directory.replace(/(?<=.)\/+$/, "");
   const [{ FileDisk }, { checkDirectory }, { repairDirectory }] = await Promise.all([
     import("@blumfeld/host/disk"),
-    import("../inspect/check-directory.ts"),
-    import("../inspect/repair-directory.ts"),
+    import("@blumfeld/operations/inspect/check-directory"),
+    import("@blumfeld/operations/inspect/repair-directory"),
   ]);
   if (!existsSync(path))
     throw new CliFailure(`${path} does not exist`, "name one of the node's log.dirs", exitCode.usage);

@@ -1,5 +1,7 @@
 // `blum group`: lists consumer groups and their lag, resets their offsets, undoes a reset, deletes groups.
 import type { Admin, ListedGroup } from "@blumfeld/client";
+import { byPartition } from "@blumfeld/operations/groups/offsets";
+import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, report } from "../base/io.ts";
@@ -7,9 +9,7 @@ import { textPairs, textTable } from "../base/text-table.ts";
 import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 import { withPlace, withYes } from "../connection/flags.ts";
 import { lagOf, lagsOf, type PartitionLag, secondsText } from "../groups/lag.ts";
-import { byPartition } from "../groups/offsets.ts";
 import { type ResetFlags, reset } from "../groups/reset.ts";
-import { undoGroupPrefix } from "../groups/undo.ts";
 
 const examples = `
 Examples:

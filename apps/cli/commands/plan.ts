@@ -2,16 +2,16 @@
 // changes.
 import { readFileSync } from "node:fs";
 import { textOf } from "@blumfeld/core/base";
+import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
+import { type DesiredState, parseDesiredState } from "@blumfeld/operations/desired/desired-state";
+import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
+import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
 import { Command } from "commander";
 import { colors } from "../base/colors.ts";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { aclChanges, quotaChanges, userChanges } from "../desired/access-changes.ts";
-import { type DesiredState, parseDesiredState } from "../desired/desired-state.ts";
-import type { PlannedChange } from "../desired/planned-change.ts";
-import { settingChanges } from "../desired/setting-changes.ts";
-import { topicChanges } from "../desired/topic-changes.ts";
 
 const examples = `
 Examples:

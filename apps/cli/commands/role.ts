@@ -1,8 +1,7 @@
 // `blum role`: gives users permissions by roles instead of single ACLs.
 import type { Acl, Admin } from "@blumfeld/client";
-import { Command } from "commander";
-import { operationOf, refuse } from "../access/acl-text.ts";
-import { isResourceType, operationProblem, resourceTypeNames } from "../access/platform-access.ts";
+import { operationOf, refuse } from "@blumfeld/operations/access/acl-text";
+import { isResourceType, operationProblem, resourceTypeNames } from "@blumfeld/operations/access/platform-access";
 import {
   definitionEntries,
   entriesOf,
@@ -18,7 +17,8 @@ import {
   type RolePart,
   roleNamePattern,
   rolesIn,
-} from "../access/role.ts";
+} from "@blumfeld/operations/access/role";
+import { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";

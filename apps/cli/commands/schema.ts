@@ -1,6 +1,7 @@
 // `blum schema`: shows, checks and registers the schemas of a schema registry, writes them to files, and generates TypeScript from them.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { type CheckedSchema, checkSchema, differencesOf, parsed } from "@blumfeld/operations/schema/schema-check";
 import { type NewSchema, RegistryCallError, type SchemaVersion } from "@blumfeld/registry/client";
 import { type Incompatibility, SchemaError, schemaFormats } from "@blumfeld/schemas";
 import { Command } from "commander";
@@ -8,7 +9,6 @@ import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";
 import { type RegistryFlags, registryOf, withRegistry } from "../schema/registry-connection.ts";
-import { type CheckedSchema, checkSchema, differencesOf, parsed } from "../schema/schema-check.ts";
 import { readable, readSchemaFiles, type SchemaFile, writeSchemaFile } from "../schema/schema-file.ts";
 import { typeScriptOf } from "../schema/schema-types.ts";
 import { type LinkedFile, withUsedFiles } from "../schema/used-files.ts";

@@ -2,6 +2,7 @@
 // records stay.
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
+import { offsetsAt, offsetsOfPlace } from "@blumfeld/operations/groups/offsets";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, report } from "../base/io.ts";
@@ -9,7 +10,6 @@ import { textTable } from "../base/text-table.ts";
 import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 import { isConfirmed, type PlanFlags, withYes } from "../connection/flags.ts";
 import { placeOption } from "../connection/place-options.ts";
-import { offsetsAt, offsetsOfPlace } from "../groups/offsets.ts";
 
 interface TruncateFlags extends ConnectionFlags, PlanFlags {
   readonly before: string;

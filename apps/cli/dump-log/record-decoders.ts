@@ -12,9 +12,9 @@ import {
   transactionCoordinatorRecords,
   transactionCoordinatorRecordTypes,
 } from "@blumfeld/core/protocol";
+import { groupValueJson } from "@blumfeld/operations/inspect/group-value-json";
+import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 import { CliFailure } from "../base/failure.ts";
-import { groupValueJson } from "../inspect/group-value-json.ts";
-import { protocolJson } from "../inspect/protocol-json.ts";
 
 /** The texts to print for a record's key and value. Null: print nothing. */
 export interface RecordText {

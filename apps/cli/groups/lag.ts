@@ -1,9 +1,9 @@
 // Computes a group's lag in any Kafka cluster: in records, from the partitions' end offsets, and in seconds, from the timestamp of the next record to read.
 // Fetches one batch from each partition that is behind to get that timestamp. Commits nothing and joins no group.
 import type { Admin, GroupOffset } from "@blumfeld/client";
+import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import type { CliIo } from "../base/io.ts";
 import { type ConnectionFlags, clientOptionsOf, timeoutMsOf } from "../connection/connection.ts";
-import { offsetsAt, type Place } from "./offsets.ts";
 
 export interface PartitionLag extends Place {
   /** The committed offset, or -1 if nothing is committed. */

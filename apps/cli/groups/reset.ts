@@ -1,11 +1,12 @@
 // `blum group reset`: commits other offsets for an empty group. Without --yes it only shows which records would be read again and which skipped.
+
+import { carryOut, type OffsetGoal, planMoves, planUndo } from "@blumfeld/operations/groups/offset-moves";
+import { byPartition } from "@blumfeld/operations/groups/offsets";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, exitCode, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";
 import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
 import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "../connection/flags.ts";
-import { carryOut, type OffsetGoal, planMoves, planUndo } from "./offset-moves.ts";
-import { byPartition } from "./offsets.ts";
 
 export interface ResetFlags extends ConnectionFlags, PlaceFlags, PlanFlags {
   readonly topic?: string;

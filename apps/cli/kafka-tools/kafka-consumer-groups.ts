@@ -2,13 +2,13 @@
 
 import type { Admin, GroupDescription, GroupMember, GroupOffset } from "@blumfeld/client";
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
+import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
+import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
 import { collect } from "../connection/flags.ts";
-import { byPartition, offsetsAt, type Place } from "../groups/offsets.ts";
-import { undoGroupPrefix } from "../groups/undo.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
   type NewPlace,

@@ -1,10 +1,10 @@
 // `kafka-reassign-partitions`: moves replicas according to JSON files: proposes, starts, checks, lists and cancels moves, and throttles them.
 import type { Admin } from "@blumfeld/client";
+import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, required, withController } from "../base/kafka-tool.ts";
-import type { PlannedMove } from "../cluster/balance-plan.ts";
 import { MoveWatch } from "../cluster/move-watch.ts";
 import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";

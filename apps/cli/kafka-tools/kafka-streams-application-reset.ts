@@ -2,13 +2,13 @@
 // stay. Only for applications with the classic group protocol; `kafka-streams-groups` handles the newer one.
 
 import type { Admin } from "@blumfeld/client";
+import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
+import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
 import type { Command } from "commander";
 import { CliFailure } from "../base/failure.ts";
 import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, required, usageFailure } from "../base/kafka-tool.ts";
 import { parseWhole } from "../connection/flags.ts";
-import { offsetsAt, type Place } from "../groups/offsets.ts";
-import { hasInternalName } from "../streams/internal-topics.ts";
 import { withAdmin } from "./client-properties.ts";
 import { type NewPlace, type ResetFlags, readOffsetFile, shiftOf, specOf } from "./group-places.ts";
 

@@ -7,9 +7,9 @@ import {
   transactionCoordinatorRecords,
   transactionCoordinatorRecordTypes,
 } from "@blumfeld/core/protocol";
+import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 import { CliFailure } from "../base/failure.ts";
 import type { CliIo } from "../base/io.ts";
-import { protocolJson } from "../inspect/protocol-json.ts";
 import { ConsoleFormatter, type MessageFormatter } from "./console-formatter.ts";
 import { ownClass } from "./deserializers.ts";
 

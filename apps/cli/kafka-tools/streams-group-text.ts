@@ -1,8 +1,8 @@
 // Formats a group for `kafka-streams-groups --describe`.
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
+import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import type { CliIo } from "../base/io.ts";
 import { padded } from "../base/kafka-tool.ts";
-import { byPartition, offsetsAt, type Place } from "../groups/offsets.ts";
 
 type Tasks = Pick<StreamsGroupDescription["members"][number], "active" | "standby" | "warmup">;
 

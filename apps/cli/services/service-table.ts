@@ -68,7 +68,7 @@ export const serviceTable: readonly ServiceRow[] = [
     },
     // Imported by a relative path. The console imports parts of this package in the same way. If they used package names, the two packages would depend on each
     // other.
-    load: async () => (await import("../../console/index.ts")).consoleService as unknown as Service,
+    load: async () => (await import("@blumfeld/console")).consoleService as unknown as Service,
   },
 ];
 

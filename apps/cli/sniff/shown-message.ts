@@ -1,6 +1,6 @@
 // Formats a request or response for `blum sniff` like Kafka's own request log, but without secrets.
 import type { Api, ApiKey, RequestOf, ResponseOf } from "@blumfeld/core/protocol";
-import { protocolJson } from "../inspect/protocol-json.ts";
+import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 import { isSecretSetting } from "../profiles/hidden-secrets.ts";
 
 const hidden = '"(hidden)"';

@@ -2,14 +2,14 @@
 // have its state, are deleted.
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
+import { offsetsOfPlace } from "@blumfeld/operations/groups/offsets";
+import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
 import { CliFailure } from "../base/failure.ts";
 import { type CliIo, report } from "../base/io.ts";
 import { textTable } from "../base/text-table.ts";
 import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
 import { isConfirmed, type PlanFlags } from "../connection/flags.ts";
 import { placeOption } from "../connection/place-options.ts";
-import { offsetsOfPlace } from "../groups/offsets.ts";
-import { hasInternalName } from "./internal-topics.ts";
 
 export interface ResetFlags extends ConnectionFlags, PlanFlags {
   readonly to: string;

@@ -1,11 +1,11 @@
 // Takes a sample for `blum top`: the offsets of a cluster's partitions and groups at one moment. Two samples give a rate. Sends only requests that any Kafka
 // cluster answers.
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
+import { offsetsAt } from "@blumfeld/operations/groups/offsets";
+import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import type { CliIo } from "../base/io.ts";
 import type { ConnectionFlags } from "../connection/connection.ts";
 import { lagsOf, type PartitionLag } from "../groups/lag.ts";
-import { offsetsAt } from "../groups/offsets.ts";
-import { undoGroupPrefix } from "../groups/undo.ts";
 
 export interface SampledPartition {
   readonly topic: string;

@@ -8,7 +8,7 @@ import {
   aclResourceTypes,
 } from "@blumfeld/client";
 import { isPlatformResourceType, type PlatformRight, platformResourceTypes } from "@blumfeld/core/security";
-import { authorizerOf } from "../../../cli/access/authorizer-of.ts";
+import { authorizerOf } from "@blumfeld/operations/access/authorizer-of";
 import {
   decisionFor,
   decisionsAbout,
@@ -17,8 +17,8 @@ import {
   otherRights,
   resourceTypeNames,
   shown,
-} from "../../../cli/access/platform-access.ts";
-import { partText, rolesIn } from "../../../cli/access/role.ts";
+} from "@blumfeld/operations/access/platform-access";
+import { partText, rolesIn } from "@blumfeld/operations/access/role";
 import type { AccessEntry, AccessPage, WhoCan, WhoCanRow } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { partOf } from "../base/kept.ts";

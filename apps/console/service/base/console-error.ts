@@ -86,7 +86,7 @@ export function failureOf(error: unknown): Failure {
     if (name === "RegistryCallError" || name === "ConnectCallError")
       return { code: "SERVICE_AWAY", message, nextStep: nextStep || null };
     // Errors of this name come from code that the console shares with the `blum` commands.
-    if (name === "CliFailure") return { code: "BAD_REQUEST", message, nextStep: nextStep || null };
+    if (name === "OperationFailure") return { code: "BAD_REQUEST", message, nextStep: nextStep || null };
     if (name === "SchemaError" || name === "ValueError" || name === "RuleError")
       return { code: "BAD_REQUEST", message, nextStep: null };
     if (error instanceof HttpError) return { code: `HTTP_${error.status}`, message, nextStep: null };

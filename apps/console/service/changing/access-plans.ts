@@ -4,14 +4,14 @@ import type { Acl, AclOperationName } from "@blumfeld/client";
 import { aclOperations } from "@blumfeld/client";
 import { shellWord } from "@blumfeld/core/base";
 import { isPlatformResourceType } from "@blumfeld/core/security";
-import { resourceText } from "../../../cli/access/acl-text.ts";
+import { resourceText } from "@blumfeld/operations/access/acl-text";
 import {
   entryProblem,
   isResourceType,
   limitsMqttNames,
   resourceTypeNames,
   stored,
-} from "../../../cli/access/platform-access.ts";
+} from "@blumfeld/operations/access/platform-access";
 import type { AccessEntry, QuotaEntity } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";

@@ -8,7 +8,7 @@ import {
   type OffsetPlan,
   planMoves,
   planUndo,
-} from "../../../cli/groups/offset-moves.ts";
+} from "@blumfeld/operations/groups/offset-moves";
 import type { ApplyLine, OffsetGoal, OffsetMove, Plan } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";

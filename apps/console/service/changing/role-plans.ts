@@ -8,7 +8,7 @@ import {
   grantProblem,
   isSame,
   rolesIn,
-} from "../../../cli/access/role.ts";
+} from "@blumfeld/operations/access/role";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";

@@ -2,8 +2,8 @@
 
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import { hiddenSecret, shellWord, withoutUrlSecrets } from "@blumfeld/core/base";
+import { checkSchema } from "@blumfeld/operations/schema/schema-check";
 import type { SchemaType } from "@blumfeld/schemas";
-import { checkSchema } from "../../../cli/schema/schema-check.ts";
 import type { Change } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";

@@ -4,8 +4,8 @@ import {
   shareCoordinatorRecords,
   transactionCoordinatorRecords,
 } from "@blumfeld/core/protocol";
-import { groupValueJson } from "../../../cli/inspect/group-value-json.ts";
-import { protocolJson } from "../../../cli/inspect/protocol-json.ts";
+import { groupValueJson } from "@blumfeld/operations/inspect/group-value-json";
+import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 
 interface CoordinatorRecord {
   readonly type: string;

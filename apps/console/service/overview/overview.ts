@@ -1,7 +1,7 @@
 // `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups and the connectors.
 
-import { checkCluster } from "../../../cli/doctor/check-cluster.ts";
-import type { Finding as Checked } from "../../../cli/doctor/finding.ts";
+import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
+import type { Finding as Checked } from "@blumfeld/operations/doctor/finding";
 import type { Checks, Finding, Overview, Part, Thing } from "../../contract/index.ts";
 import { Kept, waitMsMax } from "../base/kept.ts";
 import { connectorRows } from "../connectors/connector-pages.ts";

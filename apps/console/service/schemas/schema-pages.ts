@@ -1,8 +1,9 @@
 // The requests `api/subjects`, `api/schema` and `api/schema-check`. They show schemas with their versions, say what has changed between two versions, and check
 // whether a new version would be compatible.
+
+import { checkSchema, parsed } from "@blumfeld/operations/schema/schema-check";
 import type { RegistryClient, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaType } from "@blumfeld/schemas";
-import { checkSchema, parsed } from "../../../cli/schema/schema-check.ts";
 import type { SchemaCandidate, SchemaPage, SchemaText, SchemaVerdict, SubjectRow } from "../../contract/index.ts";
 import { badRequest, ConsoleError, failureOf } from "../base/console-error.ts";
 import type { JsonText } from "../base/json-text.ts";

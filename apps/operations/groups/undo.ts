@@ -6,7 +6,7 @@
 //   offset     the offset committed before the reset; if there was none, the one that the reset committed
 //   metadata   `blum-undo 1 <kept|none> <time of the reset, ms>`, a newline, and the metadata committed before the reset
 import type { Admin, GroupOffset, NewGroupOffset } from "@blumfeld/client";
-import { CliFailure } from "../base/failure.ts";
+import { OperationFailure } from "../base/failure.ts";
 import type { Place } from "./offsets.ts";
 
 export const undoGroupPrefix = "blum.undo.";
@@ -54,8 +54,8 @@ export async function keepBefore(
   if (failed !== undefined) throw cannotKeep(groupId, failed.error!);
 }
 
-function cannotKeep(groupId: string, error: Error): CliFailure {
-  return new CliFailure(
+function cannotKeep(groupId: string, error: Error): OperationFailure {
+  return new OperationFailure(
     `the offsets of group ${groupId} were not changed, because the old ones cannot be saved in ${undoGroupOf(groupId)}: ${error.message}`,
     "allow reading that group, or reset with --no-undo",
   );
@@ -76,7 +76,7 @@ export async function keptBefore(
     return [{ topic, partition, leaderEpoch, offset: was, metadata: metadata!.slice(match[0].length) }];
   });
   if (before.length > 0) return { atMs, before };
-  throw new CliFailure(
+  throw new OperationFailure(
     `no offsets are saved from an earlier reset of group ${groupId}`,
     `they are saved in the group ${undoGroupOf(groupId)} for as long as the cluster keeps offsets (offsets.retention.minutes)`,
   );

@@ -2,8 +2,7 @@
 import type { Acl, Admin } from "@blumfeld/client";
 import { newAcl, operationOf, patternOf, resourceText } from "../access/acl-text.ts";
 import { stored } from "../access/platform-access.ts";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { OperationFailure } from "../base/failure.ts";
 import type { Absent, DesiredQuota, DesiredUser } from "./desired-state.ts";
 import { type PlannedChange, throwRefused } from "./planned-change.ts";
 
@@ -13,10 +12,10 @@ const iterationsDefault = 4096;
 export function aclsOf(text: string, aclOf = newAcl): Acl[] {
   const match = /^(allow|deny)\s+(\S+)\s+(\S+)\s+(\S+|(?:file|mqtt-topic):.+?)(?:\s+from\s+(\S+))?$/.exec(text.trim());
   if (match === null)
-    throw new CliFailure(
+    throw new OperationFailure(
       `${text} is not an ACL`,
       "write it as allow User:alice read,describe topic:orders, with `from 10.0.0.7` for one address",
-      exitCode.usage,
+      { isInvalidInput: true },
     );
   const [, permission, principal, operations, resource, host = "*"] = match;
   return operations!.split(",").map((operation) =>

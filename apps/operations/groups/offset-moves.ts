@@ -2,8 +2,7 @@
 // reset` and the web console both use it, so that each can undo what the other has done.
 import type { Admin, GroupOffset, NewGroupOffset } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { OperationFailure } from "../base/failure.ts";
 import { offsetsAt, offsetsOfPlace, type Place } from "./offsets.ts";
 import { type Before, keepBefore, keptBefore } from "./undo.ts";
 
@@ -41,7 +40,7 @@ export async function planMoves(
 ): Promise<OffsetPlan> {
   const places = await placesOf(admin, await admin.listGroupOffsets(name), topics);
   if (places.length === 0)
-    throw new CliFailure(`group ${name} has no committed offsets`, "name topics with --topic", exitCode.failed);
+    throw new OperationFailure(`group ${name} has no committed offsets`, "name topics with --topic");
   const wanted = goal.kind === "place" ? await offsetsOfPlace(admin, places, goal.place) : null;
   const bounds = await boundsOf(admin, places);
   const moves = places.map((place, at): OffsetMove => {
@@ -93,7 +92,7 @@ export async function carryOut(
   const [group] = await admin.describeGroups([name]);
   const memberCount = group?.error === null ? group.members.length : 0;
   if (memberCount > 0)
-    throw new CliFailure(
+    throw new OperationFailure(
       `group ${name} has ${memberCount} members, so its offsets were not changed`,
       "stop the group's members first",
     );
@@ -110,7 +109,7 @@ export async function carryOut(
   ];
   const failed = results.find(({ error }) => error !== null);
   if (failed === undefined) return;
-  throw new CliFailure(
+  throw new OperationFailure(
     `the offset of group ${name} for ${failed.topic}-${failed.partition} was not changed: ${failed.error!.message}`,
     "stop the group's members first",
   );

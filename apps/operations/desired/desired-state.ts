@@ -1,7 +1,6 @@
 // The desired state of a cluster, read from a YAML file. Resources that the file does not name are ignored, and only those that it calls absent are deleted.
 import { parseDocument, visit } from "yaml";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { OperationFailure } from "../base/failure.ts";
 
 /** Settings by name. Null means that the resource must have no value of its own, so that the cluster's value applies. */
 export type Settings = Readonly<Record<string, string | null>>;
@@ -42,10 +41,12 @@ const sections = ["topics", "brokers", "groups", "acls", "absentAcls", "quotas",
 const entityNames = ["user", "clientId", "ip"] as const;
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** Parses the YAML text. If it is not a valid desired state, throws a CliFailure that says where in the file the problem is. */
+/** Parses the YAML text. If it is not a valid desired state, throws an OperationFailure that says where in the file the problem is. */
 export function parseDesiredState(text: string, file: string): DesiredState {
   const fail = (problem: string): never => {
-    throw new CliFailure(`${file}: ${problem}`, "docs/operations.md shows what such a file holds", exitCode.usage);
+    throw new OperationFailure(`${file}: ${problem}`, "docs/operations.md shows what such a file holds", {
+      isInvalidInput: true,
+    });
   };
   if (text.length > fileBytesMax) fail(`${text.length} characters are more than ${fileBytesMax}`);
   // The YAML parser limits how far aliases expand, so a small file cannot use up the memory.

@@ -2,7 +2,7 @@
 // tagged fields with their default are omitted. An int64 is a number, bytes are base64, and records are replaced by their size.
 import { uuidZero } from "@blumfeld/core/base";
 import { type MessageField, messageFields } from "@blumfeld/core/protocol/fields";
-import { javaDouble } from "../base/kafka-tool.ts";
+import { javaDoubleText } from "@blumfeld/core/settings";
 
 export interface JsonOptions {
   /**
@@ -39,7 +39,7 @@ function valueJson(type: string, value: unknown, version: number, options: JsonO
     case "records":
       return String(sizeOf(value as Buffer | readonly Buffer[]));
     case "float64":
-      return javaDouble(value as number);
+      return javaDoubleText(value as number);
     case "string":
     case "uuid":
       return textJson(String(value));

@@ -2,8 +2,7 @@
 // by name.
 import { type Acl, type AclOperationName, type AclResourceType, aclOperations } from "@blumfeld/client";
 import type { ResourcePattern } from "@blumfeld/core/security";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { OperationFailure } from "../base/failure.ts";
 import {
   entryProblem,
   isResourceType,
@@ -32,10 +31,10 @@ export function resourceOf(resource: string): { resourceType: ResourceType; reso
   const type = colon < 0 ? resource : resource.slice(0, colon);
   if (type === "cluster") return { resourceType: "cluster", resourceName: "kafka-cluster" };
   if (colon > 0 && isResourceType(type)) return { resourceType: type, resourceName: resource.slice(colon + 1) };
-  throw new CliFailure(
+  throw new OperationFailure(
     `${resource} is not a resource`,
     `write it as topic:orders; the types are ${resourceTypeNames.join(", ")}`,
-    exitCode.usage,
+    { isInvalidInput: true },
   );
 }
 
@@ -47,15 +46,15 @@ export function newAcl(resource: string, rest: Omit<Acl, keyof ResourcePattern>)
 }
 
 export function refuse(found: Problem | null): void {
-  if (found !== null) throw new CliFailure(found.problem, found.nextStep, exitCode.usage);
+  if (found !== null) throw new OperationFailure(found.problem, found.nextStep, { isInvalidInput: true });
 }
 
 export function operationOf(text: string): AclOperationName {
   const name = text.trim().toLowerCase().replaceAll("_", "-");
   if (Object.hasOwn(aclOperations, name)) return name as AclOperationName;
-  throw new CliFailure(
+  throw new OperationFailure(
     `${text} is not an operation`,
     `the operations are ${Object.keys(aclOperations).join(", ")}`,
-    exitCode.usage,
+    { isInvalidInput: true },
   );
 }
