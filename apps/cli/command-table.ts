@@ -1,8 +1,8 @@
 // The commands by name. A command's module is loaded only when the command is called; `blum --help` loads none. The module exports a function that creates
 // commander's Command with its options, examples and action.
 
-import type { CliIo } from "./base/io.ts";
-import type { CommandRow } from "./command-row.ts";
+import type { CommandRow } from "@blumfeld/terminal/command-row";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { serviceTable, titleWithArticle } from "./services/service-table.ts";
 
 export const commandTable: readonly CommandRow[] = [

@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
-import type { CliIo } from "./base/io.ts";
 import { commandTable } from "./command-table.ts";
 import { runBlum } from "./main.ts";
 

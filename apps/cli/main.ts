@@ -1,9 +1,10 @@
 // The blum command. Finds the command that is called, loads only its module, and turns any error into a sentence and an exit code.
+
+import type { CommandRow } from "@blumfeld/terminal/command-row";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, processIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "./base/failure.ts";
-import { type CliIo, exitCode, processIo } from "./base/io.ts";
 import { loadUnoptimized } from "./base/load-unoptimized.ts";
-import type { CommandRow } from "./command-row.ts";
 import { commandTable } from "./command-table.ts";
 import { kafkaToolTable, toolsWithoutCounterpart } from "./kafka-tools/tool-table.ts";
 import { inherit, programWithoutCommands, runProgram } from "./program.ts";

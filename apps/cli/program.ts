@@ -1,11 +1,11 @@
 // Commander's program for `blum`, and the exit code of a run. Imports no command, so that a bundle can hold a single one (sql-entry.ts).
 
 import { version } from "@blumfeld/core/base";
+import { errorColors } from "@blumfeld/terminal/colors";
+import { printFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command, CommanderError } from "commander";
-import { errorColors } from "./base/colors.ts";
-import { printFailure } from "./base/failure.ts";
-import { type CliIo, exitCode } from "./base/io.ts";
-import { plainText } from "./base/plain-text.ts";
 
 const examples = `
 Examples:

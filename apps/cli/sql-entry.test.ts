@@ -1,6 +1,7 @@
 // Tests that the entry of the bundle for `blum sql` prints and ends as `blum` does.
+
+import { processIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
-import { processIo } from "./base/io.ts";
 import { runBlum } from "./main.ts";
 import { runSql } from "./sql-entry.ts";
 

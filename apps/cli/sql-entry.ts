@@ -1,5 +1,5 @@
 // The entry of dist/sql.cjs: `blum` with `sql` as its only command. The bundle has its own copies of the error classes, so it reports its errors itself.
-import type { CliIo } from "./base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { createSqlCommand } from "./commands/sql.ts";
 import { inherit, programWithoutCommands, runProgram } from "./program.ts";
 

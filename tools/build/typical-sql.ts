@@ -2,7 +2,7 @@
 // first called, so the build runs this before it stores the compiled code.
 import { setTimeout as delay } from "node:timers/promises";
 import { GatewayClient } from "@blumfeld/sql/client";
-import { type CliIo, processIo } from "../../apps/cli/base/io.ts";
+import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import type { CompiledSql } from "../../apps/cli/load-sql.ts";
 
 const writeOrders = (bootstrap: string): string => `

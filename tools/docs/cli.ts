@@ -1,6 +1,6 @@
 // Generates docs/cli.md from the `--help` text of every command.
 
-import type { CliIo } from "../../apps/cli/base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { commandTable } from "../../apps/cli/command-table.ts";
 import { kafkaToolTable } from "../../apps/cli/kafka-tools/tool-table.ts";
 import { createProgram } from "../../apps/cli/main.ts";

@@ -1,6 +1,6 @@
 // Lists every `blum` command and every one of Kafka's tools, with a line for each argument and option: `command topic create --partitions <count>`.
 
-import type { CliIo } from "../../apps/cli/base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { commandTable } from "../../apps/cli/command-table.ts";
 import { kafkaToolTable } from "../../apps/cli/kafka-tools/tool-table.ts";
 import { createProgram } from "../../apps/cli/main.ts";

@@ -51,7 +51,7 @@ export function dependencyFindings(files: readonly SourceFile[]): Finding[] {
       if (/^(node:|\*)/.test(imported) || other === own) continue;
       own.imported.add(name);
       // The root names the workspaces in `workspaces`. Tests reach each other's helpers by relative paths.
-      if (other !== null && (own === root || (!isShipped && imported.startsWith(".")))) continue;
+      if (other !== null && (own === root || (!isShipped && /^(\.|@blumfeld\/testing\/)/.test(imported)))) continue;
       if (own.forShipping.includes(name) || (!isShipped && own.forDevelopment.includes(name))) continue;
       // All tests share the root's tools, such as Vitest.
       if (!isShipped && root.forDevelopment.includes(name)) root.imported.add(name);

@@ -82,6 +82,7 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/mqtt", "platform/mqtt"],
   ["@blumfeld/console", "apps/console"],
   ["@blumfeld/operations", "apps/operations"],
+  ["@blumfeld/terminal", "apps/terminal"],
   ["@blumfeld/cli", "apps/cli"],
   ["@blumfeld/testing", "testing"],
   ["@blumfeld/testkit", "apps/testkit"],

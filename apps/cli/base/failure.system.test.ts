@@ -5,9 +5,9 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 import { createAuthority, createBrokerCertificate } from "../secure/certificates.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-failure-"));

@@ -2,10 +2,10 @@
 // tools, so that existing scripts work. Errors are reported as by every `blum` command, without a stack trace.
 
 import { version } from "@blumfeld/core/base";
+import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
 import { Command, Option } from "commander";
-import type { ConnectionFlags } from "../connection/connection.ts";
-import { CliFailure } from "./failure.ts";
-import { exitCode } from "./io.ts";
 
 /** The version of Kafka whose tools these commands reproduce. */
 const kafkaVersion = "4.3.0";

@@ -1,6 +1,7 @@
 // Shows a progress bar while a node opens its partitions, but only at a terminal, and only if the start takes long.
+
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { SingleBar } from "cli-progress";
-import type { CliIo } from "./io.ts";
 
 /** The progress bar appears only if the node's start takes longer than this. */
 export const barDelayMs = 500;

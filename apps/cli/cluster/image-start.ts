@@ -1,9 +1,9 @@
 // `blum start --env`: starts a node as the container image apache/kafka would with the same variables.
 import { devNull } from "node:os";
 import { parseUuid } from "@blumfeld/core/base";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { configureNode, formatStorage, type StartOptions } from "blumfeld";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
 import { imageVariablesIn } from "./image-variables.ts";
 
 /** The id that the image gives a cluster if CLUSTER_ID is not set, so that nodes agree on one. */

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
+import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { expect, onTestFinished, test } from "vitest";
-import { type CliIo, processIo } from "../base/io.ts";
 import { runBlum } from "../main.ts";
 import { imageVariablesIn } from "./image-variables.ts";
 

@@ -1,6 +1,6 @@
 // Reads a broker's settings from environment variables that are named as in the container image apache/kafka.
 import { typeOfBrokerSetting } from "@blumfeld/core/model/settings";
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "./supervised.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -7,6 +7,8 @@ import { formatProperties, parseProperties } from "@blumfeld/core/model/settings
 import { awaitLock, FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
 import {
   clusterBrokersMax,
   clusterDirectory,
@@ -19,8 +21,6 @@ import {
   planCluster,
   restoreNodeFolders,
 } from "blumfeld";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
 import { orphanMsMax } from "./stop-request.ts";
 
 export interface LocalNode {

@@ -1,7 +1,7 @@
 // `blum cluster nodes`: each node with its role in the quorum, the partitions that it leads, its replicas, and how many of these are not in sync.
 import type { Admin } from "@blumfeld/client";
-import { bytesText } from "../base/bytes-text.ts";
-import { textTable } from "../base/text-table.ts";
+import { bytesText } from "@blumfeld/terminal/bytes-text";
+import { textTable } from "@blumfeld/terminal/text-table";
 
 export interface NodeFacts {
   readonly nodeId: number;

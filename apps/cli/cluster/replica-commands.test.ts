@@ -1,8 +1,8 @@
 // Tests the commands of `blum cluster` that move replicas and elect leaders, with three nodes in this process.
 import { Admin, Producer } from "@blumfeld/client";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { type RunningCluster, startCluster } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { CliIo } from "../base/io.ts";
 import { runBlum } from "../main.ts";
 
 let cluster: RunningCluster;

@@ -2,13 +2,13 @@
 // the moves are done. Moves can be throttled and cancelled.
 import type { Admin, Reassignment, TopicPartitionInput } from "@blumfeld/client";
 import { type PlacedPartition, type PlannedMove, planBalance } from "@blumfeld/operations/cluster/balance-plan";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { isConfirmed, type PlanFlags, parseWhole, withYes } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { MoveWatch } from "@blumfeld/terminal/move-watch";
+import { textTable } from "@blumfeld/terminal/text-table";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { isConfirmed, type PlanFlags, parseWhole, withYes } from "../connection/flags.ts";
-import { MoveWatch } from "./move-watch.ts";
 
 interface MoveFlags extends ConnectionFlags, PlanFlags {
   readonly throttle?: string;

@@ -1,6 +1,7 @@
 // Tests which signals count as requests to stop.
+
+import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { afterEach, expect, test, vi } from "vitest";
-import { type CliIo, processIo } from "../base/io.ts";
 import { onStopRequest } from "./stop-request.ts";
 
 afterEach(() => vi.restoreAllMocks());

@@ -1,5 +1,5 @@
 // Detects when a long-running process should stop: at a signal, or when the process that started it is gone.
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "./supervised.ts";
 
 /** How long after the terminal's signal its copy from npm may arrive. */

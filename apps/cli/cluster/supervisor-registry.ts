@@ -1,6 +1,6 @@
 // Lets a node of `blum start --brokers` check records by the Schema Registry that its supervisor runs.
 import { createInterface } from "node:readline";
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { registryBesideVariable } from "./supervised.ts";
 
 /**

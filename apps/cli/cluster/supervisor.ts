@@ -1,8 +1,8 @@
 // `blum start --brokers N`: runs each node in a process of its own. Starts all nodes together, restarts a node that dies, and stops them one after the other,
 // so that each can hand over its leadership. If the supervisor dies, the nodes stop by themselves, because their standard input ends.
 import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { controllerCountOf } from "blumfeld";
-import type { CliIo } from "../base/io.ts";
 import type { LocalNode } from "./local-nodes.ts";
 import { registryBesideVariable, supervisedVariable } from "./supervised.ts";
 

@@ -1,9 +1,9 @@
 // `blum cdc check`: checks whether a connector could read the changes of a database (change data capture). Changes nothing, and prints the SQL statements that
 // the database still needs.
 import type { DatabaseFinding } from "@blumfeld/connectors/cdc";
+import { colors } from "@blumfeld/terminal/colors";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
 import { databaseChecks } from "../cdc/database-checks.ts";
 
 const examples = `

@@ -1,11 +1,12 @@
 // `blum cluster`: the cluster's nodes and leaders, its features and its log directories.
+
+import { bytesText } from "@blumfeld/terminal/bytes-text";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { bytesText } from "../base/bytes-text.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { textPairs, textTable } from "../base/text-table.ts";
 import { nodeFacts, nodesText } from "../cluster/node-list.ts";
 import { addReplicaCommands } from "../cluster/replica-commands.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 
 interface ClusterFlags extends ConnectionFlags {
   readonly features?: boolean;

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-commands-"));
 let broker: RunningBroker;

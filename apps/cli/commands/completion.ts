@@ -1,8 +1,9 @@
 // `blum completion`: prints a completion script for a shell. The words come from the command table and the commands' own options, so they are always complete.
+
+import type { CommandRow } from "@blumfeld/terminal/command-row";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import type { CommandRow } from "../command-row.ts";
 
 const shells = ["bash", "zsh", "fish"] as const;
 type Shell = (typeof shells)[number];

@@ -1,12 +1,12 @@
 // `blum config`: shows and changes the settings of topics, brokers, groups and client metrics, and shows where each value comes from.
 import type { ConfigEntry, ConfigResource, ConfigResourceType } from "@blumfeld/client";
 import { actedOn } from "@blumfeld/core/model/settings";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { collect, parsePairs } from "../connection/flags.ts";
 
 interface ConfigFlags extends ConnectionFlags {
   readonly all?: boolean;

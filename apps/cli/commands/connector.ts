@@ -1,14 +1,14 @@
 // `blum connector`: shows, creates and controls the connectors of a Connect worker, this project's or one written in Java.
 import { ConnectCallError, ConnectClient, pathOf, type ShownStatus } from "@blumfeld/connect/client";
+import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
+import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { Command, Option } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
-import { commandConfigVariable } from "../connection/connection.ts";
-import { serviceFetch } from "../connection/service-login.ts";
 
 const examples = `
 Examples:

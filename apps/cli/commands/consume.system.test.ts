@@ -1,8 +1,8 @@
 // Tests `blum consume` on a cluster that has lost a broker.
 import { Admin } from "@blumfeld/client";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startCluster } from "blumfeld";
 import { expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 
 test("--exit refuses a partition without a leader, and reads the others", { timeout: 60_000 }, async () => {
   await using cluster = await startCluster({ brokers: 3 });

@@ -9,15 +9,16 @@ import {
   type StartAt,
   type TopicPartitionInput,
 } from "@blumfeld/client";
+import { asUsage, withConnection } from "@blumfeld/terminal/connection/connection";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { placeOption } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { describeRate, OutputSink, ProgressLine } from "@blumfeld/terminal/records/streams";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { asUsage, withConnection } from "../connection/connection.ts";
-import { placeOption } from "../connection/place-options.ts";
-import { collect, type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
+import { type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
 import { MessageFormat } from "../records/message-format.ts";
 import { messageToJson } from "../records/message-json.ts";
-import { describeRate, OutputSink, ProgressLine } from "../records/streams.ts";
 
 interface ConsumeFlags extends PropertyFlags {
   readonly from?: string;

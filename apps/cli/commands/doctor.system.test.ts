@@ -3,9 +3,9 @@ import type { PartitionDescription, QuorumDescription } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
 import { checkClock, checkQuorum } from "@blumfeld/operations/doctor/metadata";
 import { checkReplicas } from "@blumfeld/operations/doctor/partitions";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
 import { beforeEach, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 
 beforeEach(() => {
   process.exitCode = undefined;

@@ -3,10 +3,10 @@
 import { checkOpenFiles } from "@blumfeld/operations/doctor/brokers";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Finding } from "@blumfeld/operations/doctor/finding";
+import { colors } from "@blumfeld/terminal/colors";
+import { bootstrapOf, type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { bootstrapOf, type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 
 const examples = `
 Examples:

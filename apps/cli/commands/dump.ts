@@ -1,10 +1,10 @@
 // `blum dump`: prints the contents of a file from a data directory, as text or as JSON lines.
 import { statSync } from "node:fs";
 import type { DumpRow } from "@blumfeld/operations/inspect/dump-file";
+import { colors } from "@blumfeld/terminal/colors";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
 
 interface DumpFlags {
   readonly json?: boolean;

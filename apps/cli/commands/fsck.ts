@@ -5,12 +5,12 @@ import type { Disk, DiskLock } from "@blumfeld/core/base";
 import type { Finding, FindingSeverity } from "@blumfeld/core/log/inspect";
 import type { DirectoryCheck } from "@blumfeld/operations/inspect/check-directory";
 import type { RepairedPartition } from "@blumfeld/operations/inspect/repair-directory";
+import { colors } from "@blumfeld/terminal/colors";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
-import { textPairs, textTable } from "../base/text-table.ts";
 
 interface FsckFlags {
   readonly repair?: boolean;

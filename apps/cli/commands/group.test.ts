@@ -1,9 +1,9 @@
 // Runs `blum group` against a broker in this process. The expected lags are counted by hand.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
+import { durationMsOf } from "@blumfeld/terminal/connection/place-options";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
-import { durationMsOf } from "../groups/reset.ts";
 
 let broker: RunningBroker;
 beforeAll(async () => {

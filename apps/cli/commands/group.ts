@@ -2,12 +2,12 @@
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { withPlace, withYes } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { textPairs, textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { withPlace, withYes } from "../connection/flags.ts";
 import { lagOf, lagsOf, type PartitionLag, secondsText } from "../groups/lag.ts";
 import { type ResetFlags, reset } from "../groups/reset.ts";
 

@@ -1,8 +1,9 @@
 // Runs `blum kcat`. The expected texts are what Debian's kcat 1.7.1 printed for the same records. `npm run compat -- kcat-forms` compares both commands
 // directly.
+
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 
 let broker: RunningBroker;
 beforeAll(async () => {

@@ -1,8 +1,9 @@
 // `blum kcat`: accepts kcat's command line and writes the same output, for existing scripts.
+
+import { collect } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KcatFlags, modeOf } from "../kcat/flags.ts";
-import { collect } from "../records/client-options.ts";
 
 const examples = `
 Examples:

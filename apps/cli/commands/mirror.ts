@@ -2,12 +2,12 @@
 // of a mirrored cluster continues there.
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
+import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { Command, Option } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, clientOptionsOf, withConnection } from "../connection/connection.ts";
-import { collect, parsePairs } from "../connection/flags.ts";
 import { type MirrorRun, runMirror } from "../mirror/run-mirror.ts";
 
 const examples = `

@@ -7,11 +7,11 @@ import { type DesiredState, parseDesiredState } from "@blumfeld/operations/desir
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
 import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
+import { colors } from "@blumfeld/terminal/colors";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 
 const examples = `
 Examples:

@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Consumer } from "@blumfeld/client";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 
 let broker: RunningBroker;
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-produce-"));

@@ -1,13 +1,13 @@
 // `blum produce`: writes lines, JSON lines, tables or whole files to a topic as records. Reads the input only as fast as the brokers accept the records.
 import type { ProducerRecord } from "@blumfeld/client";
+import { withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { durationMsOf, timeOption } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { produceAll } from "@blumfeld/terminal/records/produce-all";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { withAdmin, withConnection } from "../connection/connection.ts";
-import { timeOption } from "../connection/place-options.ts";
-import { durationMsOf } from "../groups/reset.ts";
-import { collect, type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
-import { produceAll } from "../records/produce-all.ts";
+import { type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
 import { type InputFlags, openInput } from "../records/record-input.ts";
 
 interface ProduceFlags extends PropertyFlags, InputFlags {

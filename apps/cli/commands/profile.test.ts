@@ -2,13 +2,13 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { CommandRow } from "@blumfeld/terminal/command-row";
+import { processIo } from "@blumfeld/terminal/io";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import type { Command } from "commander";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { processIo } from "../base/io.ts";
-import type { CommandRow } from "../command-row.ts";
 import { commandTable } from "../command-table.ts";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 import { kafkaToolTable } from "../kafka-tools/tool-table.ts";
 
 const login = "org.apache.kafka.common.security.plain.PlainLoginModule";

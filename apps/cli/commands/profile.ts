@@ -3,14 +3,20 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { textOf } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import {
+  type Profile,
+  profileOf,
+  profilePath,
+  readProfiles,
+  writeProfiles,
+} from "@blumfeld/terminal/connection/profile-file";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { inputOf } from "@blumfeld/terminal/records/streams";
+import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textPairs, textTable } from "../base/text-table.ts";
-import { collect } from "../connection/flags.ts";
-import { type Profile, profileOf, profilePath, readProfiles, writeProfiles } from "../connection/profile-file.ts";
 import { shownValue } from "../profiles/hidden-secrets.ts";
-import { inputOf } from "../records/streams.ts";
 
 interface CreateFlags {
   readonly bootstrap?: string;

@@ -1,12 +1,12 @@
 // `blum quota`: limits what users, client ids and IP addresses may use. Brokers delay clients that exceed a quota. Requests that create or delete topics or
 // partitions are refused instead, unless an old client would not understand that error.
 import type { QuotaEntity } from "@blumfeld/client";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { parsePairs } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { parsePairs } from "../connection/flags.ts";
 
 /** The quotas by their short names in this command, each with Kafka's name and the unit. */
 const quotas = {

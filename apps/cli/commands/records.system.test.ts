@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { CliIo } from "../base/io.ts";
 import { runBlum } from "../main.ts";
 
 let broker: RunningBroker;

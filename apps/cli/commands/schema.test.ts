@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { schemaFormats } from "@blumfeld/schemas";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { RegistryFixture } from "../../../platform/registry/testing/registry-fixture.ts";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-schema-"));
 const order = (fields: readonly object[]) => ({ type: "record", name: "Order", fields });

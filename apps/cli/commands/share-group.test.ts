@@ -1,8 +1,8 @@
 // Runs `blum share-group` against a broker in this process. The expected lags, and the expected results of resets, are computed by hand.
 import { Admin, Producer, ShareConsumer } from "@blumfeld/client";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 import { moveOf } from "../share-groups/reset.ts";
 
 let broker: RunningBroker;

@@ -1,9 +1,10 @@
 // `blum share-group`: lists share groups (queues) with their members and lag, resets their start offsets, deletes groups.
+
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { withPlace, withYes } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { withPlace, withYes } from "../connection/flags.ts";
 import { describeShareGroup, listShareGroups, type ShareListFlags } from "../share-groups/describe.ts";
 import { resetShareGroup, type ShareResetFlags } from "../share-groups/reset.ts";
 

@@ -4,11 +4,11 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from "blumfeld";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { authority } from "../../../testing/suites/security/certificates.ts";
-import type { CliIo } from "../base/io.ts";
-import { runBlumWith } from "../fixture/run-blum.ts";
 import { runBlum } from "../main.ts";
 
 interface Sniffing {

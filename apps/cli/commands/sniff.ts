@@ -2,10 +2,10 @@
 import type { Logger, TlsMaterial } from "@blumfeld/core/base";
 import { nearestName } from "@blumfeld/core/model/settings";
 import { ApiKey, apis } from "@blumfeld/core/protocol";
+import { securityPropertiesOf } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { securityPropertiesOf } from "../connection/connection.ts";
 import type { Address } from "../sniff/addresses.ts";
 import { ExchangePrinter } from "../sniff/exchange-printer.ts";
 import { SniffingProxy } from "../sniff/sniffing-proxy.ts";

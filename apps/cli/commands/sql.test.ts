@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql/gateway";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 
 let broker: RunningBroker;
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-"));

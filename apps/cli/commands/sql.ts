@@ -1,11 +1,16 @@
 // `blum sql`: runs SQL statements, or opens a prompt for them.
 import { placedStatements, type Statement } from "@blumfeld/sql/syntax";
+import {
+  bootstrapOf,
+  type ConnectionFlags,
+  securityPropertiesOf,
+  withConnection,
+} from "@blumfeld/terminal/connection/connection";
+import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
+import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { bootstrapOf, type ConnectionFlags, securityPropertiesOf, withConnection } from "../connection/connection.ts";
-import { collect, parsePairs } from "../connection/flags.ts";
-import { serviceFetch } from "../connection/service-login.ts";
 import { namedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";

@@ -1,8 +1,9 @@
 // `blum test -- COMMAND…`: runs a cluster in memory while the command runs. The command uses the terminal, and its exit code becomes that of `blum test`.
+
+import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { collect, parsePairs } from "../connection/flags.ts";
 
 interface TestFlags {
   readonly brokers: string;

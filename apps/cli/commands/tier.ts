@@ -3,10 +3,15 @@
 import { Consumer } from "@blumfeld/client";
 import { decodeRemoteLogRecord } from "@blumfeld/core/protocol";
 import { RemoteLogStore, type RemoteSegment, remoteKey, remoteLogMetadataTopic } from "@blumfeld/core/tiering";
+import {
+  type ConnectionFlags,
+  clientOptionsOf,
+  withAdmin,
+  withConnection,
+} from "@blumfeld/terminal/connection/connection";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { type CliIo, report } from "../base/io.ts";
-import { type Column, textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, clientOptionsOf, withAdmin, withConnection } from "../connection/connection.ts";
 
 interface TierFlags extends ConnectionFlags {
   readonly segments?: boolean;

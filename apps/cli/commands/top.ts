@@ -1,10 +1,10 @@
 // `blum top`: shows the current traffic of a cluster.
 import type { Admin } from "@blumfeld/client";
+import { colors } from "@blumfeld/terminal/colors";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
 import { type Figures, figuresOf } from "../top/figures.ts";
 import { type Sample, takeSample } from "../top/sample.ts";
 import { openTerminal, type TopTerminal } from "../top/terminal.ts";

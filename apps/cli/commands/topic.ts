@@ -1,11 +1,11 @@
 // `blum topic`: creates, lists, describes, alters, truncates and deletes topics.
 import type { Admin, KafkaError, ListedTopic, TopicDescription } from "@blumfeld/client";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { collect, parsePairs, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { type Column, textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { type Column, textPairs, textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { collect, parsePairs, parseWhole } from "../connection/flags.ts";
 import { addReplayCommand } from "../records/replay-command.ts";
 import { addTruncateCommand } from "./truncate-topic.ts";
 

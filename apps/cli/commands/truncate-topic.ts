@@ -3,13 +3,13 @@
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
 import { offsetsAt, offsetsOfPlace } from "@blumfeld/operations/groups/offsets";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { isConfirmed, type PlanFlags, withYes } from "@blumfeld/terminal/connection/flags";
+import { placeOption } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { isConfirmed, type PlanFlags, withYes } from "../connection/flags.ts";
-import { placeOption } from "../connection/place-options.ts";
 
 interface TruncateFlags extends ConnectionFlags, PlanFlags {
   readonly before: string;

@@ -4,14 +4,14 @@ import { isUtf8 } from "node:buffer";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import type { ScramPassword } from "@blumfeld/client";
+import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { inputOf } from "@blumfeld/terminal/records/streams";
+import { Utf8Input } from "@blumfeld/terminal/records/text-input";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin, withConnection } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
-import { inputOf } from "../records/streams.ts";
-import { Utf8Input } from "../records/text-input.ts";
 
 const mechanisms = ["SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
 const examples = `

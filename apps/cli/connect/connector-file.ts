@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { type ConnectorFile, connectorIn } from "@blumfeld/connect/client";
 import { parseProperties } from "@blumfeld/core/model/settings";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
 
 export function readConnectorFile(path: string): ConnectorFile {
   const text = readFileSync(path, "utf8");

@@ -1,7 +1,7 @@
 // `blum connector create --dry-run`: shows how the transforms in a connector's configuration change a few records.
 import type { ConnectClient } from "@blumfeld/connect/client";
-import { type CliIo, report } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { readConnectorFile } from "./connector-file.ts";
 
 interface Shown {

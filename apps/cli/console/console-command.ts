@@ -1,6 +1,7 @@
 // `blum console`: opens the web console for any Kafka cluster. It is the same service as the console that `blum start` offers for its own broker.
+
+import type { CliIo } from "@blumfeld/terminal/io";
 import { type Command, Option } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import type { ServiceRow } from "../services/service-table.ts";
 

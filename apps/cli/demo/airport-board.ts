@@ -1,9 +1,9 @@
 // What the streams demo needs around its application: a broker with a topic for flights, their producer, and a table of airports on the terminal.
 import { Admin, json, Producer, topic } from "@blumfeld/client";
 import type { KafkaStreams, ReadOnlyKeyValueStore, ValueAndTimestamp } from "@blumfeld/streams";
+import { processIo } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { startBroker } from "blumfeld";
-import { processIo } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
 import { departureMs, type Flight, readFlights } from "./flights.ts";
 
 export interface Airport {

@@ -2,11 +2,11 @@
 // any Kafka cluster. Exits with 1 if a record is lost, repeated, changed or out of order. `npm run demo -- streams` and `npm run demo -- sql` are in files of
 // their own.
 import { Admin, Consumer, Producer, type ProducerRecord } from "@blumfeld/client";
+import { colors, errorColors } from "@blumfeld/terminal/colors";
+import { printFailure } from "@blumfeld/terminal/failure";
+import { exitCode, processIo } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { Command, CommanderError } from "commander";
-import { colors, errorColors } from "../base/colors.ts";
-import { printFailure } from "../base/failure.ts";
-import { exitCode, processIo } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
 import { AirportTally } from "./airports.ts";
 import { departureMs, type Flight, readFlights } from "./flights.ts";
 import { Proof, type Sent } from "./proof.ts";

@@ -1,6 +1,7 @@
 // The tables that `npm run demo -- sql` prints must have the same numbers as a count of the flights without SQL.
+
+import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
-import { type CliIo, processIo } from "../base/io.ts";
 import { AirportTally } from "./airports.ts";
 import { readFlights } from "./flights.ts";
 import { sqlDemo } from "./sql.ts";

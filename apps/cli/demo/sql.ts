@@ -1,9 +1,9 @@
 // `npm run demo -- sql`: SQL queries on twenty thousand real flights. The results change on the screen while the flights are being sent to a broker in this
 // process.
 import { Admin, json, Producer, topic } from "@blumfeld/client";
+import { colors } from "@blumfeld/terminal/colors";
+import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { startBroker } from "blumfeld";
-import { colors } from "../base/colors.ts";
-import { type CliIo, processIo } from "../base/io.ts";
 import { openLocalSession } from "../sql/local-session.ts";
 import { tableLines } from "../sql/result-text.ts";
 import type { ShellSession, ShownColumn, ShownRow } from "../sql/shell-session.ts";

@@ -1,7 +1,7 @@
 // Prints a segment's index files as `kafka-dump-log` does and checks that their entries match the segment.
 import { decodeProducerSnapshotEntries } from "@blumfeld/core/log/inspect";
 import { readInt64 } from "@blumfeld/core/model";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import { type PlacedBatch, type SegmentFile, segmentBatches } from "./segment-batches.ts";
 
 export interface IndexTextOptions {

@@ -5,7 +5,7 @@ import { fileNameOffset } from "@blumfeld/core/log";
 import { batchDamage, type LogRecord, type RecordBatchView } from "@blumfeld/core/model";
 import { decodeControlRecord } from "@blumfeld/core/protocol";
 import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import { messageLine, messageRecordHead } from "./message-text.ts";
 import type { DecodedRecord, RecordDecoder } from "./record-decoders.ts";
 import { type SegmentFile, segmentBatches } from "./segment-batches.ts";

@@ -14,7 +14,7 @@ import {
 } from "@blumfeld/core/protocol";
 import { groupValueJson } from "@blumfeld/operations/inspect/group-value-json";
 import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 
 /** The texts to print for a record's key and value. Null: print nothing. */
 export interface RecordText {

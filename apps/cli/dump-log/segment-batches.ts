@@ -9,7 +9,7 @@ import {
   storedSizeAt,
   writeMessageHeader,
 } from "@blumfeld/core/model";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 
 export interface SegmentFile {
   sizeBytes(): number;

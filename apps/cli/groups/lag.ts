@@ -2,8 +2,8 @@
 // Fetches one batch from each partition that is behind to get that timestamp. Commits nothing and joins no group.
 import type { Admin, GroupOffset } from "@blumfeld/client";
 import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
-import type { CliIo } from "../base/io.ts";
-import { type ConnectionFlags, clientOptionsOf, timeoutMsOf } from "../connection/connection.ts";
+import { type ConnectionFlags, clientOptionsOf, timeoutMsOf } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
 
 export interface PartitionLag extends Place {
   /** The committed offset, or -1 if nothing is committed. */

@@ -2,11 +2,12 @@
 
 import { carryOut, type OffsetGoal, planMoves, planUndo } from "@blumfeld/operations/groups/offset-moves";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
-import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "../connection/flags.ts";
+import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
+import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "@blumfeld/terminal/connection/flags";
+import { durationMsOf } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 
 export interface ResetFlags extends ConnectionFlags, PlaceFlags, PlanFlags {
   readonly topic?: string;
@@ -75,21 +76,4 @@ function goalOf(flags: ResetFlags, nowMs: number): OffsetGoal {
     return isNumber ? { kind: "shift", shift: Number(shift) } : usage(`--shift ${shift} is not a number of records`);
   }
   return { kind: "place", place: places[0]! };
-}
-
-const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
-
-/** Parses `90s`, `2h`, `3d12h`, or ISO 8601 as in Kafka's own tool: `PT1H30M`, `P3D`. Returns null for anything else. */
-export function durationMsOf(text: string): number | null {
-  const iso = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
-  if (iso !== null) {
-    const parts = iso.slice(1).map((part) => (part === undefined ? 0 : Number(part)));
-    if (iso.slice(1).every((part) => part === undefined)) return null;
-    return Math.round(parts[0]! * unitMs.d + parts[1]! * unitMs.h + parts[2]! * unitMs.m + parts[3]! * unitMs.s);
-  }
-  if (!/^(?:\d+(?:ms|s|m|h|d|w))+$/.test(text)) return null;
-  let totalMs = 0;
-  for (const [, count, unit] of text.matchAll(/(\d+)(ms|s|m|h|d|w)/g))
-    totalMs += Number(count) * unitMs[unit as keyof typeof unitMs];
-  return totalMs;
 }

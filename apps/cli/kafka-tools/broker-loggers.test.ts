@@ -2,9 +2,9 @@
 // one.
 
 import { connect } from "node:net";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { createProcessLogger, type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 
 interface Line {
   readonly logger: string;

@@ -3,11 +3,11 @@
 import { readFileSync } from "node:fs";
 import { type Admin, type ClientKind, settingsFor } from "@blumfeld/client";
 import { brokerDefinitions, parseProperties } from "@blumfeld/core/model/settings";
+import { asUsage, bootstrapOf, commandConfig, timeoutMsOf } from "@blumfeld/terminal/connection/connection";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { connectionOf, type KafkaToolFlags, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { asUsage, bootstrapOf, commandConfig, timeoutMsOf } from "../connection/connection.ts";
-import { collect } from "../connection/flags.ts";
 
 export interface ClientFlags extends KafkaToolFlags {
   readonly commandProperty?: readonly string[];

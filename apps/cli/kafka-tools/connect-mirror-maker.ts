@@ -1,8 +1,8 @@
 // `connect-mirror-maker`: runs the flows between clusters that an mm2.properties describes. `-daemon` runs them in the background.
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { withVersion } from "../base/kafka-tool.ts";
 import { runMirror } from "../mirror/run-mirror.ts";
 import { type DaemonFlags, daemonOption, startsAsDaemon } from "./daemon.ts";

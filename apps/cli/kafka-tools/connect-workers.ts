@@ -2,9 +2,9 @@
 // of its connectors. `-daemon` starts the worker in the background.
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
 import { withVersion } from "../base/kafka-tool.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { serviceTable } from "../services/service-table.ts";

@@ -1,9 +1,9 @@
 // Tests Kafka's formatters, deserializers and other classes that options name, and special values of options. The expected texts were printed by Apache Kafka
 // 4.3's tools and classes. `npm run compat -- kafka-tool-names` compares both directly.
 import { Producer } from "@blumfeld/client";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 import { dateText } from "./java-date-format.ts";
 
 let broker: RunningBroker;

@@ -1,8 +1,8 @@
 // Writes messages as the console consumers do, according to the properties of Kafka's DefaultMessageFormatter.
 import type { Message } from "@blumfeld/client";
+import { readEscapes } from "@blumfeld/terminal/records/delimited";
+import type { OutputSink } from "@blumfeld/terminal/records/streams";
 import { usageFailure } from "../base/kafka-tool.ts";
-import { readEscapes } from "../records/delimited.ts";
-import type { OutputSink } from "../records/streams.ts";
 import { deserializerOf, type TextOf } from "./deserializers.ts";
 
 /** The parts of a message, in the order in which they are printed. */

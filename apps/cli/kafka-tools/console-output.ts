@@ -1,12 +1,12 @@
 // The loop of `kafka-console-consumer` and `kafka-console-share-consumer`: writes records to standard output. Ends when --max-messages records are written,
 // when no record arrives within --timeout-ms, or when the user stops the tool.
 import type { Message } from "@blumfeld/client";
+import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { OutputSink } from "@blumfeld/terminal/records/streams";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { withOlderName } from "../base/kafka-tool.ts";
-import { collect, parseWhole } from "../connection/flags.ts";
-import { OutputSink } from "../records/streams.ts";
 import { propertiesWithFile } from "./client-properties.ts";
 import type { MessageFormatter } from "./console-formatter.ts";
 import { messageFormatterOf } from "./message-formatters.ts";

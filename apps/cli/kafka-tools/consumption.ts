@@ -1,5 +1,5 @@
 // Counts consumed data and prints it in the columns of Kafka's consumer performance tools: totals and rates, overall and for each interval.
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { dateText } from "./java-date-format.ts";
 
 export interface PerfFlags {

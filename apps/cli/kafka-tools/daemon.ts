@@ -1,8 +1,8 @@
 // The option `-daemon` of Kafka's start scripts: runs the same command in the background.
 import { join } from "node:path";
 import { ownCommand, startInBackground } from "@blumfeld/host/process";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Option } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { usageFailure } from "../base/kafka-tool.ts";
 
 export interface DaemonFlags {

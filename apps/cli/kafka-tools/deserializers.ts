@@ -1,6 +1,6 @@
 // Kafka's deserializers by class name, for the console consumers. They convert bytes to the text that Java prints for the value.
 import { float32, float64, int16, int32, int64, type Serde, uuid } from "@blumfeld/client";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import { javaDouble, javaFloat } from "../base/kafka-tool.ts";
 
 /** Converts the bytes of a key, value or header to text. Throws if the deserializer refuses the bytes. */

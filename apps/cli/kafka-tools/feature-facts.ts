@@ -8,10 +8,10 @@ import {
   metadataVersions,
   supportedFeatures,
 } from "@blumfeld/core/controller";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
-import { collect } from "../connection/flags.ts";
 
 /** The features, in the order in which Kafka's tools print them. */
 const features = [

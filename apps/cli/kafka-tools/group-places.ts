@@ -3,13 +3,12 @@ import { readFileSync } from "node:fs";
 import type { Admin, OffsetSpec } from "@blumfeld/client";
 import { textOf } from "@blumfeld/core/base";
 import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
+import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { durationMsOf, timeOption } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import type { Command } from "commander";
 import papa from "papaparse";
-import { CliFailure } from "../base/failure.ts";
 import { usageFailure } from "../base/kafka-tool.ts";
-import { collect, parseWhole } from "../connection/flags.ts";
-import { timeOption } from "../connection/place-options.ts";
-import { durationMsOf } from "../groups/reset.ts";
 
 export interface ResetFlags {
   readonly topic: readonly string[];

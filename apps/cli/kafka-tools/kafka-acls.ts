@@ -7,9 +7,10 @@ import {
   type Admin,
   aclOperations,
 } from "@blumfeld/client";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import {
   actionOf,
   type KafkaToolFlags,
@@ -18,7 +19,6 @@ import {
   valuesOf,
   withController,
 } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 type PatternName = "any" | "match" | "literal" | "prefixed";

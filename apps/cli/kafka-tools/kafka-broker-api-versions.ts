@@ -2,8 +2,8 @@
 
 import { version } from "@blumfeld/core/base";
 import { ApiKey, apiOf } from "@blumfeld/core/protocol";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 

@@ -1,8 +1,8 @@
 // `kafka-client-metrics`: configures which metrics clients send to the cluster (KIP-714).
 import { randomUUID } from "node:crypto";
 import type { Admin } from "@blumfeld/client";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, required, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 

@@ -1,8 +1,9 @@
 // `kafka-cluster`: shows the cluster's id and endpoints, and unregisters brokers that will not return.
+
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, padded, withBootstrap, withController, withOlderName } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 export function createKafkaClusterCommand(io: CliIo): Command {

@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import type { Admin, ConfigEntry, ConfigResourceType, ConfigSource, ScramPassword } from "@blumfeld/client";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, usageFailure, withController } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 import { alterQuotas, type QuotaPart, quotaLines } from "./entity-quotas.ts";

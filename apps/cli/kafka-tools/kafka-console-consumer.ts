@@ -1,11 +1,11 @@
 // `kafka-console-consumer`: writes the records of topics to standard output.
 import { randomInt } from "node:crypto";
 import { Consumer, consumerOptionsFromProperties } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { kafkaTool, topicPattern, usageFailure } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { type ClientFlags, clientProperties, withProperties } from "./client-properties.ts";
 import { type OutputFlags, withOutput, writeRecords } from "./console-output.ts";
 

@@ -1,14 +1,14 @@
 // `kafka-console-producer`: sends lines of standard input to a topic, according to the properties of Kafka's LineMessageReader.
 import type { ProducerRecord } from "@blumfeld/client";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { readEscapes } from "@blumfeld/terminal/records/delimited";
+import { produceAll, type RecordRead } from "@blumfeld/terminal/records/produce-all";
+import { inputOf } from "@blumfeld/terminal/records/streams";
+import { readPieces } from "@blumfeld/terminal/records/text-input";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { kafkaTool, required, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
-import { readEscapes } from "../records/delimited.ts";
-import { produceAll, type RecordRead } from "../records/produce-all.ts";
-import { inputOf } from "../records/streams.ts";
-import { readPieces } from "../records/text-input.ts";
 import { type ClientFlags, clientProperties, propertiesWithFile, withProperties } from "./client-properties.ts";
 import { ownClass } from "./deserializers.ts";
 

@@ -1,9 +1,9 @@
 // `kafka-console-share-consumer`: reads a topic's records as a member of a share group, writes them to its output, and accepts, releases or rejects them.
 import { ShareConsumer, type ShareMessage, shareConsumerOptionsFromProperties } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { kafkaTool, required, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
 import { type ClientFlags, clientProperties, withProperties } from "./client-properties.ts";
 import { type OutputFlags, withOutput, writeRecords } from "./console-output.ts";
 

@@ -4,11 +4,11 @@ import type { Admin, GroupDescription, GroupMember, GroupOffset } from "@blumfel
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
 import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
   type NewPlace,

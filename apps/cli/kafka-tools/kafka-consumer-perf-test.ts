@@ -1,11 +1,11 @@
 // `kafka-consumer-perf-test`: measures how fast a group member reads, and prints the columns of Kafka's tool.
 import { randomInt } from "node:crypto";
 import { Consumer, consumerOptionsFromProperties } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { kafkaTool, required, topicPattern, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { type ClientFlags, clientProperties, withProperties } from "./client-properties.ts";
 import { Consumption, dateFormatDefault, type PerfFlags, rate } from "./consumption.ts";
 import { dateText } from "./java-date-format.ts";

@@ -1,9 +1,9 @@
 // `kafka-delegation-tokens`: creates, renews, expires and describes delegation tokens.
 import type { DelegationToken } from "@blumfeld/client";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, required, usageFailure, valuesOf } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 interface TokenFlags extends KafkaToolFlags {

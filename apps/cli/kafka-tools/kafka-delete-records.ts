@@ -1,7 +1,8 @@
 // `kafka-delete-records`: deletes the records of partitions before given offsets.
+
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 import { readPartitions } from "./partition-json.ts";

@@ -1,12 +1,12 @@
 // `kafka-dump-log`: prints segments, snapshots and indexes as text. `blum dump` reads more kinds of files and reports damage.
 import type { Disk } from "@blumfeld/core/base";
 import { fileNameOffset } from "@blumfeld/core/log";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { OutputSink } from "@blumfeld/terminal/records/streams";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { required, withVersion } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import type { RecordDecoder } from "../dump-log/record-decoders.ts";
-import { OutputSink } from "../records/streams.ts";
 
 interface DumpLogFlags {
   readonly files?: string;

@@ -7,12 +7,12 @@ import {
   type ProducerRecord,
   producerOptionsFromProperties,
 } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, required, usageFailure, withBootstrap, withVersion } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { clientProperties, withAdmin } from "./client-properties.ts";
 import { Latencies } from "./latencies.ts";
 

@@ -1,10 +1,10 @@
 // `kafka-features`: shows and changes the cluster's feature levels. Shows metadata.version by name.
 import type { FeatureUpdate } from "@blumfeld/client";
 import { metadataVersionFeature } from "@blumfeld/core/controller";
+import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, usageFailure, withBootstrap, withController } from "../base/kafka-tool.ts";
-import { collect, parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import { levelsOf, metadataVersionOf, releaseNameOf, withFeatureFacts } from "./feature-facts.ts";
 

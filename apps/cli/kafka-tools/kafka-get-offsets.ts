@@ -1,8 +1,8 @@
 // `kafka-get-offsets`: prints partitions' first and last offsets, or those for a time.
 import type { OffsetSpec } from "@blumfeld/client";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, topicPattern, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 import { partitionFilter, partitionList } from "./offset-filters.ts";

@@ -1,6 +1,7 @@
 // `kafka-groups`: lists groups of all types.
+
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 

@@ -1,10 +1,10 @@
 // `kafka-leader-election`: starts preferred or unclean leader elections.
 import type { ElectionKind } from "@blumfeld/client";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import { readPartitions } from "./partition-json.ts";
 

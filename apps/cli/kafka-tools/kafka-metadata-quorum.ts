@@ -1,9 +1,10 @@
 // `kafka-metadata-quorum`: describes the controllers' quorum, and adds and removes controllers.
 import type { NewVoter, QuorumDescription, QuorumReplica } from "@blumfeld/client";
 import { parseUuid, uuidZero } from "@blumfeld/core/base";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import {
   type KafkaToolFlags,
   required,
@@ -12,7 +13,6 @@ import {
   withBootstrap,
   withController,
 } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 const metaBytesMax = 65_536;

@@ -1,8 +1,8 @@
 // `kafka-metadata-shell`: shows the cluster's metadata like a file system.
 import { createInterface } from "node:readline/promises";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { required } from "../base/kafka-tool.ts";
 import { type MetadataShell, ShellProblem } from "../metadata-shell/shell-commands.ts";
 

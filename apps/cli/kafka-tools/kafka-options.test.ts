@@ -1,9 +1,9 @@
 // Checks that this project's versions of Kafka's tools accept every option of the originals, and that an option takes a value only if the original does.
 // testdata/kafka-options.json was read from the --help of Apache Kafka 4.3's own tools by testing/commands/compat/kafka-tool-names/record-options.ts.
 import { readFileSync } from "node:fs";
+import { processIo } from "@blumfeld/terminal/io";
 import type { Command, Option } from "commander";
 import { beforeAll, expect, test } from "vitest";
-import { processIo } from "../base/io.ts";
 import { createProgram } from "../main.ts";
 import { kafkaToolTable } from "./tool-table.ts";
 

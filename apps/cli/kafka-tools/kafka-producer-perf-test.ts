@@ -2,13 +2,13 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Producer, producerOptionsFromProperties, type Transaction } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { readEscapes } from "@blumfeld/terminal/records/delimited";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { kafkaTool, required, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { collect, parseWhole } from "../connection/flags.ts";
-import { readEscapes } from "../records/delimited.ts";
 import { type ClientFlags, clientProperties } from "./client-properties.ts";
 import { Latencies } from "./latencies.ts";
 import { PrintedMetrics } from "./printed-metrics.ts";

@@ -1,12 +1,12 @@
 // `kafka-reassign-partitions`: moves replicas according to JSON files: proposes, starts, checks, lists and cancels moves, and throttles them.
 import type { Admin } from "@blumfeld/client";
 import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { MoveWatch } from "@blumfeld/terminal/move-watch";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, required, withController } from "../base/kafka-tool.ts";
-import { MoveWatch } from "../cluster/move-watch.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import { readJson, readPartitions } from "./partition-json.ts";
 import {

@@ -3,11 +3,11 @@ import { type Admin, KafkaError } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { compareReplicas, type ReplicaRead } from "@blumfeld/operations/cluster/replica-comparison";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, required, topicPattern, withVersion } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 interface VerificationFlags extends KafkaToolFlags {

@@ -1,9 +1,10 @@
 // `kafka-server-start`: starts a node with a server.properties. `--override` overrides settings of the file. `-daemon` starts it in the background;
 // `kafka-server-stop` stops it.
+
+import { collect } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { withVersion } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
 import { type DaemonFlags, daemonOption, startsAsDaemon } from "./daemon.ts";
 
 interface ServerFlags extends DaemonFlags {

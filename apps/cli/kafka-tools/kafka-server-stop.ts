@@ -1,6 +1,7 @@
 // `kafka-server-stop`: stops nodes on this machine. Each hands over its leadership first.
+
+import { CliFailure } from "@blumfeld/terminal/failure";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
 import { type LocalServer, localServers, propertiesOf } from "./local-servers.ts";
 
 interface StopFlags {

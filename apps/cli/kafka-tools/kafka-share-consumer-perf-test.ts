@@ -1,10 +1,10 @@
 // `kafka-share-consumer-perf-test`: measures how fast members of a share group read, and prints the columns of Kafka's tool.
 import { ShareConsumer, shareConsumerOptionsFromProperties } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { kafkaTool, required } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { type ClientFlags, clientProperties, withProperties } from "./client-properties.ts";
 import { Consumption, type PerfFlags, rate } from "./consumption.ts";
 import { dateText } from "./java-date-format.ts";

@@ -1,11 +1,11 @@
 // `kafka-share-groups`: lists, describes, resets and deletes share groups.
 import type { Admin, ShareGroupDescription } from "@blumfeld/client";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import { placesTo, type ResetFlags, requireOneReset, scopeOf, withScope, withTimes } from "./group-places.ts";
 import { table } from "./kafka-consumer-groups.ts";

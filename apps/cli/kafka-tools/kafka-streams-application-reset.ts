@@ -4,11 +4,11 @@
 import type { Admin } from "@blumfeld/client";
 import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, required, usageFailure } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import { type NewPlace, type ResetFlags, readOffsetFile, shiftOf, specOf } from "./group-places.ts";
 

@@ -1,11 +1,11 @@
 // `kafka-streams-groups`: lists, describes, resets and deletes groups of Kafka Streams applications.
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
 import { byPartition, type Place } from "@blumfeld/operations/groups/offsets";
+import { collect } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
-import { collect } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
   type NewPlace,

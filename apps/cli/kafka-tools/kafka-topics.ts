@@ -1,10 +1,10 @@
 // `kafka-topics`: creates, deletes, describes, alters and lists topics.
 import type { Admin, ConfigEntry, OngoingReassignment, PartitionDescription, TopicDescription } from "@blumfeld/client";
+import { collect, parsePairs, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { actionOf, type KafkaToolFlags, kafkaTool, required, topicPattern, usageFailure } from "../base/kafka-tool.ts";
-import { collect, parsePairs, parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 interface TopicsFlags extends KafkaToolFlags {

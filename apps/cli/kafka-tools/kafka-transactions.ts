@@ -1,11 +1,11 @@
 // `kafka-transactions`: shows open transactions and producers, and aborts hanging transactions.
 import type { ActiveProducer } from "@blumfeld/client";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, tabbedTable, usageFailure, withBootstrap, withVersion } from "../base/kafka-tool.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { withAdmin } from "./client-properties.ts";
 
 interface PartitionFlags extends KafkaToolFlags {

@@ -1,10 +1,10 @@
 // `kafka-verifiable-consumer`: a group member that reports everything that happens to it as JSON.
 import { Consumer, consumerOptionsFromProperties, type Message, type TopicPartitionInput } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, required, usageFailure, withOlderName } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { clientProperties } from "./client-properties.ts";
 import { event } from "./kafka-verifiable-producer.ts";
 

@@ -1,10 +1,10 @@
 // `kafka-verifiable-producer`: sends numbers to a topic and prints a JSON line for each that was acknowledged or failed.
 import { Producer, producerOptionsFromProperties } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, required, withOlderName } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { clientProperties } from "./client-properties.ts";
 
 interface VerifiableFlags extends KafkaToolFlags {

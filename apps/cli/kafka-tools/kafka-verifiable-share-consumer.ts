@@ -5,11 +5,11 @@ import {
   type ShareMessage,
   shareConsumerOptionsFromProperties,
 } from "@blumfeld/client";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
 import { type KafkaToolFlags, kafkaTool, required, usageFailure } from "../base/kafka-tool.ts";
-import { asUsage } from "../connection/connection.ts";
-import { parseWhole } from "../connection/flags.ts";
 import { clientProperties, withAdmin } from "./client-properties.ts";
 import { event } from "./kafka-verifiable-producer.ts";
 

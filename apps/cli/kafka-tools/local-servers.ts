@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import { listProcesses } from "@blumfeld/host/process";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 
 export interface LocalServer {
   readonly pid: number;

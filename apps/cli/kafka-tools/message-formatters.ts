@@ -8,8 +8,8 @@ import {
   transactionCoordinatorRecordTypes,
 } from "@blumfeld/core/protocol";
 import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { ConsoleFormatter, type MessageFormatter } from "./console-formatter.ts";
 import { ownClass } from "./deserializers.ts";
 

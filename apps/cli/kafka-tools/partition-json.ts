@@ -1,7 +1,7 @@
 // Reads the JSON files of Kafka's tools: lists of partitions with further values for each. Errors name the file.
 import { readFileSync } from "node:fs";
 import { textOf } from "@blumfeld/core/base";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 
 export interface JsonPartition {
   readonly topic: string;

@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { configureNode, formatStorage, parseReleaseVersion, type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WireConnection } from "../../../testing/support/wire/index.ts";
-import { runBlumWith } from "../fixture/run-blum.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-directories-"));
 const [one, two] = [join(folder, "one"), join(folder, "two")];

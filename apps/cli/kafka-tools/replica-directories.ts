@@ -1,8 +1,8 @@
 // Handles "log_dirs" in a reassignment file: the log directory for each replica on its broker. Starts the moves and reports their progress with the texts of
 // Kafka's tool.
 import type { Admin, LogDirDescription } from "@blumfeld/client";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import type { JsonPartition } from "./partition-json.ts";
 
 export interface WantedDirectory {

@@ -1,7 +1,7 @@
 // Formats a group for `kafka-streams-groups --describe`.
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
 import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { padded } from "../base/kafka-tool.ts";
 
 type Tasks = Pick<StreamsGroupDescription["members"][number], "active" | "standby" | "warmup">;

@@ -1,5 +1,5 @@
 // Kafka's tools by name, with or without `.sh`. A tool's module is loaded only when the tool is called.
-import type { CommandRow } from "../command-row.ts";
+import type { CommandRow } from "@blumfeld/terminal/command-row";
 
 export const kafkaToolTable: readonly CommandRow[] = [
   {

@@ -7,9 +7,9 @@ import {
   type StartAt,
   type TopicPartitionInput,
 } from "@blumfeld/client";
-import type { CliIo } from "../base/io.ts";
-import { asUsage } from "../connection/connection.ts";
-import { OutputSink } from "../records/streams.ts";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { OutputSink } from "@blumfeld/terminal/records/streams";
 import { type KcatFlags, messageCountMax, propertiesOf, topicOf, usage } from "./flags.ts";
 import { writerOf } from "./format.ts";
 

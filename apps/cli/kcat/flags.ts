@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseProperties } from "@blumfeld/core/model/settings";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { bootstrapOf, securityPropertiesOf } from "../connection/connection.ts";
+import { bootstrapOf, securityPropertiesOf } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 
 export interface KcatFlags {
   readonly P?: boolean;

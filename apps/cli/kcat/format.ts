@@ -1,6 +1,6 @@
 // Writes messages as kcat does: with a format string, or as a line of JSON. Keys and values are written as unchanged bytes.
 import type { Message, MessageBatch } from "@blumfeld/client";
-import type { OutputSink } from "../records/streams.ts";
+import type { OutputSink } from "@blumfeld/terminal/records/streams";
 import { delimiterOf, type KcatFlags, usage } from "./flags.ts";
 import { type Unpack, unpackerOf } from "./unpack.ts";
 

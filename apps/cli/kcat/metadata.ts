@@ -1,7 +1,7 @@
 // `kcat -L` and `-Q`: lists a cluster's brokers and topics, and looks up offsets by time.
 import { Admin, adminOptionsFromProperties, type OffsetSpec, type TopicDescription } from "@blumfeld/client";
-import type { CliIo } from "../base/io.ts";
-import { asUsage } from "../connection/connection.ts";
+import { asUsage } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { type KcatFlags, propertiesOf, usage } from "./flags.ts";
 
 async function withKcatAdmin(io: CliIo, flags: KcatFlags, work: (admin: Admin) => Promise<void>): Promise<void> {

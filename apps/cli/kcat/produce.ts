@@ -2,11 +2,11 @@
 import { createReadStream, readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import type { ProducerRecord } from "@blumfeld/client";
-import type { CliIo } from "../base/io.ts";
-import { splitBytes } from "../records/delimited.ts";
-import { produceAll, type RecordRead } from "../records/produce-all.ts";
-import { inputOf } from "../records/streams.ts";
-import { Utf8Input } from "../records/text-input.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { splitBytes } from "@blumfeld/terminal/records/delimited";
+import { produceAll, type RecordRead } from "@blumfeld/terminal/records/produce-all";
+import { inputOf } from "@blumfeld/terminal/records/streams";
+import { Utf8Input } from "@blumfeld/terminal/records/text-input";
 import { delimiterOf, type KcatFlags, messageCountMax, propertiesOf, topicOf, usage } from "./flags.ts";
 
 export async function produceTopic(io: CliIo, files: readonly string[], flags: KcatFlags): Promise<void> {

@@ -10,7 +10,7 @@ import {
   SnapshotDamaged,
   snapshotFileName,
 } from "@blumfeld/core/quorum";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import type { Provenance } from "./metadata-tree.ts";
 
 export interface LoadedMetadata {

@@ -2,8 +2,8 @@
 
 import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { colors } from "../base/colors.ts";
-import type { CliIo } from "../base/io.ts";
+import { colors } from "@blumfeld/terminal/colors";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { runUntilStopped } from "../services/run-until-stopped.ts";
 
 export interface MirrorRun {

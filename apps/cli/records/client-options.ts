@@ -1,16 +1,16 @@
 // Options of produce and consume that set the client's options: the bootstrap address, and `-X name=value` with Java's names.
 
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { bootstrapOf, type ConnectionFlags, securityPropertiesOf, timeoutMsOf } from "../connection/connection.ts";
+import {
+  bootstrapOf,
+  type ConnectionFlags,
+  securityPropertiesOf,
+  timeoutMsOf,
+} from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 
 export interface PropertyFlags extends ConnectionFlags {
   readonly property?: readonly string[];
-}
-
-/** Collects the values of an option that may be repeated. */
-export function collect(value: string, before: readonly string[] | undefined): readonly string[] {
-  return [...(before ?? []), value];
 }
 
 /** The settings from `-X` and from the options that all commands have, by their Java names. */

@@ -1,7 +1,8 @@
 // Converts the rows of a table to records. A record's value is a JSON object with the column names of the header. Values stay strings, because 007 may not be a
 // number. Rows that do not belong to the table, such as titles and totals, never become records silently.
+
+import { InputFailure, type InputPlace } from "@blumfeld/terminal/records/input-failure";
 import type { CsvRow } from "./csv-rows.ts";
-import { InputFailure, type InputPlace } from "./input-failure.ts";
 
 export const totalsChoices = ["stop", "keep", "skip"] as const;
 

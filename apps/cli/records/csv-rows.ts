@@ -1,7 +1,8 @@
 // Reads the rows of a table that a spreadsheet program has saved as text. Removes quotation marks and detects the separator, which depends on the program's
 // language.
+
+import { InputFailure } from "@blumfeld/terminal/records/input-failure";
 import papa from "papaparse";
-import { InputFailure } from "./input-failure.ts";
 
 export interface CsvRow {
   readonly cells: readonly string[];

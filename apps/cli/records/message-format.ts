@@ -1,11 +1,11 @@
 // The format string of `blum consume -f`, like kcat's: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, %K and %S the lengths of
 // key and value (-1 for null), %R the value's length as 4 bytes, %% a percent sign; \n, \t, \xNN. It is parsed once for all messages.
 import type { Message } from "@blumfeld/client";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
-import { readEscapes } from "./delimited.ts";
-import type { OutputSink } from "./streams.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { readEscapes } from "@blumfeld/terminal/records/delimited";
+import type { OutputSink } from "@blumfeld/terminal/records/streams";
 
 type Piece = string | ((message: Message, nullText: string) => string | Uint8Array);
 

@@ -2,7 +2,7 @@
 // pairs in order. `blum produce --input json` reads what `blum consume --json` and `kcat -J` write. A value that is JSON keeps its exact text.
 import { isUtf8 } from "node:buffer";
 import type { Message, ProducerRecord } from "@blumfeld/client";
-import { InputFailure, type InputPlace } from "./input-failure.ts";
+import { InputFailure, type InputPlace } from "@blumfeld/terminal/records/input-failure";
 import { type JsonPart, partsOf } from "./json-text.ts";
 
 type JsonBytes = string | null | { readonly base64: string };

@@ -2,17 +2,17 @@
 import { createReadStream } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
 import type { ProducerRecord } from "@blumfeld/client";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { readEscapes } from "@blumfeld/terminal/records/delimited";
+import { InputFailure } from "@blumfeld/terminal/records/input-failure";
+import type { RecordRead } from "@blumfeld/terminal/records/produce-all";
+import { inputOf } from "@blumfeld/terminal/records/streams";
+import { binary, readPieces, type TextOptions, Utf8Input } from "@blumfeld/terminal/records/text-input";
 import { csvRecords, totalsChoices } from "./csv-records.ts";
 import { csvRows } from "./csv-rows.ts";
-import { readEscapes } from "./delimited.ts";
-import { InputFailure } from "./input-failure.ts";
 import { recordFromJson } from "./message-json.ts";
-import type { RecordRead } from "./produce-all.ts";
-import { inputOf } from "./streams.ts";
-import { binary, readPieces, type TextOptions, Utf8Input } from "./text-input.ts";
 
 export const inputForms = ["lines", "json", "csv", "whole"] as const;
 

@@ -2,15 +2,15 @@
 
 import { Message, MessageOrigin } from "@blumfeld/client";
 import { RecordBatchBuilder, RecordBatchView, RecordCursor } from "@blumfeld/core/model";
+import { placeOption, timeOption } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { readEscapes, splitBytes } from "@blumfeld/terminal/records/delimited";
+import { OutputSink } from "@blumfeld/terminal/records/streams";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
-import { placeOption, timeOption } from "../connection/place-options.ts";
-import { readEscapes, splitBytes } from "./delimited.ts";
 import { MessageFormat } from "./message-format.ts";
 import { messageToJson, recordFromJson } from "./message-json.ts";
-import { OutputSink } from "./streams.ts";
 
 type Bytes = Uint8Array | string | null;
 

@@ -1,7 +1,8 @@
 // `blum topic replay`: sends dead letters back to the topics where they failed. Those that were sent back before are left out.
+
+import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
+import { type CliIo, report } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { type CliIo, report } from "../base/io.ts";
-import { type ConnectionFlags, clientOptionsOf, withConnection } from "../connection/connection.ts";
 
 interface ReplayFlags extends ConnectionFlags {
   readonly to?: string;

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { processIo } from "@blumfeld/terminal/io";
 import { afterAll, expect, test } from "vitest";
-import { processIo } from "../base/io.ts";
 import { namedRegistry } from "./registry-connection.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-login-"));

@@ -9,11 +9,11 @@ import {
   type RegistryLogin,
   registryFromProperties,
 } from "@blumfeld/registry/client";
+import { commandConfig, commandConfigVariable } from "@blumfeld/terminal/connection/connection";
+import { sameAsCluster } from "@blumfeld/terminal/connection/service-login";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
-import { commandConfig, commandConfigVariable } from "../connection/connection.ts";
-import { sameAsCluster } from "../connection/service-login.ts";
 
 const variable = "BLUM_REGISTRY";
 const urlDefault = "http://127.0.0.1:8081";

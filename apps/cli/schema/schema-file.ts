@@ -6,7 +6,7 @@ import { unescape as unescaped } from "node:querystring";
 import { textOf } from "@blumfeld/core/base";
 import type { NewSchema, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaReference, SchemaType } from "@blumfeld/schemas";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 
 export interface SchemaFile extends NewSchema {
   readonly path: string;

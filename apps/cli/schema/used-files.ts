@@ -4,7 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
 import { type ResolvedReference, SchemaError, schemaFormats } from "@blumfeld/schemas";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import { readSchemaFile, type SchemaFile, schemaPathsIn } from "./schema-file.ts";
 
 export interface LinkedFile extends SchemaFile {

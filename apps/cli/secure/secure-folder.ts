@@ -6,8 +6,8 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
 import { AclOperation, parseJaas, ResourceType, scramLoginModule } from "@blumfeld/core/security";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import type { FirstAccess } from "blumfeld";
-import { CliFailure } from "../base/failure.ts";
 import { createAuthority, createBrokerCertificate, type PemPair } from "./certificates.ts";
 import { adminName, appName } from "./how-to-connect.ts";
 

@@ -5,9 +5,9 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, expect, test } from "vitest";
-import type { CliIo } from "../base/io.ts";
-import { type BlumRun, runBlumWith } from "../fixture/run-blum.ts";
 import { runBlum } from "../main.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-secure-"));

@@ -1,5 +1,5 @@
 // Runs a service or a mirror until a signal stops the command, then closes it.
-import { type CliIo, exitCode } from "../base/io.ts";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { onStopRequest } from "../cluster/stop-request.ts";
 
 export interface UntilStopped<Running> {

@@ -4,12 +4,17 @@ import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { collectGarbageEarly, giveBackIdleMemory, keepHeapSmall, optimizeLate } from "@blumfeld/host/process";
 import type { BesideBroker } from "@blumfeld/service";
+import { colors } from "@blumfeld/terminal/colors";
+import {
+  bootstrapOf,
+  type ConnectionFlags,
+  profileVariable,
+  securityPropertiesOf,
+} from "@blumfeld/terminal/connection/connection";
+import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command, Option } from "commander";
-import { colors } from "../base/colors.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
 import { onParentGone } from "../cluster/stop-request.ts";
-import { bootstrapOf, type ConnectionFlags, profileVariable, securityPropertiesOf } from "../connection/connection.ts";
-import { collect, parsePairs } from "../connection/flags.ts";
 import { runUntilStopped } from "./run-until-stopped.ts";
 import { type ServiceRow, titleWithArticle } from "./service-table.ts";
 import { besideVariable } from "./surroundings.ts";

@@ -1,8 +1,8 @@
 // `blum start --with NAMES`: runs each named service in a process of its own, so that no service can block the broker's event loop or crash the broker. A
 // service starts after those whose addresses it needs, and stops before them.
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { howToReach, whoCanReach } from "./how-to-reach.ts";
 import { type ServiceFlags, ServiceProcess } from "./service-process.ts";
 import type { ServiceRow } from "./service-row.ts";

@@ -1,9 +1,9 @@
 // `blum share-group list` and `describe`: a share group's members, their partitions, and the group's start offsets and lag. Changes nothing.
 import type { Admin, ListedGroup, ShareGroupOffset } from "@blumfeld/client";
 import { byPartition, offsetsAt } from "@blumfeld/operations/groups/offsets";
-import { type CliIo, report } from "../base/io.ts";
-import { textPairs, textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
+import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { offsetText } from "./offset-text.ts";
 
 export interface ShareListFlags extends ConnectionFlags {

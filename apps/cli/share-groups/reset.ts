@@ -3,11 +3,11 @@
 import type { Admin, ShareGroupOffset } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
 import { byPartition, offsetsAt, offsetsOfPlace, type Place } from "@blumfeld/operations/groups/offsets";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
-import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "../connection/flags.ts";
+import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
+import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "@blumfeld/terminal/connection/flags";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 import { offsetText } from "./offset-text.ts";
 
 export interface ShareResetFlags extends ConnectionFlags, PlaceFlags, PlanFlags {

@@ -1,7 +1,7 @@
 // Prints requests and their responses, as text or as JSON lines.
-import { colors } from "../base/colors.ts";
-import type { CliIo } from "../base/io.ts";
-import { OutputSink } from "../records/streams.ts";
+import { colors } from "@blumfeld/terminal/colors";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { OutputSink } from "@blumfeld/terminal/records/streams";
 import { shortened } from "./shown-message.ts";
 
 export interface Exchange {

@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-check-"));
 afterAll(() => rmSync(folder, { recursive: true }));

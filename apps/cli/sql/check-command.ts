@@ -1,9 +1,10 @@
 // `blum sql check`: lists what of a script will not run on a Flink cluster, or may give other results there.
+
+import { colors } from "@blumfeld/terminal/colors";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command } from "commander";
-import { colors } from "../base/colors.ts";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
 import { counted } from "./result-text.ts";
 import { readScript, statementsOf } from "./script.ts";
 

@@ -1,5 +1,5 @@
 // Finds the SQL gateway for `blum sql --detach` and `blum sql jobs`.
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
 
 export const gatewayVariable = "BLUM_GATEWAY";
 /** Where `blum sql start` and `blum start --with sql` listen. */

@@ -3,8 +3,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql/gateway";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 import { heartbeatMs, openGatewaySession } from "./gateway-session.ts";
 
 let gateway: Awaited<ReturnType<typeof startService>>;

@@ -1,7 +1,7 @@
 // Explains why a job of `blum sql` has failed. Mostly the cause is outside the program: a lost connection, a refused login, a record that cannot be read.
 import { SqlError } from "@blumfeld/sql/syntax";
-import { CliFailure, printFailure } from "../base/failure.ts";
-import { plainText } from "../base/plain-text.ts";
+import { CliFailure, printFailure } from "@blumfeld/terminal/failure";
+import { plainText } from "@blumfeld/terminal/plain-text";
 
 /** The errors that JavaScript and assertions throw for mistakes in code. */
 const bugNames = new Set(["TypeError", "ReferenceError", "AssertionError"]);

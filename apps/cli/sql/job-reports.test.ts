@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql/gateway";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 import { jobFailure } from "./job-failure.ts";
 
 let broker: RunningBroker;

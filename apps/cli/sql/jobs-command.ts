@@ -1,11 +1,11 @@
 // `blum sql jobs`: lists the jobs of a SQL gateway with their rates, lag, watermarks and state sizes.
 import { type ListedJob, listJobs } from "@blumfeld/sql/client";
+import { bytesText } from "@blumfeld/terminal/bytes-text";
+import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { bytesText } from "../base/bytes-text.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { type Column, textTable } from "../base/text-table.ts";
-import type { ConnectionFlags } from "../connection/connection.ts";
-import { serviceFetch } from "../connection/service-login.ts";
 import { gatewayDefault, gatewayOf, gatewayVariable } from "./gateway-address.ts";
 
 interface JobsFlags extends ConnectionFlags {

@@ -1,5 +1,5 @@
 // Shows a query's result in a terminal as a table, and draws the table again whenever the result has changed.
-import { colors } from "../base/colors.ts";
+import { colors } from "@blumfeld/terminal/colors";
 import { CurrentRows, keptRowsMax } from "./current-rows.ts";
 import { counted, tableLines } from "./result-text.ts";
 import type { ShownColumn, ShownRow } from "./shell-session.ts";

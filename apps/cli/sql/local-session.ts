@@ -8,9 +8,9 @@ import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process"
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { type Execution, type ResultChange, SqlEngine } from "@blumfeld/sql/session";
 import { printerOf, sessionZone } from "@blumfeld/sql/values";
-import { colors } from "../base/colors.ts";
-import type { CliIo } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
+import { colors } from "@blumfeld/terminal/colors";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { jobFailure } from "./job-failure.ts";
 import { type ShellSession, type ShownDrop, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
 

@@ -1,6 +1,6 @@
 // Formats the results of SQL statements: as tables for people, or as lines of JSON for programs.
-import { colors } from "../base/colors.ts";
-import { plainText } from "../base/plain-text.ts";
+import { colors } from "@blumfeld/terminal/colors";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import type { ShownColumn, ShownRow } from "./shell-session.ts";
 import { cutToWidth, widthOf } from "./text-width.ts";
 

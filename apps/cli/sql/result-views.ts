@@ -1,6 +1,6 @@
 // The ways to show a statement's result while its rows come in: as lines of JSON, as a table that changes, as a table that grows, or as text.
-import type { CliIo } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { LiveTable, type ScreenSize } from "./live-table.ts";
 import { jsonLine, tableLines } from "./result-text.ts";
 import type { ShownPage, ShownRow } from "./shell-session.ts";

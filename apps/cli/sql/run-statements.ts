@@ -1,7 +1,7 @@
 // Runs SQL statements one after the other and prints their results.
-import { colors } from "../base/colors.ts";
-import type { CliIo } from "../base/io.ts";
-import { plainText } from "../base/plain-text.ts";
+import { colors } from "@blumfeld/terminal/colors";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { counted } from "./result-text.ts";
 import { type ResultView, resultView, type ShowOptions } from "./result-views.ts";
 import type { ShellSession, ShownPage } from "./shell-session.ts";

@@ -3,8 +3,8 @@ import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { textOf } from "@blumfeld/core/base";
 import { parseScript, type Statement } from "@blumfeld/sql/syntax";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { type Script, statementFailure } from "./statement-failure.ts";
 
 /** Reads a script in UTF-8, or in UTF-16 with a byte order mark. The path `-` stands for standard input. */

@@ -2,8 +2,8 @@
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { CliIo } from "../base/io.ts";
-import { profilePath } from "../connection/profile-file.ts";
+import { profilePath } from "@blumfeld/terminal/connection/profile-file";
+import type { CliIo } from "@blumfeld/terminal/io";
 
 export const historyCountMax = 1_000;
 

@@ -2,8 +2,8 @@
 import { createInterface, type Interface } from "node:readline";
 import type { Writable } from "node:stream";
 import { splitScript } from "@blumfeld/sql/syntax";
-import { printFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
+import { printFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { type Keyboard, type PasteOptions, PromptKeys } from "./prompt-keys.ts";
 import type { ShowOptions } from "./result-views.ts";
 import { runStatement, warn } from "./run-statements.ts";

@@ -1,8 +1,8 @@
 // Explains an error in an SQL statement: shows the line, marks the place in it, and says what would be right.
 import { GatewayFailure } from "@blumfeld/sql/client";
 import { SqlError } from "@blumfeld/sql/syntax";
-import { CliFailure } from "../base/failure.ts";
-import { plainText } from "../base/plain-text.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { widthOf } from "./text-width.ts";
 
 export interface Script {

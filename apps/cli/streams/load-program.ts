@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Topology } from "@blumfeld/streams";
 import type { TopologyTestDriver, TopologyTestDriverOptions } from "@blumfeld/streams/test-driver";
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
 
 export interface Program {
   readonly topology: Topology;

@@ -4,12 +4,12 @@ import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
 import { offsetsOfPlace } from "@blumfeld/operations/groups/offsets";
 import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, report } from "../base/io.ts";
-import { textTable } from "../base/text-table.ts";
-import { type ConnectionFlags, withAdmin } from "../connection/connection.ts";
-import { isConfirmed, type PlanFlags } from "../connection/flags.ts";
-import { placeOption } from "../connection/place-options.ts";
+import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
+import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
+import { placeOption } from "@blumfeld/terminal/connection/place-options";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
 
 export interface ResetFlags extends ConnectionFlags, PlanFlags {
   readonly to: string;

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { bytes, type Serde } from "@blumfeld/client";
 import type { KeyValueStore } from "@blumfeld/streams";
 import type { TopologyTestDriver } from "@blumfeld/streams/test-driver";
-import { CliFailure } from "../base/failure.ts";
-import type { CliIo } from "../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { recordFromJson } from "../records/message-json.ts";
 import { loadProgram, type Program } from "./load-program.ts";
 

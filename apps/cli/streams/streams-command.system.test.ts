@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Admin, Producer } from "@blumfeld/client";
 import { KafkaStreams } from "@blumfeld/streams";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
 import { afterAll, expect, test } from "vitest";
-import { runBlumWith } from "../fixture/run-blum.ts";
 import { topology } from "./fixture/word-count.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-streams-"));

@@ -1,8 +1,9 @@
 // `blum streams`: describes and steps through Kafka Streams programs that are written with `@blumfeld/streams`, and resets their applications.
+
+import { withConnection } from "@blumfeld/terminal/connection/connection";
+import { withYes } from "@blumfeld/terminal/connection/flags";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import type { CliIo } from "../base/io.ts";
-import { withConnection } from "../connection/connection.ts";
-import { withYes } from "../connection/flags.ts";
 import { loadProgram } from "./load-program.ts";
 import { type ResetFlags, resetApplication } from "./reset-application.ts";
 import { type StepFlags, stepThrough } from "./step-session.ts";

@@ -3,8 +3,8 @@
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
 import { offsetsAt } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
-import type { CliIo } from "../base/io.ts";
-import type { ConnectionFlags } from "../connection/connection.ts";
+import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { lagsOf, type PartitionLag } from "../groups/lag.ts";
 
 export interface SampledPartition {

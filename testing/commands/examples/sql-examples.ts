@@ -1,7 +1,7 @@
 // The example scripts in SQL. Each script ends with a comment that lists its input and its expected results as records. Each line has a topic, a key if there
 // is one, and a value.
 import { Admin, Consumer, Producer, type ProducerRecord } from "@blumfeld/client";
-import { runBlumWith } from "../../../apps/cli/fixture/run-blum.ts";
+import { runBlumWith } from "../../support/run-blum.ts";
 
 const recordLine = /^-- (\S+) (?:(\{[^}]*\}) )?(\{[^}]*\}|null)$/;
 

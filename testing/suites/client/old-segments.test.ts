@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { Admin, Consumer, type Message, Producer, ShareConsumer } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runBlumWith } from "../../../apps/cli/fixture/run-blum.ts";
 import { oldMessages } from "../../support/log/old-messages.ts";
+import { runBlumWith } from "../../support/run-blum.ts";
 
 const topic = "old";
 const groupId = "readers";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Admin, adminOptionsFromProperties, type DelegationToken } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runBlumWith } from "../../../apps/cli/fixture/run-blum.ts";
+import { runBlumWith } from "../../support/run-blum.ts";
 
 const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const scram = "org.apache.kafka.common.security.scram.ScramLoginModule";

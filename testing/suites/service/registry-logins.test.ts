@@ -13,7 +13,7 @@ import type { RunningService } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BlumRun, runBlumWith } from "../../../apps/cli/fixture/run-blum.ts";
+import { type BlumRun, runBlumWith } from "../../support/run-blum.ts";
 import { authority } from "../security/certificates.ts";
 
 const loginModule = "org.apache.kafka.common.security.plain.PlainLoginModule";

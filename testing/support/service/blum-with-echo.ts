@@ -1,7 +1,7 @@
 // The `blum` command with the echo service among its services, for tests of `blum start --with`.
 
-import { printFailure } from "../../../apps/cli/base/failure.ts";
-import { processIo } from "../../../apps/cli/base/io.ts";
+import { printFailure } from "@blumfeld/terminal/failure";
+import { processIo } from "@blumfeld/terminal/io";
 import { createStartCommand } from "../../../apps/cli/commands/start.ts";
 import { createServiceCommand } from "../../../apps/cli/services/service-command.ts";
 import type { ServiceRow } from "../../../apps/cli/services/service-table.ts";

@@ -1,8 +1,8 @@
 // `blum connector new`: writes the package of a new plug-in into a folder of its own.
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { CliFailure } from "../../base/failure.ts";
-import { type CliIo, exitCode, report } from "../../base/io.ts";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { type PlugInKind, plugInFiles } from "./template.ts";
 
 /** npm's rule for the names of packages. The part before the slash is the scope. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql";
 import { GatewayClient, listJobs } from "@blumfeld/sql/client";
-import { runBlumWith } from "../../../../../apps/cli/fixture/run-blum.ts";
+import { runBlumWith } from "../../../../support/run-blum.ts";
 import { readSqlExample, sqlExampleNames } from "../../../examples/run-example.ts";
 import type { Check } from "../../runner/checks.ts";
 import { javaCommand } from "../../runner/kafka.ts";

@@ -1,8 +1,8 @@
 // Reads and writes the profiles: named clusters with their addresses and logins. The file may contain passwords, so only its owner may read it. Prints nothing.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { CliFailure } from "../failure.ts";
+import { exitCode } from "../io.ts";
 
 export interface Profile {
   /** The brokers' addresses: `host:port,…`. */

@@ -7,7 +7,7 @@ import {
   type Pair,
   parseProperties,
 } from "@blumfeld/core/model/settings";
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "../io.ts";
 
 const warned = new WeakMap<CliIo, Set<string>>();
 

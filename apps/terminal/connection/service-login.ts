@@ -2,8 +2,8 @@
 // cluster have the same certificate authority and the same users, as with `blum start --secure`.
 import type { HttpFetch } from "@blumfeld/host/http";
 import { fetchWith, RegistryCallError, registryFromProperties } from "@blumfeld/registry/client";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
+import { CliFailure } from "../failure.ts";
+import { type CliIo, exitCode } from "../io.ts";
 import { type ConnectionFlags, commandConfig } from "./connection.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { MessageFormat } from "../records/message-format.ts";
-import { OutputSink } from "../records/streams.ts";
+import { MessageFormat } from "../cli/records/message-format.ts";
 import { plainText } from "./plain-text.ts";
+import { OutputSink } from "./records/streams.ts";
 import { textTable } from "./text-table.ts";
 
 const tricky = "a\u001b]0;title\u0007b\r\u009b2Kc\nd";

@@ -2,8 +2,8 @@
 // UTF-16, and old programs use other encodings. Input that is not text is refused with its line number instead of being stored garbled.
 import { isUtf8 } from "node:buffer";
 import { TextDecoder } from "node:util";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { CliFailure } from "../failure.ts";
+import { exitCode } from "../io.ts";
 import { splitBytes } from "./delimited.ts";
 import { InputFailure } from "./input-failure.ts";
 

@@ -1,6 +1,6 @@
 // Input and output of commands that move records. If the output is read slowly, fetching slows down too instead of filling the memory. Progress is shown on
 // standard error.
-import { type CliIo, processIo } from "../base/io.ts";
+import { type CliIo, processIo } from "../io.ts";
 
 export function inputOf(io: CliIo): AsyncIterable<Uint8Array> {
   return io.input ?? process.stdin;

@@ -8,9 +8,9 @@ import {
   type ProducerRecord,
   producerOptionsFromProperties,
 } from "@blumfeld/client";
-import { CliFailure, printFailure } from "../base/failure.ts";
-import { type CliIo, exitCode, report } from "../base/io.ts";
 import { asUsage } from "../connection/connection.ts";
+import { CliFailure, printFailure } from "../failure.ts";
+import { type CliIo, exitCode, report } from "../io.ts";
 import { goOnWith, InputFailure, type InputPlace, placeText } from "./input-failure.ts";
 import { describeRate, ProgressLine } from "./streams.ts";
 

@@ -1,6 +1,6 @@
 // A row of the command table: what is known about a command of `blum` before its module is loaded.
 import type { Command } from "commander";
-import type { CliIo } from "./base/io.ts";
+import type { CliIo } from "./io.ts";
 
 export interface CommandRow {
   readonly name: string;

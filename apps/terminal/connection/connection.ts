@@ -2,8 +2,8 @@
 import type { Admin, ClientOptions } from "@blumfeld/client";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import type { Command } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { type CliIo, exitCode } from "../base/io.ts";
+import { CliFailure } from "../failure.ts";
+import { type CliIo, exitCode } from "../io.ts";
 import { readClientFile } from "./client-file.ts";
 import { type Profile, profileOf, readProfiles } from "./profile-file.ts";
 

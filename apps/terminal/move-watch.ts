@@ -3,7 +3,7 @@
 import type { Admin } from "@blumfeld/client";
 import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
 import type { SingleBar } from "cli-progress";
-import type { CliIo } from "../base/io.ts";
+import type { CliIo } from "./io.ts";
 
 const pollMs = 300;
 const rateSettings = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];

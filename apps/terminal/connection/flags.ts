@@ -1,12 +1,12 @@
 // Parses the values of options. A wrong value is a usage error that names the option.
 import type { LogPlace } from "@blumfeld/core/model";
 import { type Command, Option } from "commander";
-import { CliFailure } from "../base/failure.ts";
-import { exitCode } from "../base/io.ts";
+import { CliFailure } from "../failure.ts";
+import { exitCode } from "../io.ts";
 import { placeOption, timeOption } from "./place-options.ts";
 
 /** Collects the values of an option that may be repeated. */
-export function collect(value: string, earlier: readonly string[]): string[] {
+export function collect(value: string, earlier: readonly string[] = []): string[] {
   return [...earlier, value];
 }
 

@@ -1,5 +1,5 @@
 // An error in the user's input, with its position. The command sends the records before the error and says where to continue.
-import { CliFailure } from "../base/failure.ts";
+import { CliFailure } from "../failure.ts";
 
 export interface InputPlace {
   /** The path of the input file. Missing for standard input. */
