@@ -104,7 +104,7 @@ export const commandTable: readonly CommandRow[] = [
   {
     name: "kcat",
     summary: "produce, consume and list metadata with kcat's options",
-    load: async (io) => (await import("./commands/kcat.ts")).createKcatCommand(io),
+    load: async (io) => (await import("@blumfeld/kafka-tools/kcat")).createKcatCommand(io),
   },
   {
     name: "schema",

@@ -6,7 +6,7 @@ import { type CliIo, exitCode, processIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { loadUnoptimized } from "./base/load-unoptimized.ts";
 import { commandTable } from "./command-table.ts";
-import { kafkaToolTable, toolsWithoutCounterpart } from "./kafka-tools/tool-table.ts";
+import { kafkaToolTable, toolsWithoutCounterpart } from "./kafka-scripts/tool-table.ts";
 import { inherit, programWithoutCommands, runProgram } from "./program.ts";
 
 /** Runs the command that the arguments name. Returns its exit code. */

@@ -2,7 +2,7 @@
 
 import type { CliIo } from "@blumfeld/terminal/io";
 import { commandTable } from "../../apps/cli/command-table.ts";
-import { kafkaToolTable } from "../../apps/cli/kafka-tools/tool-table.ts";
+import { kafkaToolTable } from "../../apps/cli/kafka-scripts/tool-table.ts";
 import { createProgram } from "../../apps/cli/main.ts";
 
 type Command = Awaited<ReturnType<typeof createProgram>>;

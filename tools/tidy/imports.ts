@@ -83,6 +83,7 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/console", "apps/console"],
   ["@blumfeld/operations", "apps/operations"],
   ["@blumfeld/terminal", "apps/terminal"],
+  ["@blumfeld/kafka-tools", "apps/kafka-tools"],
   ["@blumfeld/cli", "apps/cli"],
   ["@blumfeld/testing", "testing"],
   ["@blumfeld/testkit", "apps/testkit"],

@@ -9,7 +9,7 @@ import { type RunningBroker, startBroker } from "blumfeld";
 import type { Command } from "commander";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commandTable } from "../command-table.ts";
-import { kafkaToolTable } from "../kafka-tools/tool-table.ts";
+import { kafkaToolTable } from "../kafka-scripts/tool-table.ts";
 
 const login = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const secret = "admin-secret";

@@ -1,13 +1,13 @@
 // `blum storage`: formats and describes data directories. Works on files and needs no running broker.
 import { randomUuid } from "@blumfeld/core/base";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
+import { withFeatureFacts } from "@blumfeld/kafka-tools/commands/feature-facts";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import type { InitialControllers } from "blumfeld";
 import { Command } from "commander";
-import { withFeatureFacts } from "../kafka-tools/feature-facts.ts";
 
 interface StorageFlags {
   readonly config?: string;

@@ -132,7 +132,7 @@ async function main(): Promise<void> {
       if (options.length === 0) throw new Error(`${name} ${command} shows no options:\n${output}`);
       all[`${name} ${command}`.trim()] = Object.fromEntries(options.sort());
     }
-  const file = join(projectDir, "apps", "cli", "kafka-tools", "testdata", "kafka-options.json");
+  const file = join(projectDir, "apps", "cli", "kafka-scripts", "testdata", "kafka-options.json");
   writeFileSync(file, `${JSON.stringify(all, null, 2)}\n`);
 }
 

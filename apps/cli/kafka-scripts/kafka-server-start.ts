@@ -1,10 +1,10 @@
 // `kafka-server-start`: starts a node with a server.properties. `--override` overrides settings of the file. `-daemon` starts it in the background;
 // `kafka-server-stop` stops it.
 
+import { withVersion } from "@blumfeld/kafka-tools/base/kafka-tool";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { withVersion } from "../base/kafka-tool.ts";
 import { type DaemonFlags, daemonOption, startsAsDaemon } from "./daemon.ts";
 
 interface ServerFlags extends DaemonFlags {

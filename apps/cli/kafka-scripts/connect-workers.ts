@@ -2,10 +2,10 @@
 // of its connectors. `-daemon` starts the worker in the background.
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { withVersion } from "@blumfeld/kafka-tools/base/kafka-tool";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { withVersion } from "../base/kafka-tool.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { serviceTable } from "../services/service-table.ts";
 import { type DaemonFlags, daemonOption, startsAsDaemon } from "./daemon.ts";

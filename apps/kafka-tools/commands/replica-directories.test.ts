@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { WireConnection } from "@blumfeld/testing/support/wire";
 import { configureNode, formatStorage, parseReleaseVersion, type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { WireConnection } from "../../../testing/support/wire/index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-directories-"));
 const [one, two] = [join(folder, "one"), join(folder, "two")];

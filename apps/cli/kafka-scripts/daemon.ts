@@ -1,9 +1,9 @@
 // The option `-daemon` of Kafka's start scripts: runs the same command in the background.
 import { join } from "node:path";
 import { ownCommand, startInBackground } from "@blumfeld/host/process";
+import { usageFailure } from "@blumfeld/kafka-tools/base/kafka-tool";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Option } from "commander";
-import { usageFailure } from "../base/kafka-tool.ts";
 
 export interface DaemonFlags {
   /** commander reads `-daemon` as the option `-d` with the value "aemon". */

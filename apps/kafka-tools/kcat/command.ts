@@ -3,7 +3,7 @@
 import { collect } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { type KcatFlags, modeOf } from "../kcat/flags.ts";
+import { type KcatFlags, modeOf } from "./flags.ts";
 
 const examples = `
 Examples:
@@ -58,10 +58,10 @@ export function createKcatCommand(io: CliIo): Command {
 
 async function run(io: CliIo, names: readonly string[], flags: KcatFlags): Promise<void> {
   const mode = modeOf(flags, io.input === undefined && process.stdin.isTTY === true);
-  const load = { metadata: () => import("../kcat/metadata.ts"), consume: () => import("../kcat/consume.ts") };
+  const load = { metadata: () => import("./metadata.ts"), consume: () => import("./consume.ts") };
   if (mode === "list") return (await load.metadata()).listMetadata(io, flags);
   if (mode === "query") return (await load.metadata()).queryOffsets(io, flags);
   if (mode === "consume") return (await load.consume()).consumeTopic(io, flags);
   if (mode === "group") return (await load.consume()).consumeGroup(io, names, flags);
-  return (await import("../kcat/produce.ts")).produceTopic(io, names, flags);
+  return (await import("./produce.ts")).produceTopic(io, names, flags);
 }

@@ -8,10 +8,10 @@ import { join, relative } from "node:path";
 import type { Uuid } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { encodeRemoteLogRecord } from "@blumfeld/core/protocol";
+import { goldenPath, isOwnGolden } from "@blumfeld/testing/golden";
+import { oldMessages } from "@blumfeld/testing/support/log/old-messages.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { goldenPath, isOwnGolden } from "../../../testing/golden/index.ts";
-import { oldMessages } from "../../../testing/support/log/old-messages.ts";
 
 interface Case {
   readonly directory: string;

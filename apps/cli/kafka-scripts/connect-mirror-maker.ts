@@ -1,9 +1,9 @@
 // `connect-mirror-maker`: runs the flows between clusters that an mm2.properties describes. `-daemon` runs them in the background.
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { withVersion } from "@blumfeld/kafka-tools/base/kafka-tool";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { withVersion } from "../base/kafka-tool.ts";
 import { runMirror } from "../mirror/run-mirror.ts";
 import { type DaemonFlags, daemonOption, startsAsDaemon } from "./daemon.ts";
 
