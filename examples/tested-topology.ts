@@ -30,4 +30,4 @@ console.log(`skipped: ${dropped.join(", ")}`);
 // prints
 // the first minute is open for ten more seconds
 // then it is sent, once
-// left out: 1 late
+// skipped: 1 late
