@@ -1,5 +1,5 @@
 // Asks another broker's transaction coordinator to check that partitions belong to a transaction, or to add them to it (KIP-890). Each broker gets one
-// AddPartitionsToTxn request at a time; questions that arrive while a request is under way share the next one.
+// AddPartitionsToTxn request at a time; questions that arrive while a request is in flight share the next one.
 import type { Timers } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import type { PeerAddress, Peers } from "../peers/peers.ts";

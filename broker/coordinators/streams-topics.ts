@@ -1,5 +1,5 @@
 // Creates the internal topics of streams applications (repartition and changelog topics), with the rights of the member that needs them. Does not request a
-// topic again while an earlier request for it is under way. If a topic cannot be created, the reason is kept for a while, so that the next heartbeats report it
+// topic again while an earlier request for it is in flight. If a topic cannot be created, the reason is kept for a while, so that the next heartbeats report it
 // to the members.
 import type { InternalTopic } from "@blumfeld/core/coordinator";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";

@@ -398,7 +398,7 @@ it("lists transactional ids by state, time and pattern", async () => {
   expect(await list({ transactionalIdPattern: "app-(" })).toBe(ErrorCode.INVALID_REGULAR_EXPRESSION);
 });
 
-it("lets a producer begin anew without asking twice while its last transaction is being completed", async () => {
+it("lets a producer start over without asking twice while its last transaction is being completed", async () => {
   const client = await start(new MemoryDisk());
   const one = new Producer(client, "x", false);
   await one.init();

@@ -394,7 +394,7 @@ describe("fetch session cache", () => {
     expect(cache.evictionCount).toBe(2);
   });
 
-  it("begins epochs anew at 1 after 2^31-1", () => {
+  it("restarts its epochs at 1 after 2^31-1", () => {
     expect(nextSessionEpoch(0)).toBe(1);
     expect(nextSessionEpoch(0x7fff_ffff)).toBe(1);
     expect(nextSessionEpoch(-1)).toBe(-1);

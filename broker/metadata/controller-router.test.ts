@@ -180,7 +180,7 @@ describe("the way to the active controller", () => {
     expect(answer.responses).toMatchObject([{ name: "orders", errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }]);
   });
 
-  test("tells what cannot be mended by another try", async () => {
+  test("tells what cannot be fixed by another try", async () => {
     const refusing = routerOf(() => ({ errorCode: ErrorCode.PRINCIPAL_DESERIALIZATION_FAILURE, responseData: null }), {
       leader: () => node(2),
     });

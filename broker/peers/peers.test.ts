@@ -149,7 +149,7 @@ describe("requests to a node", () => {
     expect(connections).toHaveLength(2);
   });
 
-  test("are closed by the other side: those in flight fail, the next connects anew", async () => {
+  test("are closed by the other side: those in flight fail, the next connects again", async () => {
     const to = await node((head, connection) => {
       if (connections.length === 1) connection.close();
       else answer(head, connection, {});

@@ -105,7 +105,7 @@ export class AdminCalls {
   }
 
   /**
-   * The ids of the brokers that the cluster has now. The metadata is fetched anew, because it may be minutes old: a list of groups or transactions would
+   * The ids of the brokers that the cluster has now. The metadata is fetched again, because it may be minutes old: a list of groups or transactions would
    * silently lack those of a broker that has started since.
    */
   async brokerIds(options: CallOptions): Promise<number[]> {

@@ -108,7 +108,7 @@ test("a program's own authenticator speaks first on each connection, and may ref
   own.close();
 });
 
-test("a broker that describes topics in a circle is refused, not asked for ever", async () => {
+test("a broker that describes topics in a circle is refused, not asked forever", async () => {
   const nextCursor = { topicName: "orders", partitionIndex: 1 };
   cluster.fault = ({ key }) =>
     key === ApiKey.DescribeTopicPartitions ? { answer: { topics: [], nextCursor } } : undefined;

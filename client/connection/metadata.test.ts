@@ -72,7 +72,7 @@ test("a leader that a hint has named ends the wait: later no older one replaces 
   expect(client.metadata.partition("orders", 0)).toMatchObject({ leaderId: 2, leaderEpoch: 2 });
 });
 
-test("a topic made anew begins its epochs anew", async () => {
+test("a topic created again restarts its epochs", async () => {
   cluster.moveLeader("orders", 0, 2);
   await topic();
   cluster.topics.delete("orders");
@@ -101,7 +101,7 @@ test("a missing topic is waited for, and told by name when the time is over", as
   await expect(topic("never")).rejects.toMatchObject({ code: "UNKNOWN_TOPIC_OR_PARTITION", message: /no topic never/ });
 });
 
-test("a refusal that waiting does not mend is told at once", async () => {
+test("a refusal that waiting does not fix is told at once", async () => {
   cluster.fault = (request) =>
     request.key === ApiKey.Metadata
       ? {

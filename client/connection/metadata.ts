@@ -61,7 +61,7 @@ export interface MetadataOptions {
 const errorRebootstrapRequired = 129;
 /**
  * If a record or an offset has a later leader epoch than the metadata, the partition counts as having no leader until a broker reports that epoch, but at most
- * for this long. Without this limit, an old committed offset could leave the partition without a leader for ever: a recreated topic starts its epochs at 0, so
+ * for this long. Without this limit, an old committed offset could leave the partition without a leader forever: a recreated topic starts its epochs at 0, so
  * the offset's epoch may never come.
  */
 const unnamedLeaderMsMax = 30_000;

@@ -241,7 +241,7 @@ describe("positions", () => {
     expect((await readAll()).map(({ offset }) => offset)).toEqual([20, 21, 22, 23, 24, 25, 26, 27, 28, 29]);
   });
 
-  test("with none it is told, and a seek mends it", async () => {
+  test("with none it is told, and a seek fixes it", async () => {
     fill(0, range(5));
     partitionOf(0).startOffset = 2;
     make({ autoOffsetReset: "none" }).assign([{ ...here, startAt: 0 }]);

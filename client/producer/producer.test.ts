@@ -128,7 +128,7 @@ describe("batches", () => {
     expect(batches().map(({ recordCount }) => recordCount)).toEqual([100]);
   });
 
-  test("without linger, what comes while a request is under way waits for it and goes together", async () => {
+  test("without linger, what comes while a request is in flight waits for it and goes together", async () => {
     make();
     await until(producer.send(values(1)));
     cluster.requests.length = 0;
@@ -364,7 +364,7 @@ describe("failures", () => {
     expect(cluster.valuesOf("orders", 0).at(-1)).toBe("after");
   });
 
-  test("an error that trying again does not mend is told at once", async () => {
+  test("an error that trying again does not fix is told at once", async () => {
     make();
     await until(producer.send(values(1)));
     cluster.fault = ({ key, body }) => {

@@ -3,7 +3,7 @@
 // requests.
 //
 // A new batch may be sent as soon as one of these is true: the batch is full; `lingerMs` is above 0 and has passed; `lingerMs` is 0 and the batch's broker has
-// no produce request in flight; a flush is under way; a call waits for buffer space.
+// no produce request in flight; a flush is in flight; a call waits for buffer space.
 import { type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { batchHeaderBytes, type ProducerFields } from "@blumfeld/core/model";
 import { ApiKey, type ProduceRequestInit, type ProduceResponse } from "@blumfeld/core/protocol";

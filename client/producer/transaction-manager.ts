@@ -241,12 +241,12 @@ export class TransactionManager {
     return this.#bounded(what, this.#ending.done);
   }
 
-  /** Resolves when the commit or abort under way is done; rejects if it fails. */
+  /** Resolves when the commit or abort in progress is done; rejects if it fails. */
   ended(): Promise<void> {
     return this.#ending === null ? Promise.resolve() : this.#bounded("the end", this.#ending.done);
   }
 
-  /** Before the producer closes: waits for a commit or abort under way and aborts an open transaction. A prepared one stays prepared. */
+  /** Before the producer closes: waits for a commit or abort in progress and aborts an open transaction. A prepared one stays prepared. */
   async finish(): Promise<void> {
     await this.#ending?.done;
     if (this.needsEnd) await this.end(false);

@@ -54,7 +54,7 @@ const epochJoining = 0;
 const epochLeaving = -1;
 const leaveMsMax = 1000;
 /**
- * How long a heartbeat waits for commits that are under way. This is much shorter than the time after which the coordinator removes a member without
+ * How long a heartbeat waits for commits that are in flight. This is much shorter than the time after which the coordinator removes a member without
  * heartbeats.
  */
 const commitWaitMsMax = 5000;
@@ -89,7 +89,7 @@ export class StreamsMember implements AsyncDisposable {
   #beating: Promise<void> | null = null;
   /** Pending while the program closes the tasks that the member has lost. No heartbeat is sent until then, because it would join the group again. */
   #losing: Promise<void> | null = null;
-  /** The commits under way. */
+  /** The commits in progress. */
   readonly #commits = new Set<Promise<unknown>>();
   #endpointsEpoch = -1;
   #isEnded = false;
@@ -154,7 +154,7 @@ export class StreamsMember implements AsyncDisposable {
   }
 
   /**
-   * Runs a commit with this member's group metadata. The member's epoch stays the same meanwhile: the commit waits for the heartbeat under way, and the next
+   * Runs a commit with this member's group metadata. The member's epoch stays the same meanwhile: the commit waits for the heartbeat in flight, and the next
    * heartbeat waits for the commit. Otherwise the coordinator could refuse the commit because the epoch has just been raised.
    */
   async withSteadyEpoch<Result>(commit: (group: GroupMetadata) => Promise<Result>): Promise<Result> {
@@ -196,7 +196,7 @@ export class StreamsMember implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#lease.end();
     this.#timer?.cancel();
-    // A heartbeat that joins the group may be under way, and may be repeated until a coordinator takes it. So the request to leave is sent after its response.
+    // A heartbeat that joins the group may be in flight, and may be repeated until a coordinator takes it. So the request to leave is sent after its response.
     // Without that request, the group would keep tasks for this member until its session times out.
     const beating = this.#beating;
     if (beating !== null) {
@@ -242,7 +242,7 @@ export class StreamsMember implements AsyncDisposable {
     }
   }
 
-  /** Resolves when the commits under way are done, or have taken too long. */
+  /** Resolves when the commits in progress are done, or have taken too long. */
   async #committed(): Promise<void> {
     if (this.#commits.size === 0) return;
     await new Promise<void>((resolve) => {

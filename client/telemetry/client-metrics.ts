@@ -74,7 +74,7 @@ export class ClientMetrics {
   }
 
   /**
-   * Returns the metrics for the time since the last call, which was `sinceMs` milliseconds ago. Averages, maxima and rates then begin anew. `isDelta`: sums
+   * Returns the metrics for the time since the last call, which was `sinceMs` milliseconds ago. Averages, maxima and rates then start over. `isDelta`: sums
    * count what happened since the last call; otherwise, what happened since the client started.
    */
   take(sinceMs: number, isDelta: boolean): Metric[] {

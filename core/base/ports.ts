@@ -177,7 +177,7 @@ export interface Meter {
   gauge(name: string, help: string, read: () => number, labels?: Labels): void;
   histogram(name: string, help: string, boundaries: readonly number[], labels?: Labels): Histogram;
   /**
-   * For metrics whose series (each a value with its labels) come and go and take time to compute: `read` creates the series anew each time the metrics are
+   * For metrics whose series (each a value with its labels) come and go and take time to compute: `read` creates the series again each time the metrics are
    * collected. `read` itself must not block the event loop. If the metrics are requested again while `read` is running, both requests get the same result.
    */
   collect(read: (reading: MetricReading) => Promise<void>): void;

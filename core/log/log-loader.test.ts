@@ -207,7 +207,7 @@ describe("starts", () => {
     expect(world.disk.readFile(name(0, ".timeindex")).equals(times)).toBe(true);
   });
 
-  test("a log whose start lies past its end begins anew there", () => {
+  test("a log whose start lies past its end starts over there", () => {
     const world = logWorld();
     filled(world, 2).close();
     const log = world.load({ hadCleanShutdown: true, recoveryPoint: 4 as Offset, logStartOffset: 100 as Offset });

@@ -132,7 +132,7 @@ export class PartitionLog {
     const { writtenEndOffset, recoveryPoint, environment } = this.state;
     return environment.isGroupCommit && recoveryPoint < writtenEndOffset;
   }
-  /** True while a `writePendingLater` is under way. Truncating or closing the log must wait for it. */
+  /** True while a `writePendingLater` is in progress. Truncating or closing the log must wait for it. */
   get isWriting(): boolean {
     return this.pending.isInFlight;
   }

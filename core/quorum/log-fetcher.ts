@@ -41,7 +41,7 @@ export class LogFetcher {
     this.core = core;
   }
 
-  /** Starts fetching anew after this node's role has changed or its leader has stopped answering. Responses to earlier fetches are ignored. */
+  /** Starts fetching again after this node's role has changed or its leader has stopped answering. Responses to earlier fetches are ignored. */
   kick(): void {
     this.turn++;
     this.download?.abandon();
@@ -198,7 +198,7 @@ export class LogFetcher {
     });
   }
 
-  /** Calls `work` when no sync of the log is under way, because the log must not be truncated during a sync. */
+  /** Calls `work` when no sync of the log is in flight, because the log must not be truncated during a sync. */
   private whenIdle(turn: number, work: () => void): void {
     void this.core.syncer.idle().then(() => {
       if (this.isCurrent(turn)) this.core.run(work);

@@ -40,7 +40,7 @@ export class LogSyncer {
     this.syncedEnd = this.log.logEndOffset;
   }
 
-  /** Resolves when no sync is under way. */
+  /** Resolves when no sync is in progress. */
   async idle(): Promise<void> {
     while (this.running !== null) await this.running;
   }

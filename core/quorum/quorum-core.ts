@@ -341,7 +341,7 @@ export class QuorumCore {
     this.advance();
   }
 
-  /** Removes records that the leader does not have. No sync may be under way. Throws DiskError if the disk fails. */
+  /** Removes records that the leader does not have. No sync may be in progress. Throws DiskError if the disk fails. */
   truncateTo(offset: number): void {
     assert(
       offset >= this.highWatermark,

@@ -204,7 +204,7 @@ describe("an append", () => {
     expect([node.heard.names, order, node.quorum.highWatermark]).toEqual([["a", "b"], ["answered after a,b"], 5]);
   });
 
-  test("shares its sync with all that is written while another sync is under way", async () => {
+  test("shares its sync with all that is written while another sync is in progress", async () => {
     const node = start(formatted());
     let syncs = 0;
     let release = (): void => {};

@@ -14,7 +14,7 @@ import { Follower } from "./roles/follower.ts";
 export const fetchedSnapshotBytesMax = 64 * 1024 * 1024 * 1024;
 
 interface DownloadOptions {
-  /** Whether this download is still wanted. False once this node has begun to fetch anew, for example because the leader has changed. */
+  /** Whether this download is still wanted. False once this node has begun to fetch again, for example because the leader has changed. */
   readonly isCurrent: () => boolean;
   readonly whenIdle: (work: () => void) => void;
   readonly onEnd: (isInstalled: boolean) => void;

@@ -1,5 +1,5 @@
 // Tests which records a leader counts as committed, and which changes of the ISR it requests. Has Kafka's own test cases, and random histories. For those, a
-// simple model computes each expected result anew from the whole history.
+// simple model computes each expected result again from the whole history.
 
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../base/index.ts";

@@ -37,7 +37,7 @@ export interface RemoteStorage {
   readWhole(key: string, bytesMax: number): Promise<Buffer>;
   /** Removes the objects with these keys. It is no error if an object does not exist. */
   remove(keys: readonly string[]): Promise<void>;
-  /** Closes the storage. Operations that are under way reject. */
+  /** Closes the storage. Operations that are in progress reject. */
   close(): void;
 }
 

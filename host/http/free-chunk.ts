@@ -1,5 +1,5 @@
 // Frees the chunks of request bodies at once. Node.js puts each chunk into new memory outside V8's heap, and V8 searches its whole heap for garbage after every
-// few dozen megabytes of such memory. For a service that gets hundreds of megabytes a second, that takes a third of its processor time.
+// few dozen megabytes of such memory. For a service that gets hundreds of megabytes a second, that takes a third of its CPU time.
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 
 /** Smaller chunks are left to the garbage collector, which costs less for them. */

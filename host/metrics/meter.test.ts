@@ -39,7 +39,7 @@ test("one name and one set of labels is one counter", () => {
   expect(registry.renderKept()).toContain('requests_total{api="Fetch"} 5\n');
 });
 
-test("what is collected is made anew at each reading, bounded, and once for readers at the same time", async () => {
+test("what is collected is made again at each reading, bounded, and once for readers at the same time", async () => {
   const registry = new MetricRegistry();
   registry.gauge("size", "A size.", () => 1);
   let readingCount = 0;

@@ -15,7 +15,7 @@ const heapBytesMax = 128 * mebibyte;
 
 export interface Usage {
   readonly atMs: number;
-  /** The processor time that the process has used since its start. */
+  /** The CPU time that the process has used since its start. */
   readonly busyMs: number;
   /** The memory that V8 has taken from the operating system for its heap. */
   readonly heapBytes: number;

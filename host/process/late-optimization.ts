@@ -6,20 +6,20 @@ import { setFlagsFromString } from "node:v8";
 const lookMs = 1000;
 /** A process works if it uses at least this part of one processor. */
 const workShareMin = 0.1;
-/** The processor time that the process must have worked before V8 optimizes its code. */
+/** The CPU time that the process must have worked before V8 optimizes its code. */
 const workMsMin = 3000;
 
-/** Adds up the processor time in which a process works. */
+/** Adds up the CPU time in which a process works. */
 export class WorkTime {
   #lastMs: number;
   #workMs = 0;
 
-  /** `busyMs`: the processor time that the process has used since its start. */
+  /** `busyMs`: the CPU time that the process has used since its start. */
   constructor(busyMs: number) {
     this.#lastMs = busyMs;
   }
 
-  /** Call this every `lookMs` with the processor time that the process has used since its start. Returns whether it has worked long enough. */
+  /** Call this every `lookMs` with the CPU time that the process has used since its start. Returns whether it has worked long enough. */
   isLong(busyMs: number): boolean {
     const usedMs = busyMs - this.#lastMs;
     this.#lastMs = busyMs;

@@ -114,7 +114,7 @@ describe("system timers", () => {
     expect(order).toEqual(["first", "second", "queued at the end"]);
   });
 
-  it("lets the loop go on under callbacks that queue themselves for ever", async () => {
+  it("lets the loop go on under callbacks that queue themselves forever", async () => {
     let runs = 0;
     let isStopped = false;
     const again = (): void => {

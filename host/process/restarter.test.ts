@@ -38,7 +38,7 @@ async function start(one: Restarter): Promise<void> {
   await started;
 }
 
-test("the waits double up to the longest, and begin anew after a healthy run", async () => {
+test("the waits double up to the longest, and start over after a healthy run", async () => {
   await start(restarter());
   for (let round = 0; round < 6; round++) {
     runs.at(-1)!.ended("with code 1");

@@ -7,7 +7,7 @@ let isKeptSmall = false;
 
 /**
  * Collects garbage whenever the old generation of the heap has grown by `growthPercent`. By default, V8 chooses up to 300 % by itself. Each collection costs
- * processor time: a Connect worker that copies records spends a tenth of its time on them at 40 %. Call this once, when the process starts.
+ * CPU time: a Connect worker that copies records spends a tenth of its time on them at 40 %. Call this once, when the process starts.
  */
 export function collectGarbageEarly(growthPercent: number): void {
   setFlagsFromString(`--heap-growing-percent=${growthPercent}`);
@@ -15,7 +15,7 @@ export function collectGarbageEarly(growthPercent: number): void {
 
 /**
  * Keeps the heap of this process as small as possible. For programs that mostly wait, such as a service with few clients: a busy program would need up to twice
- * the processor time. Call this once, when the process starts.
+ * the CPU time. Call this once, when the process starts.
  */
 export function keepHeapSmall(): void {
   isKeptSmall = true;

@@ -100,7 +100,7 @@ async function bearerLogin(send: Send, token: string, extensions: SaslExtensions
   throw new LoginRefused(ErrorCode.SASL_AUTHENTICATION_FAILED, "the broker refused the token");
 }
 
-/** The most messages that a client sends in one Kerberos login. Kerberos needs fewer, but a faulty broker could continue for ever without a limit. */
+/** The most messages that a client sends in one Kerberos login. Kerberos needs fewer, but a faulty broker could continue forever without a limit. */
 const contextTokensMax = 8;
 
 async function kerberosLogin(send: Send, credentials: KerberosCredentials, host: string): Promise<number> {

@@ -10,7 +10,7 @@ const newerKeysMsMax = 1_000;
 
 export interface ProviderKeysOptions {
   readonly keysUrl: string;
-  /** If the keys are older than this, they are fetched anew (sasl.oauthbearer.jwks.endpoint.refresh.ms). */
+  /** If the keys are older than this, they are fetched again (sasl.oauthbearer.jwks.endpoint.refresh.ms). */
   readonly refreshMs: number;
   /**
    * The wait after the first failed request (sasl.oauthbearer.jwks.endpoint.retry.backoff.ms). It doubles after each further failed request, up to

@@ -1,4 +1,4 @@
-// Tests that sending a file fails if the peer takes too long to receive it. Otherwise a slow peer could keep a deleted file on the disk for ever. Also tests
+// Tests that sending a file fails if the peer takes too long to receive it. Otherwise a slow peer could keep a deleted file on the disk forever. Also tests
 // that no socket stays corked, which would delay each later response.
 import type { Socket } from "node:net";
 import type { FileBytes } from "@blumfeld/core/base";

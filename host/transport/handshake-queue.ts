@@ -2,7 +2,7 @@
 // that leaves its handshakes half-way must not be able to start many.
 //
 // - Client addresses take turns, so that a flood from one address does not delay the handshakes of others.
-// - An address may have only a few handshakes under way. Each one that succeeds raises this limit by one, so the limit doubles with each round trip for many
+// - An address may have only a few handshakes in progress. Each one that succeeds raises this limit by one, so the limit doubles with each round trip for many
 //   real clients behind one address.
 // - A handshake that stalls lowers the limit by one, down to a single handshake. It gives up its place, so that other clients of its address can start.
 // - Of one address, the newest handshake starts first. If there are more than the broker can do, the oldest would reach their deadline before they finish.
@@ -55,7 +55,7 @@ export class HandshakeQueue<Handshake> {
     return place;
   }
 
-  /** Returns the handshake to start now, which then counts as under way. Undefined if none may start. */
+  /** Returns the handshake to start now, which then counts as in progress. Undefined if none may start. */
   next(): Handshake | undefined {
     const [peer] = this.ready;
     if (peer === undefined) return undefined;
@@ -68,7 +68,7 @@ export class HandshakeQueue<Handshake> {
     return place.handshake;
   }
 
-  /** Call this at most once, for a handshake that is under way and has taken much longer than a real client needs. */
+  /** Call this at most once, for a handshake that is in progress and has taken much longer than a real client needs. */
   stall(place: Place<Handshake>): void {
     const { peer } = place;
     place.state = "stalled";

@@ -80,7 +80,7 @@ export const fileTurnMsMax = 0.5;
 export const fileSendMsMax = 30 * 60_000;
 /**
  * The socket is corked while it sends at least this many bytes of a file. Without a cork, the system also sends TCP segments that are not full between two
- * pieces of the file, which costs a tenth more processor time.
+ * pieces of the file, which costs a tenth more CPU time.
  */
 export const corkedBytesMin = 256 * kibibyte;
 /** How much of a file the thread pool brings into the page cache at a time. */

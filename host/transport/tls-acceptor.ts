@@ -2,7 +2,7 @@
 // three:
 //   silent     has only a plain socket until its first bytes arrive; if they are not a TLS ClientHello, it gets an alert and is closed
 //   greeted    waits in a queue (handshake-queue.ts); one handshake starts per turn of the event loop, because each needs a signature and a key exchange
-//   under way  the number of these is limited; beyond the limit, the oldest is closed, because a real client would have finished long ago
+//   in progress  the number of these is limited; beyond the limit, the oldest is closed, because a real client would have finished long ago
 import type { Socket } from "node:net";
 import tls from "node:tls";
 import type { TlsMaterial } from "@blumfeld/core/base";

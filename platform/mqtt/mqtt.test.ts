@@ -266,7 +266,7 @@ test("members of a shared subscription share the messages, over both gateways", 
   for (const member of members) member.drop();
 });
 
-test("a shared subscription that ended begins anew, without the messages in between", async () => {
+test("a shared subscription that ended starts over, without the messages in between", async () => {
   const filter = "$share/anew/later/#";
   const member = await subscribed({ [filter]: 1 });
   const writer = await open(5);

@@ -1,4 +1,4 @@
-// Tests the gateway on a running cluster with clients that do not wait, do not acknowledge or use WebSockets, and with a topic that is created anew.
+// Tests the gateway on a running cluster with clients that do not wait, do not acknowledge or use WebSockets, and with a topic that is created again.
 import { once } from "node:events";
 import { Admin, Producer } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
@@ -156,7 +156,7 @@ test("a shared subscription reads only so far beyond an unacknowledged message, 
   worker.drop();
 });
 
-test("subscribers get the messages of a Kafka topic that was deleted and created anew", {
+test("subscribers get the messages of a Kafka topic that was deleted and created again", {
   timeout: testMsMax,
 }, async () => {
   const reader = await subscribed("anew", 0);

@@ -121,7 +121,7 @@ test("a rebalance ends a read that waits for more records, and commits them once
   expect(await admin.listGroupOffsets("moved")).toMatchObject([{ offset: 1 }, { offset: 1 }]);
 }, 90_000);
 
-test("a rebalance does not commit the records of an answer that is still under way", async () => {
+test("a rebalance does not commit the records of an answer that is still in progress", async () => {
   await admin.createTopics([{ name: "stuck", partitions: 2 }]);
   await using producer = new Producer({ bootstrapServers: broker.bootstrap });
   await producer.send(["1", "2", "3"].map((value) => ({ topic: "stuck", partition: 0, value })));

@@ -30,7 +30,7 @@ function lockFindings(text: string | null): Finding[] {
             line: index + 1,
             rule: "lock",
             message:
-              "names a registry's host; keep omit-lockfile-registry-resolved=true in .npmrc and make the file anew",
+              "names a registry's host; keep omit-lockfile-registry-resolved=true in .npmrc and make the file again",
           },
         ]
       : [],

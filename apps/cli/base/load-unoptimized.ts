@@ -1,5 +1,5 @@
 // Loads a command's modules while V8 optimizes nothing. With many modules, V8 would otherwise optimize Node.js's functions for their paths, which takes more
-// processor time than it saves.
+// CPU time than it saves.
 import { setFlagsFromString } from "node:v8";
 
 export async function loadUnoptimized<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {

@@ -149,7 +149,7 @@ describe("blum fsck", () => {
     expect(repaired?.partitions).toMatchObject([{ name: "__cluster_metadata-0", endOffset: 42 }]);
   });
 
-  test("takes what a start mends for no loss: indexes, snapshots, checkpoints", async () => {
+  test("takes what a start fixes for no loss: indexes, snapshots, checkpoints", async () => {
     const data = await makeDirectory();
     const at = (name: string): string => join(data, "orders-0", name);
     change(at("00000000000000000000.index"), 7, 99);

@@ -87,7 +87,7 @@ test.each(["range", "roundrobin", "cooperative-sticky"])(
   },
 );
 
-test("a topic that grows is divided anew", async () => {
+test("a topic that grows is divided again", async () => {
   await admin.createTopic({ name: "growing", partitions: 1 });
   const worker = new Worker("growing", new Map(), { groupId: "growers", metadataAgeMsMax: 200 });
   await until(() => worker.consumer.assignment().length === 1);

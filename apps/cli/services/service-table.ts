@@ -33,7 +33,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "rest",
     title: "REST Proxy",
-    // Without a fixed growth, V8 collects the whole heap so often while the proxy fetches that reading takes up to twice the processor time.
+    // Without a fixed growth, V8 collects the whole heap so often while the proxy fetches that reading takes up to twice the CPU time.
     heap: { growthPercent: 300 },
     secured: (folder) => ({ "schema.registry.url": "https://localhost:8081", ...registryLoginIn(folder) }),
     neighbours: { registry: "schema.registry.url" },

@@ -41,7 +41,7 @@ export function openLocalSession(
     random: systemRandom,
     logger: silentLogger,
     print: (line) => io.out(`${line}\n`),
-    // Without this warning, a job whose database is away would try again for ever, and look like one that waits for rows.
+    // Without this warning, a job whose database is away would try again forever, and look like one that waits for rows.
     onRestart: (message, delayMs) =>
       io.error(
         `${colors.yellow("Warning:")} a job has failed, and starts again in ${(delayMs / 1000).toFixed(1)} s: ${plainText(message)}\n`,

@@ -47,7 +47,7 @@ export type Change =
     }
   /**
    * Moves replicas to other brokers. `replicas` are the ids of all brokers that are to have the partition, the preferred leader first; null cancels a move that
-   * is under way.
+   * is in progress.
    */
   | {
       readonly kind: "replicas.move";
@@ -87,7 +87,7 @@ export type Change =
 
 export type ChangeKind = Change["kind"];
 
-/** A topic by its name and the id that the page has shown. If it was deleted and created anew since, the id differs, and the new topic is left alone. */
+/** A topic by its name and the id that the page has shown. If it was deleted and created again since, the id differs, and the new topic is left alone. */
 export interface TopicIdentity {
   readonly name: string;
   readonly id: string;

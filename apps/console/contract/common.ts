@@ -29,7 +29,7 @@ export type ConsoleCode =
   | "LIMIT"
   /** The plan is older than 10 minutes, was already applied, or was lost when the console was restarted. Ask for a new one. */
   | "PLAN_GONE"
-  /** A topic that the plan would delete was deleted and created anew since the plan was made. The failure is an `OutdatedPlan`. */
+  /** A topic that the plan would delete was deleted and created again since the plan was made. The failure is an `OutdatedPlan`. */
   | "PLAN_OUTDATED"
   /** The topic that was meant was deleted, and another topic now has its name. */
   | "ANOTHER_TOPIC"
@@ -50,7 +50,7 @@ export interface Part<Value> {
   readonly value: Value | null;
   /** When `value` was read, in milliseconds since 1970 by the service's clock. 0 if never. */
   readonly atMs: number;
-  /** Why `value` is missing or may be out of date: the latest attempt to read it has failed, or is still under way (`READING`). Null if all is well. */
+  /** Why `value` is missing or may be out of date: the latest attempt to read it has failed, or is still in progress (`READING`). Null if all is well. */
   readonly error: Failure | null;
 }
 

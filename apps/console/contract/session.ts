@@ -5,7 +5,7 @@ import type { Overview } from "./overview.ts";
 export interface Session {
   /** The time by the service's clock. The page computes ages from it, not from the browser's clock. */
   readonly nowMs: number;
-  /** The version of the console. When it changes, the page should be loaded anew. */
+  /** The version of the console. When it changes, the page should be loaded again. */
   readonly consoleVersion: string;
   /** True: the page has to log in with `POST api/login` before any other request is answered. */
   readonly isLoginNeeded: boolean;

@@ -5,7 +5,7 @@ import type { Setting } from "./settings.ts";
 /** A row of the list of topics; its key is `name`. Fields that were not read yet, or cannot be read, are null. */
 export interface TopicRow {
   readonly name: string;
-  /** The topic's id, which is never used again. If the topic is deleted and created anew under the same name, the new one has another id. */
+  /** The topic's id, which is never reused. If the topic is deleted and created again under the same name, the new one has another id. */
   readonly id: string;
   readonly isInternal: boolean;
   readonly partitions: number;
@@ -18,7 +18,7 @@ export interface TopicRow {
   readonly bytes: number | null;
   /** How many offsets there are between the beginning and the end of all partitions. There may be fewer records, but not more. */
   readonly offsets: number | null;
-  /** How long records are kept, in milliseconds. -1: for ever. Null: not known. */
+  /** How long records are kept, in milliseconds. -1: forever. Null: not known. */
   readonly keptMs: number | null;
   readonly isCompacted: boolean | null;
   readonly lastWrittenMs: number | null;

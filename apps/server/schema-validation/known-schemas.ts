@@ -31,7 +31,7 @@ const knownMsMax = 5_000;
 export const renewalMs = 1_000;
 /**
  * At most this many topics are remembered, and at most this many schemas for the keys or the values of one topic. If there are more, everything is forgotten
- * and learnt anew.
+ * and learnt again.
  */
 const countMax = 1_000;
 /**

@@ -7,7 +7,7 @@ export type RegistryAddress = Pick<RegistryConnection, "url" | "login" | "tls">;
 
 /**
  * A block of shared memory that contains batches for the validation thread. The thread gets each block once and then knows it by its number, because sharing
- * memory anew takes time.
+ * memory again takes time.
  */
 export interface SharedBlock {
   readonly number: number;

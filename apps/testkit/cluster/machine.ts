@@ -77,7 +77,7 @@ export class Machine implements TopicNames {
 
   // --- clock, disk and network of the current process ----------------------------------------------
 
-  /** The clock, disk and network of the machine's current process. Each start of the node creates a new process, so these are read anew at each start. */
+  /** The clock, disk and network of the machine's current process. Each start of the node creates a new process, so these are read again at each start. */
   get ports(): NodePorts {
     const machine = this;
     const { disk, world } = this;

@@ -28,7 +28,7 @@ export class ClassicMembership implements GroupMembership, GroupRole {
   readonly #options: ResolvedGroupOptions;
   readonly #owner: MembershipOwner;
   readonly #session: ClassicSession;
-  /** The member's partitions when the rebalance began; null: no rebalance is under way. */
+  /** The member's partitions when the rebalance began; null: no rebalance is in progress. */
   #before: readonly TopicPartitionInput[] | null = null;
   #wasLost = false;
   /**

@@ -233,7 +233,7 @@ export class ConsumerMembership implements GroupMembership {
     return this.#names.get(topicId) ?? this.#cluster.metadata.topicName(topicId);
   }
 
-  /** Sends one heartbeat at a time. What changes while a heartbeat is under way goes with the next one. */
+  /** Sends one heartbeat at a time. What changes while a heartbeat is in flight goes with the next one. */
   async #beat(): Promise<void> {
     while (this.#beating !== null) await this.#beating.catch(() => {});
     if (this.#isClosed) return;

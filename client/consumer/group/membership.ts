@@ -42,7 +42,7 @@ export interface RebalanceEvent {
 
 /** What the membership needs from the consumer. */
 export interface MembershipOwner {
-  /** Resolves with the subscribed topics. If the program has subscribed to a pattern, each call looks for the matching topics anew. */
+  /** Resolves with the subscribed topics. If the program has subscribed to a pattern, each call looks for the matching topics again. */
   topics(signal?: AbortSignal): Promise<readonly string[]>;
   /** The subscribed pattern, if the brokers match it against the names of the topics. Null: the subscription consists of the topics that `topics` returns. */
   pattern(): string | null;

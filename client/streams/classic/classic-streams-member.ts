@@ -110,7 +110,7 @@ export class ClassicStreamsMember implements AsyncDisposable {
     const session = { groupInstanceId, heartbeatIntervalMs, rebalanceTimeoutMs, sessionTimeoutMs };
     this.#member = new ClassicGroupMember({ ...client, ...session, groupId, protocolType });
     this.#lease = new Lease(this.#cluster.context.clock);
-    // The rest of the session is left for records that are under way.
+    // The rest of the session is left for records that are in flight.
     this.#leaseMs = (sessionTimeoutMs + heartbeatIntervalMs) / 2;
     this.#processId = parseUuid(processId ?? "") ?? randomUuid(this.#cluster.context.random);
   }
@@ -139,7 +139,7 @@ export class ClassicStreamsMember implements AsyncDisposable {
 
   /**
    * Replaces the topology, for example because new topics match a pattern of the program. The subtopologies must keep their ids. If this member leads the
-   * group, it divides the tasks anew.
+   * group, it rebalances the tasks.
    */
   updateTopology(topology: StreamsTopology): void {
     this.#topology = topology;

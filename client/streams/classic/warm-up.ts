@@ -81,7 +81,7 @@ export function keepUntilWarm(
       return (ends.get(name) ?? 0) - copied > lagMax ? [{ copied, from, name, task, to }] : [];
     }),
   );
-  // Copies that are under way come first, so that none is dropped for another one.
+  // Copies that are in progress come first, so that none is dropped for another one.
   for (const [index, { from, name, task, to }] of moves.sort((one, other) => other.copied - one.copied).entries()) {
     const isOther = (each: TaskId) => nameOf(each) !== name;
     const [old, next] = [shares.get(from.memberId)!, shares.get(to.memberId)!];

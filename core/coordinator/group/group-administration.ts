@@ -29,7 +29,7 @@ const missingGroupIsErrorFrom = 6;
 export class GroupAdministration {
   private readonly context: GroupContext;
   private readonly offsets: GroupOffsets;
-  /** The groups that the current check for expired offsets has not reached yet. Null if no check is under way. */
+  /** The groups that the current check for expired offsets has not reached yet. Null if no check is in progress. */
   private toExpire: Iterator<Group> | null = null;
 
   constructor(context: GroupContext, offsets: GroupOffsets) {

@@ -45,7 +45,7 @@ export class PendingWrites {
     return this.queued.length === 0 && this.writing.length === 0;
   }
 
-  /** True while a write is under way on the thread pool. */
+  /** True while a write is in progress on the thread pool. */
   get isInFlight(): boolean {
     return this.inFlight !== null;
   }

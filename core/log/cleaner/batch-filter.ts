@@ -59,7 +59,7 @@ export type BatchOutcome =
    */
   | { readonly kind: "emptied"; readonly bytes: Buffer }
   /**
-   * The batch must be written anew. `header` does not have the correct length and checksum yet. `records` are the remaining records, uncompressed, and valid
+   * The batch must be written again. `header` does not have the correct length and checksum yet. `records` are the remaining records, uncompressed, and valid
    * until the next batch is filtered.
    */
   | { readonly kind: "rewritten"; readonly header: Buffer; readonly records: Buffer };

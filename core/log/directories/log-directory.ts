@@ -31,7 +31,7 @@ export class LogDirectory {
   private lock: DiskLock | null = null;
   /** Checksum and length of each checkpoint's last written content, so that an unchanged one is not written again. */
   private readonly written = new Map<string, string>();
-  /** The writes of checkpoints that are under way on the thread pool, by checkpoint name. */
+  /** The writes of checkpoints that are in progress on the thread pool, by checkpoint name. */
   private readonly underWay = new Map<string, object>();
 
   private readonly isLockHeld: boolean;
@@ -139,8 +139,8 @@ export class LogDirectory {
   private writeCheckpoint({ entries, name }: Checkpoint): void {
     const bytes = encodeOffsetCheckpoint(entries);
     const print = printOf(bytes);
-    // An earlier write of this checkpoint may be under way on the thread pool. It would finish after this one and bring back older offsets. Deleting its entry
-    // in `underWay` cancels it.
+    // An earlier write of this checkpoint may be in progress on the thread pool. It would finish after this one and
+    // bring back older offsets. Deleting its entry in `underWay` cancels it.
     const isOvertaking = this.underWay.delete(name);
     if (this.written.get(name) === print && !isOvertaking) return;
     this.disk.writeFileAtomic(this.file(name), bytes);
@@ -148,7 +148,7 @@ export class LogDirectory {
   }
 
   /**
-   * Writes the checkpoint on the thread pool if its content has changed. Does nothing while an earlier write of this checkpoint is under way: the next call
+   * Writes the checkpoint on the thread pool if its content has changed. Does nothing while an earlier write of this checkpoint is in progress: the next call
    * writes what has changed since.
    */
   private async writeCheckpointLater({ entries, name }: Checkpoint): Promise<void> {

@@ -92,7 +92,7 @@ export class FoldersAhead {
 
 /**
  * Closes several logs at a time on the thread pool. Before that, syncs the log directory once if it has new folders, so that a power failure cannot remove
- * them. If closing a log fails, no further log is closed, and the promise rejects when the calls under way have ended.
+ * them. If closing a log fails, no further log is closed, and the promise rejects when the calls in flight have ended.
  */
 export async function closeLogs(disk: Disk, { path }: LogDirectory, logs: readonly PartitionLog[]): Promise<void> {
   if (logs.some((log) => log.isFolderNew)) {
@@ -104,7 +104,7 @@ export async function closeLogs(disk: Disk, { path }: LogDirectory, logs: readon
 }
 
 /**
- * Calls `work` for each item, at most `countMax` at a time. If a call fails, no further item is begun, and the promise rejects when the calls under way have
+ * Calls `work` for each item, at most `countMax` at a time. If a call fails, no further item is begun, and the promise rejects when the calls in flight have
  * ended.
  */
 export async function inLanes<T>(

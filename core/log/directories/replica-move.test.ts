@@ -108,7 +108,7 @@ describe("a replica that moves", () => {
     await restarted.close({ brokerEpoch: 1 });
   });
 
-  test("begins anew when the log is cut meanwhile", async () => {
+  test("starts over when the log is cut meanwhile", async () => {
     const disk = new FaultyDisk({ later: () => new Promise((resolve) => setTimeout(resolve, 1)) });
     const manager = await open(disk);
     const log = manager.getOrCreate(place, { topicId: null, directory: "/one" });

@@ -51,7 +51,7 @@ export class DelayedRemoval {
     this.isRunning = false;
   }
 
-  /** Begins no further removal; the one under way is finished. */
+  /** Begins no further removal; the one in progress is finished. */
   stop(): void {
     this.isStopped = true;
   }

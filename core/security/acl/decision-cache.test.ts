@@ -1,4 +1,4 @@
-// Compares the cache with a simple model that decides anew each time, on random principals, addresses, ACL changes and requests.
+// Compares the cache with a simple model that decides again each time, on random principals, addresses, ACL changes and requests.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DecisionCache, decidedHostsMax, decidedNamesMax } from "./decision-cache.ts";

@@ -2,7 +2,7 @@
 //
 //   sessioned   version 2   incremental cooperative rebalancing; requests between workers are signed with the session key
 //   compatible  version 1   incremental cooperative rebalancing
-//   default     version 0   eager: each worker stops everything and gets all its work anew
+//   default     version 0   eager: each worker stops everything and gets all its work again
 import { ByteReader, ByteWriter } from "@blumfeld/core/base";
 import { connectorItem, connectorOf, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 

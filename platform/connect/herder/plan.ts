@@ -12,7 +12,7 @@ export interface Running {
   readonly target: TargetState;
   /**
    * The offset of the record that set this target state. If the offset has changed, the target state was set again, perhaps to the same value. The connector
-   * may have been stopped in between, and then has to make its tasks anew.
+   * may have been stopped in between, and then has to make its tasks again.
    */
   readonly targetOffset: number;
 }

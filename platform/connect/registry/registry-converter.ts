@@ -90,7 +90,7 @@ class RegistryRunningConverter implements RunningConverter {
     const { topic } = context;
     const known = this.#writers.get(schema)?.get(topic);
     if (known !== undefined && (known.isOutgrownBy === null || !known.isOutgrownBy(value))) return null;
-    // The request that is under way may be for another topic or value.
+    // The request that is in flight may be for another topic or value.
     const running = this.#waiting.get(schema);
     if (running !== undefined) return running.then(() => this.prepareWrite(data, context) ?? undefined);
     return this.#once(schema, async () => {
@@ -255,7 +255,7 @@ class RegistryRunningConverter implements RunningConverter {
     return readFrame(bytes, header);
   }
 
-  /** Calls `make`, which asks the registry, unless a request with the same key is under way. */
+  /** Calls `make`, which asks the registry, unless a request with the same key is in flight. */
   #once(key: unknown, make: () => Promise<void>): Promise<void> {
     const known = this.#waiting.get(key);
     if (known !== undefined) return known;

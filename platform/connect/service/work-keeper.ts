@@ -77,7 +77,7 @@ export class WorkKeeper {
     }
   }
 
-  /** Resolves when the changes of these connectors and tasks that are under way now, such as a stop, have ended. */
+  /** Resolves when the changes of these connectors and tasks that are in progress now, such as a stop, have ended. */
   async settled(items: Iterable<WorkItem>): Promise<void> {
     await Promise.all([...items].map((item) => this.#changes.settled(item)));
   }

@@ -16,7 +16,7 @@ import type { Worker } from "./worker.ts";
 export interface WorkersGroup {
   /** Resolves when the worker has its first assignment of connectors and tasks. */
   join(): Promise<void>;
-  /** Starts a rebalance of the workers' group, so that the leader divides the connectors and tasks anew. */
+  /** Starts a rebalance of the workers' group, so that the leader rebalances the connectors and tasks. */
   shareAgain(reason: string): void;
   close(): Promise<void>;
 }
@@ -173,7 +173,7 @@ export class WorkerGroup implements WorkersGroup {
     }
   }
 
-  /** After a pause, starts another rebalance, so that the leader divides the connectors and tasks anew. */
+  /** After a pause, starts another rebalance, so that the leader rebalances the connectors and tasks. */
   #again(reason: string): void {
     this.#options.logger.warn({ reason }, "the group shares the work again");
     this.#nextRound?.cancel();

@@ -80,7 +80,7 @@ test("a worker that closes also waits for the tasks of a connector that was dele
   expect([...runtime.running.keys()]).toEqual([]);
 });
 
-test("the key for requests between workers is replaced in time, also if the workers never share their work anew", async () => {
+test("the key for requests between workers is replaced in time, also if the workers never rebalance", async () => {
   const { worker } = await startWorker(false, 1_000);
   const first = worker.config.sessionKey!;
   await expect.poll(() => worker.config.sessionKey!.createdMs).toBeGreaterThan(first.createdMs);

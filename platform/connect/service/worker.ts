@@ -36,7 +36,7 @@ export interface WorkerParts {
   readonly leader: LeaderCalls;
   /** The type and version of the connector with this configuration. Null if it is unknown here. */
   connectorOf(config: Config): { readonly type: "source" | "sink"; readonly version: string } | null;
-  /** Starts a rebalance of the workers' group, so that the leader divides the connectors and tasks anew. */
+  /** Starts a rebalance of the workers' group, so that the leader rebalances the connectors and tasks. */
   shareAgain(reason: string): void;
   /** Called when the level of a logger was set for all workers. */
   onLoggerLevel(namespace: string, level: string): void;

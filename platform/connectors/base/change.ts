@@ -3,7 +3,7 @@
 export class Change {
   readonly #waiting = new Set<() => void>();
 
-  /** Ends all calls of `wait` that are under way. */
+  /** Ends all calls of `wait` that are in flight. */
   notify(): void {
     for (const wake of [...this.#waiting]) wake();
   }

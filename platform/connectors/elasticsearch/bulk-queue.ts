@@ -1,4 +1,4 @@
-// Decides which operations go into the next bulk request. Several requests may be under way, but never two whose order matters for the same document.
+// Decides which operations go into the next bulk request. Several requests may be in flight, but never two whose order matters for the same document.
 //
 // The order matters if one of the two is a deletion or has no version. In all other cases the cluster itself keeps the newer document.
 import type { Operation } from "./operation.ts";
@@ -26,7 +26,7 @@ export class BulkQueue {
   #sent = 0;
   #sentBytes = 0;
   /**
-   * The documents with operations in requests under way. `all`: how many such operations a document has. `ordered`: how many of these must keep their order
+   * The documents with operations in requests in flight. `all`: how many such operations a document has. `ordered`: how many of these must keep their order
    * with the document's other operations (`isOrdered`).
    */
   readonly #documents = new Map<string, { all: number; ordered: number }>();
@@ -54,7 +54,7 @@ export class BulkQueue {
     this.#waitingBytes += operation.bytes;
   }
 
-  /** The operations of the next request. Null if there are none now, or too many requests are under way. */
+  /** The operations of the next request. Null if there are none now, or too many requests are in flight. */
   take(nowMs: number): readonly Operation[] | null {
     const first = this.#waiting[this.#head];
     if (first === undefined || this.#requests >= this.#limits.requestsMax) return null;

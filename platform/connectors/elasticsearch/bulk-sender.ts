@@ -92,7 +92,7 @@ export class BulkSender {
     }
   }
 
-  /** Sends one request with these operations, and notes that it is under way, so that `drop` can wait for it. */
+  /** Sends one request with these operations, and notes that it is in progress, so that `drop` can wait for it. */
   async #request(operations: readonly Operation[]): Promise<Outcome | "split"> {
     const request = this.#attempt(operations);
     this.#requests.add(request);
@@ -103,7 +103,7 @@ export class BulkSender {
     }
   }
 
-  /** Does not send these operations again, and resolves when no request with them is under way. */
+  /** Does not send these operations again, and resolves when no request with them is in flight. */
   async drop(operations: Iterable<Operation>): Promise<void> {
     for (const operation of operations) this.#dropped.add(operation);
     this.#pauses.notify();

@@ -162,7 +162,7 @@ class FileSourceTask implements SourceTask {
   }
 
   /**
-   * Called at the end of the file. Programs that rotate logs empty the file, or rename it and begin another one under its name. Then reading begins anew with
+   * Called at the end of the file. Programs that rotate logs empty the file, or rename it and begin another one under its name. Then reading starts over with
    * the first line.
    */
   async #beginAnewIfReplaced(name: string, file: FileHandle, lines: LineReader): Promise<void> {

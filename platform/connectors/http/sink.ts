@@ -1,4 +1,5 @@
-// The HTTP sink connector and its tasks: one request after another, each repeated with growing waits until the server takes it or the retries are used up.
+// The HTTP sink connector and its tasks: one request after another, each repeated with exponential backoff until the
+// server takes it or the retries are used up.
 import {
   defineSink,
   RecordFailure,

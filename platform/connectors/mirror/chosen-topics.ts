@@ -12,7 +12,7 @@ export interface TopicChoice {
 
 /**
  * Whether a topic of the source is mirrored: the user wants it, it is not an internal topic, and it has not come from the target. Without the last rule,
- * clusters that mirror each other would copy the same records back and forth for ever.
+ * clusters that mirror each other would copy the same records back and forth forever.
  */
 export function isMirrored({ isWanted, policy, targetAlias, withHeartbeats }: TopicChoice, topic: string): boolean {
   if (policy.isInternal(topic) || policy.hasBeenAt(targetAlias, topic)) return false;

@@ -19,7 +19,7 @@ export class SyncTrail {
   /**
    * Takes the next mirrored record's offset at the source and its offset at the target. Returns whether the two must be written as an offset sync now. That is
    * so for the first record, and after `lagMax` records. It is also so if the distance between the two offsets may have changed: after a gap in the source's
-   * offsets, as transactions leave it, or after the target's topic was created anew.
+   * offsets, as transactions leave it, or after the target's topic was created again.
    */
   mirrored(upstream: number, downstream: number): boolean {
     const isDue =

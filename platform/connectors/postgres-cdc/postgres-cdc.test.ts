@@ -77,7 +77,7 @@ test("settings that have no effect are named, unless they have Debezium's defaul
   expect(unused).toEqual({ "xmin.fetch.interval.ms": "the field source.xmin is always null" });
 });
 
-test("transactions that a snapshot has seen are known, also where their numbers begin anew", () => {
+test("transactions that a snapshot has seen are known, also where their numbers start over", () => {
   const seen = VisibleTransactions.parse("10:20:12,15/1000")!;
   expect([9, 10, 12, 15, 19, 20].map((xid) => seen.has(xid, 500n))).toEqual([true, true, false, false, true, false]);
   expect(seen.has(9, 1001n)).toBe(false);

@@ -25,7 +25,7 @@ export class Authentication {
   private readonly client: AuthenticatedClient;
   private readonly ports: Pick<GatewayPorts, "beginLogin" | "audit">;
   private readonly method: string;
-  /** The login that is under way; null if none is. */
+  /** The login that is in progress; null if none is. */
   private exchange: LoginExchange | null = null;
   /** The name in the first message of a SCRAM login, for the audit log. */
   private claimed: string | null = null;

@@ -162,7 +162,7 @@ export class Distributor {
     return name;
   }
 
-  /** Called with a batch whose offsets this gateway has read before: the topic was created anew, or the partition was truncated. Its records are new ones. */
+  /** Called with a batch whose offsets this gateway has read before: the topic was created again, or the partition was truncated. Its records are new ones. */
   private rewind(batch: RecordBatch): void {
     const { place } = batch;
     const cursor = batch.cursor();

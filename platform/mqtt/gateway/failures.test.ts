@@ -1,4 +1,4 @@
-// Tests the gateway in virtual time when something is late, gone or refused: no message may get lost or come twice, and no client may wait for ever.
+// Tests the gateway in virtual time when something is late, gone or refused: no message may get lost or come twice, and no client may wait forever.
 import { expect, test, vi } from "vitest";
 import { ack, connect, disconnect, publish, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
 import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
@@ -105,7 +105,7 @@ test.each([1, 2])("no message comes twice after %i moves to gateways that have n
   expect(payloads(client.exchange())).toEqual(["second"]);
 });
 
-test.each(["runs", "starts again"])("messages of a topic that was created anew arrive, if the gateway %s", (how) => {
+test.each(["runs", "starts again"])("messages of a topic that was created again arrive, if the gateway %s", (how) => {
   const cluster = new SimulatedCluster(5);
   cluster.start("one");
   let [client] = PacketClient.open(cluster, "one", reader);
@@ -172,7 +172,7 @@ test("a session that Kafka refuses to store ends its own connection, and no othe
     client.send(connect(5, { clientId, properties: lasting }));
     return client;
   });
-  // Both logins end at the same time, while a transaction is under way. So both sessions are written together.
+  // Both logins end at the same time, while a transaction is in progress. So both sessions are written together.
   gatewayOf(cluster, "one").state.write("before", undefined, () => []);
   expect(small!.exchange()).toMatchObject([{ type: packetType.connack, code: 0 }]);
   expect(large!.exchange()).toMatchObject([{ type: packetType.connack, code: reason.quotaExceeded }]);
@@ -189,7 +189,7 @@ test("a message of QoS 2 that is larger than its client takes does not hold up t
   expect(payloads(client.exchange())).toEqual(["small"]);
 });
 
-test("messages under way that are too large for the client's new connection do not hold up the others", () => {
+test("messages in flight that are too large for the client's new connection do not hold up the others", () => {
   const cluster = started(11);
   const [first] = PacketClient.open(cluster, "one", reader);
   first.exchange(subscribe(5, 1, { a: 1 }));
@@ -203,7 +203,7 @@ test("messages under way that are too large for the client's new connection do n
   expect(payloads(second.exchange(ack(packetType.puback, packets[0]!.packetId)))).toEqual(["2"]);
 });
 
-test("a client whose permission was withdrawn while a message was under way gets messages again afterwards", () => {
+test("a client whose permission was withdrawn while a message was in flight gets messages again afterwards", () => {
   let mayRead = true;
   const user: ClientUser = {
     name: "user",
@@ -304,7 +304,7 @@ test.each(["is lost", "hands the session over"])(
   },
 );
 
-test("a subscription gets the messages of a topic that was created anew, although its stored start is later", () => {
+test("a subscription gets the messages of a topic that was created again, although its stored start is later", () => {
   const cluster = new SimulatedCluster(19);
   cluster.start("one");
   const [client] = PacketClient.open(cluster, "one", reader);

@@ -28,7 +28,7 @@ const user = (name: string, mayRead: boolean): ClientUser => ({
 const payloads = (packets: readonly { type: number; payload: string }[]): string[] =>
   packets.filter(({ type }) => type === packetType.publish).map(({ payload }) => payload);
 
-test("a session that began anew at a gateway comes back to it with its subscriptions", () => {
+test("a session that started over at a gateway comes back to it with its subscriptions", () => {
   const cluster = started(1);
   const fields = { clientId: "traveller", properties: lasting };
   PacketClient.open(cluster, "one", fields);
@@ -91,7 +91,7 @@ test("a user who resumes a session gets nothing that it may no longer read", () 
   expect(payloads(again.exchange())).toEqual([]);
 });
 
-test("a client that comes back with a smaller receive maximum gets the messages under way a few at a time", () => {
+test("a client that comes back with a smaller receive maximum gets the messages in flight a few at a time", () => {
   const cluster = started(5);
   const fields = { clientId: "reader", isClean: false };
   const [first] = PacketClient.open(cluster, "one", { ...fields, properties: lasting });

@@ -251,7 +251,7 @@ export class Gateway {
   }
 
   /**
-   * Called after the client has got its CONNACK. Repeats the messages that were under way on the earlier connection, and then sends those that have come
+   * Called after the client has got its CONNACK. Repeats the messages that were in flight on the earlier connection, and then sends those that have come
    * meanwhile.
    */
   resume(session: Session): void {
@@ -263,7 +263,7 @@ export class Gateway {
     );
   }
 
-  /** Called when a message is no longer under way to the client. Repeats the next message of the earlier connection, or sends new ones. */
+  /** Called when a message is no longer in flight to the client. Repeats the next message of the earlier connection, or sends new ones. */
   sendNext(session: Session): void {
     const next = session.unrepeated.shift();
     if (next !== undefined) this.sending.repeat(session, next);

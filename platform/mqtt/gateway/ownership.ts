@@ -215,7 +215,7 @@ export class Ownership {
       if (row.isStopped && isLeftToSuccessor()) return void this.adopting.delete(run);
       const clientIds = table.ownedBy(run);
       const positions = this.gateway.places.positionsOf(table.gateways.get(run)?.positions ?? row.positions);
-      // An earlier process of this gateway was fenced before this one began to read. If its positions are later all the same, a topic was created anew.
+      // An earlier process of this gateway was fenced before this one began to read. If its positions are later all the same, a topic was created again.
       // Another gateway may simply have read further than this one.
       const isPredecessor = row.name === this.gateway.settings.name && !this.seen.has(run);
       const latest = isPredecessor ? this.gateway.distributor.head : null;

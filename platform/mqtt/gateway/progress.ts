@@ -41,7 +41,7 @@ export class Progress {
     return session.isLive && !isBehind(head, this.written) ? null : laterOf(head, this.written);
   }
 
-  /** Called when a partition continues at an earlier offset, for example because its topic was created anew. Moves all later positions back to that offset. */
+  /** Called when a partition continues at an earlier offset, for example because its topic was created again. Moves all later positions back to that offset. */
   rewind(place: number, offset: number): void {
     const { sessions, state } = this.gateway;
     const lower = (positions: Float64Array | null): void => {

@@ -1,4 +1,4 @@
-// Repeats the messages that were under way on a client's last connection, with their packet identifiers and in their order. Their content is read from Kafka,
+// Repeats the messages that were in flight on a client's last connection, with their packet identifiers and in their order. Their content is read from Kafka,
 // since a session without a connection keeps none in memory.
 import type { Delivery } from "../session/outbox.ts";
 import type { Session } from "../session/session.ts";
@@ -17,7 +17,7 @@ export interface RepeatingParts {
 const isWanted = ({ message, phase }: Delivery): boolean =>
   message === null && (phase === "sent" || phase === "storing");
 
-/** Repeats the messages that were under way on the client's last connection, as many as the client can take now. Then calls `done`. */
+/** Repeats the messages that were in flight on the client's last connection, as many as the client can take now. Then calls `done`. */
 export function repeatDeliveries(session: Session, parts: RepeatingParts, done: () => void): void {
   const { distributor, history, retained, sending } = parts;
   const { client, outbox } = session;

@@ -1,4 +1,4 @@
-// Sends messages to a session's client: chooses the QoS, keeps within the client's limits, and repeats what was under way on an earlier connection.
+// Sends messages to a session's client: chooses the QoS, keeps within the client's limits, and repeats what was in progress on an earlier connection.
 import type { Clock } from "@blumfeld/core/base";
 import type { Places } from "../base/places.ts";
 import type { Qos } from "../packets/packet.ts";

@@ -1,4 +1,5 @@
-// Writes the state of sessions to Kafka. All changes of one turn of the event loop are written together, and so are those that come while a write is under way.
+// Writes the state of sessions to Kafka. All changes of one turn of the event loop are written together, and so are
+// those that come while a write is in progress.
 // For each client identifier only the latest state is written.
 import type { ProducerRecord } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";

@@ -186,7 +186,7 @@ export class Subscribing {
       share,
       id,
       qos,
-      // A bridge must not get its own messages back, or they would go round for ever.
+      // A bridge must not get its own messages back, or they would go round forever.
       noLocal: asked.noLocal || (client.isBridge && share === null),
       retainAsPublished: asked.retainAsPublished || client.isBridge,
       retainHandling,

@@ -63,7 +63,7 @@ export class KafkaUser implements ClientUser {
   /** Whether the cluster's list of SCRAM users had the user. Only then does the list show a deletion. */
   private readonly isListed: boolean;
   private readonly permissions = new Map<string, Permission>();
-  /** Requests that are under way, by their resources. While the cluster does not answer, further messages wait for the same request. */
+  /** Requests that are in flight, by their resources. While the cluster does not answer, further messages wait for the same request. */
   private readonly asking = new Map<string, Promise<void>>();
   private rules: { readonly revision: number; readonly value: NameRules | null } = { revision: 0, value: null };
 

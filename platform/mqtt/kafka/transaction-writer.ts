@@ -1,4 +1,4 @@
-// Writes records in transactions, one after another. Records that arrive while a transaction is under way go into the next one, so the throughput does not
+// Writes records in transactions, one after another. Records that arrive while a transaction is in flight go into the next one, so the throughput does not
 // depend on how long a transaction takes.
 import { type ClientOptions, KafkaError, Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
 import type { Logger, Timers } from "@blumfeld/core/base";

@@ -36,7 +36,7 @@ const quotaWindow = { sampleCount: 11, sampleMs: 1_000 };
 const unusedMsMax = 60_000;
 /** With more users than this, the gateway asks again only for the permissions of those whose ACLs have changed. */
 const crowdCount = 500;
-/** How many users' requests are under way at once. Each may need a login, and those of new clients must find room. */
+/** How many users' requests are in flight at once. Each may need a login, and those of new clients must find room. */
 const requestCountMax = 32;
 
 export class Users implements UserParts {

@@ -1,4 +1,4 @@
-// What a gateway knows of a client, whether it is connected or not: subscriptions, messages under way in both directions, the will, and how far it has read the
+// What a gateway knows of a client, whether it is connected or not: subscriptions, messages in flight in both directions, the will, and how far it has read the
 // messages in Kafka. Contains no packets, sockets or Kafka clients.
 import type { Client } from "../gateway/client.ts";
 import type { Message } from "../gateway/message.ts";

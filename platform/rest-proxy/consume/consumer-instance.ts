@@ -209,12 +209,12 @@ export class ConsumerInstance {
     if (!this.parts.isAutoCommitted || this.#commitTimer !== null) return;
     this.#commitTimer = this.parts.timers.after(autoCommitMs, () => {
       this.#commitTimer = null;
-      // Wait for a read that may be under way: its records can be committed only when its whole response has gone out.
+      // Wait for a read that may be in progress: its records can be committed only when its whole response has gone out.
       void this.#last.then(() => this.#commitOwn(feed));
     });
   }
 
-  /** Commits if the instance does so automatically, leaves the group and closes the consumer. Waits for requests that are under way. */
+  /** Commits if the instance does so automatically, leaves the group and closes the consumer. Waits for requests that are in flight. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;

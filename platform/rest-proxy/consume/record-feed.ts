@@ -36,7 +36,7 @@ export class RecordFeed {
   #isNoted = false;
   /** For each partition from which the current read has taken records: the offset at which the read began there. */
   readonly #begun = new Map<string, CommittedOffset>();
-  /** The read that is under way. */
+  /** The read that is in progress. */
   #read: { readonly stop: () => void; readonly onEnd: (() => void)[] } | null = null;
 
   constructor(consumer: Consumer) {
@@ -45,7 +45,7 @@ export class RecordFeed {
 
   /**
    * The offsets to commit: for each partition the one after the last record that was handed out, or where reading will begin. The records of a read that is
-   * under way do not count, because its client may never get them.
+   * in progress do not count, because its client may never get them.
    */
   positions(): CommittedOffset[] {
     const open = this.#open?.batch;
@@ -75,7 +75,7 @@ export class RecordFeed {
     for (const place of begun) if (assigned.has(keyOf(place))) this.seek(place, place.offset);
   }
 
-  /** If a read is under way that has taken records, makes it end without waiting for more, and resolves when it is over. */
+  /** If a read is in progress that has taken records, makes it end without waiting for more, and resolves when it is over. */
   finishRead(): Promise<void> {
     const read = this.#read;
     if (read === null || this.#begun.size === 0) return Promise.resolve();

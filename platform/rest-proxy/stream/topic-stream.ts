@@ -57,7 +57,7 @@ export class TopicStream {
       metadataAgeMsMax: proxy.partitionCheckMs,
     });
     try {
-      // Only the offset in `from` is limited. If a place is beyond the end, the topic was created anew, and all its records are new to the client.
+      // Only the offset in `from` is limited. If a place is beyond the end, the topic was created again, and all its records are new to the client.
       consumer.assign(lastPlace === null || lastPlace === "" ? await withinEnds(consumer, assignments) : assignments);
       const places = assignments.map(
         async (where) => [where.partition, await consumer.position(where, { signal })] as const,

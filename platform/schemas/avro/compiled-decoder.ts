@@ -100,7 +100,7 @@ class DecoderSource {
   }
 
   /**
-   * The source code of an expression for a default. An object is created anew for each message, because a program may change it. Any other default is created
+   * The source code of an expression for a default. An object is created again for each message, because a program may change it. Any other default is created
    * only once.
    */
   private default(source: DefaultValue): string {

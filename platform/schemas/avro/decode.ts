@@ -125,7 +125,7 @@ export class StepReader {
   }
 }
 
-/** Creates the default's value anew each time, because a program may change the value that it gets. */
+/** Creates the default's value again each time, because a program may change the value that it gets. */
 export function defaultOf({ bytes, value }: DefaultValue, reader: BytesIn): unknown {
   reader.spend(bytes.length);
   const source = new BytesIn(bytes);

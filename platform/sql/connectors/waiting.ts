@@ -1,4 +1,4 @@
-// Functions that wait, but not for ever: until their job is stopped, or for some time.
+// Functions that wait, but not forever: until their job is stopped, or for some time.
 import type { TimerHandle, Timers } from "@blumfeld/core/base";
 
 /** Settles like `work`. If the signal aborts first, rejects with the signal's reason. */

@@ -18,7 +18,7 @@ export interface JobsOptions {
   readonly connectorsWith?: (registry: RegistryConnection | undefined) => Connectors;
   /** How values that JavaScript has as objects, such as a MAP, are stored in the state. */
   readonly forms: ObjectForms;
-  /** The folder in which the jobs' state is stored. Null: the state is only in memory, so a job begins anew after the end of the process. */
+  /** The folder in which the jobs' state is stored. Null: the state is only in memory, so a job starts over after the end of the process. */
   readonly directory: string | null;
   readonly disk: Disk;
   readonly clock: Clock;
@@ -66,6 +66,6 @@ export interface JobBeginning {
   readonly copy: ((turn: Turn) => Promise<void>) | null;
   /** Whether the state comes from an earlier process, whose job is continued. */
   readonly isContinued: boolean;
-  /** Whether the state is kept if the job fails, so that the program can start the job again when the fault is mended. */
+  /** Whether the state is kept if the job fails, so that the program can start the job again when the fault is fixed. */
   readonly outlivesFailure: boolean;
 }

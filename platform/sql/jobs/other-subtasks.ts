@@ -96,7 +96,7 @@ export class OtherSubtasks {
   }
 
   /**
-   * Pauses the subtasks, and resolves when no row is under way between any two. `drainFirst` drains the first subtask, which must be paused already.
+   * Pauses the subtasks, and resolves when no row is in flight between any two. `drainFirst` drains the first subtask, which must be paused already.
    *
    * A drained subtask may still get rows from another one, and then send more. So all are asked again, until none has sent anything between two rounds.
    *

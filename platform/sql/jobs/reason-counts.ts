@@ -17,7 +17,7 @@ export class ReasonCounts {
     return [...this.#counts].map(([reason, counted]) => ({ reason, ...counted }));
   }
 
-  /** Returns the counts, and begins anew. */
+  /** Returns the counts, and starts over. */
   take(): readonly ReasonCount[] {
     const { all } = this;
     this.#counts.clear();

@@ -164,7 +164,7 @@ export class RunningJob {
 
   /**
    * Takes a checkpoint, and ends the job in this process. The next process can go on with it. A job without a script cannot be planned again, so it is
-   * cancelled. A job in batch mode begins anew.
+   * cancelled. A job in batch mode starts over.
    */
   async suspend(): Promise<void> {
     if (this.#last !== null) return;

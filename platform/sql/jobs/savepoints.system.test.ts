@@ -159,7 +159,7 @@ test("a savepoint is refused if the query has no use for a part of it, unless th
     );
     await runner.execute("SET 'execution.state-recovery.ignore-unclaimed-state' = 'true'");
     await run(other);
-    // The sum begins anew, and the source goes on where the savepoint was taken.
+    // The sum starts over, and the source goes on where the savepoint was taken.
     expect(await next("a", 1)).toEqual(["Ulm 5"]);
   }));
 
@@ -177,7 +177,7 @@ test("a job takes over a state in memory and keeps it on disk, and the other way
     }
   }));
 
-test("a job that fails for good leaves its last checkpoint without its script, and the mended query goes on from there", () =>
+test("a job that fails for good leaves its last checkpoint without its script, and the fixed query goes on from there", () =>
   withEngine(async ({ disk, lists, next, run, runner }) => {
     lists.of("orders").push([1, "Ulm", 5], [2, "Ulm", 5]);
     const job = await run("INSERT INTO a SELECT city, COUNT(*) FROM orders GROUP BY city");

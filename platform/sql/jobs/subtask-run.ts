@@ -176,7 +176,7 @@ export class SubtaskRun {
   }
 
   /**
-   * Resolves when each row that a paused subtask has got is in its operators' state, in a sink, or worked off by another subtask. Rows that wait in a lookup
+   * Resolves when each row that a paused subtask has got is in its operators' state, in a sink, or processed by another subtask. Rows that wait in a lookup
    * join or in an exchange are in none of these places, so a checkpoint would lose them. The keyed operators are first raised to `watermarks`.
    */
   async drain(watermarks: readonly number[] = []): Promise<Drained> {

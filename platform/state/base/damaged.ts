@@ -1,6 +1,6 @@
 // The error of a store whose files are damaged.
 
-/** Files of a state store are damaged or missing. Its contents cannot be trusted: open it anew with `isRebuilt`, and restore it from its input. */
+/** Files of a state store are damaged or missing. Its contents cannot be trusted: open it again with `isRebuilt`, and restore it from its input. */
 export class StateDamagedError extends Error {
   override name = "StateDamagedError";
   readonly path: string;

@@ -45,7 +45,7 @@ function run(disk: FaultyDisk, from = 0): number {
   return done;
 }
 
-/** Opens the store as a new process does, and compares it with what was committed. The commit that was under way may be there or not, but only as a whole. */
+/** Opens the store as a new process does, and compares it with what was committed. The commit that was in progress may be there or not, but only as a whole. */
 function check(disk: FaultyDisk, done: number): void {
   const after = open(disk);
   const offset = after.offsets().get(input) ?? 0;

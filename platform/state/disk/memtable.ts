@@ -139,7 +139,7 @@ export class Memtable extends MemtableView {
   #buckets: Int32Array;
   #slotCount = 0;
   #deletedCount = 0;
-  /** How much room is taken by deleted entries, and by old copies of entries that were written anew elsewhere. Counted in words of 4 bytes. */
+  /** How much room is taken by deleted entries, and by old copies of entries that were written again elsewhere. Counted in words of 4 bytes. */
   #wastedWords = 0;
   /** The slots of the entries that were changed since the last commit. */
   #changed = new Int32Array(slotsMin);

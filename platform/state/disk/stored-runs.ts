@@ -75,7 +75,7 @@ export class StoredRuns {
     this.#flushed = [];
   }
 
-  /** Ends a merge that is under way. Its unfinished file is closed and removed. */
+  /** Ends a merge that is in progress. Its unfinished file is closed and removed. */
   stopMerge(): void {
     this.#merge?.work.return(null);
     this.#merge = null;

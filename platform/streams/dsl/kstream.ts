@@ -106,8 +106,8 @@ export class KStream<out K, out V> {
   }
 
   /**
-   * Like `mapValues` with an asynchronous function, but many calls are under way at the same time. Results go on in the
-   * order of the records, unless the options say otherwise. A commit waits for the calls under way, so none is lost after
+   * Like `mapValues` with an asynchronous function, but many calls are in flight at the same time. Results go on in the
+   * order of the records, unless the options say otherwise. A commit waits for the calls in flight, so none is lost after
    * a failure, but the function may be called again for the same record.
    */
   mapValuesAsync<R>(mapper: (value: V, key: K) => Promise<R>, options: AsyncOptions = {}): KStream<K, R> {
@@ -166,8 +166,8 @@ export class KStream<out K, out V> {
   }
 
   /**
-   * Like `foreach` with an asynchronous function, but calls for different keys are under way at the same time. Those for
-   * one key are made one after another. A commit waits for the calls under way.
+   * Like `foreach` with an asynchronous function, but calls for different keys are in flight at the same time. Those for
+   * one key are made one after another. A commit waits for the calls in flight.
    */
   foreachAsync(action: (key: K, value: V) => PromiseLike<unknown>, options: Omit<AsyncOptions, "order"> = {}): void {
     checkOptions("foreachAsync", options, ["name", "concurrency", "timeoutMs"]);

@@ -46,7 +46,7 @@ test.each([
         const owner = item && tables[owners]!.get(ownerOf(item));
         return owner ? [`${key}=${item} ${owner}`] : [];
       });
-      // A row that stays for ever ends the test by its timeout.
+      // A row that stays forever ends the test by its timeout.
       while (resultsOf(true, results).join() !== expected.sort().join() && app.state !== "error")
         for (const message of await consumer.poll(100))
           results.push({ key: message.keyText(), value: message.valueText() });

@@ -21,7 +21,7 @@ export function comparableKey(key: unknown): unknown {
   return JSON.stringify(key, (_name, part) => (typeof part === "bigint" ? String(part) : part));
 }
 
-/** The rows of a table without the changes that are under way. The table must send old values. Rows have no time here. */
+/** The rows of a table without the changes that are in progress. The table must send old values. Rows have no time here. */
 export function viewBeforeChanges(state: TableState): TableView {
   const underWay = changesUnderWay(state);
   underWay.isWatched = true;

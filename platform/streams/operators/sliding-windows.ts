@@ -132,7 +132,7 @@ export class AggregateSlidingWindows extends WindowedAggregate<WindowState> {
   }
 
   /**
-   * Returns the window's aggregate as it is now. An aggregator may later change an object in place, so an object is not taken from the row, but read anew from
+   * Returns the window's aggregate as it is now. An aggregator may later change an object in place, so an object is not taken from the row, but read again from
    * the store.
    */
   #copyOf({ key, time, value }: WindowRow): Aggregated {

@@ -15,7 +15,7 @@ export interface TableReader {
   readonly stores: readonly string[];
   /** How far back old versions of a row can be read. Null: only the latest version is kept. */
   readonly historyMs: number | null;
-  /** Without `kind`, the view has the latest rows. "before": like "sent", but without the changes under way. */
+  /** Without `kind`, the view has the latest rows. "before": like "sent", but without the changes in progress. */
   open(context: TaskContext, kind?: ViewKind | "before"): TableView;
 }
 

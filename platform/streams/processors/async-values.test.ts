@@ -5,7 +5,7 @@ import { TopologyTestDriver } from "../test-driver/index.ts";
 
 const text = { key: string(), value: string() };
 
-test("no more than `concurrency` calls are under way, also if one record leads to many", async () => {
+test("no more than `concurrency` calls are in flight, also if one record leads to many", async () => {
   let count = 0;
   let countMax = 0;
   const builder = new StreamsBuilder();

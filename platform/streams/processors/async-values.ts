@@ -1,4 +1,4 @@
-// Gives records new values by an asynchronous function of the program, such as a call of another service. Many calls may be under way at the same time. Their
+// Gives records new values by an asynchronous function of the program, such as a call of another service. Many calls may be in flight at the same time. Their
 // results go on in the order that the program has chosen.
 
 import { StreamsError, TopologyError } from "../errors.ts";
@@ -11,7 +11,7 @@ import type { InputRecord } from "../task/input-queue.ts";
 export type AsyncOrder = "all" | "key" | "none";
 
 export interface AsyncCalls {
-  /** How many calls may be under way. While there are so many, the task processes no more records. Default: 100. */
+  /** How many calls may be in flight. While there are so many, the task processes no more records. Default: 100. */
   readonly concurrency?: number;
   /**
    * The order in which the results are passed on. "all": in the order of the records. "key": in the order of the records only where they have the same key.
@@ -42,7 +42,7 @@ interface Call {
   readonly headers: Headers;
   readonly record: RecordContext;
   readonly input: InputRecord | null;
-  /** What the call has returned or thrown. Null while the call is under way. */
+  /** What the call has returned or thrown. Null while the call is in flight. */
   outcome: { readonly result: unknown } | { readonly error: unknown } | null;
 }
 
@@ -113,7 +113,7 @@ export class MapValuesAsync extends Operator implements PendingWork {
     );
   }
 
-  /** Resolves when one more of the calls under way has ended. */
+  /** Resolves when one more of the calls in flight has ended. */
   ended(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;

@@ -8,7 +8,7 @@ import type { StreamsClients } from "./client-settings.ts";
 export type ProcessingGuarantee = "at_least_once" | "exactly_once_v2";
 
 /**
- * - "replaceThread": a new thread takes over the tasks, from their last commit. An error that comes again with each attempt then comes again for ever.
+ * - "replaceThread": a new thread takes over the tasks, from their last commit. An error that comes again with each attempt then repeats forever.
  * - "shutDownClient": this instance stops, and its state is "error".
  * - "shutDownApplication": all instances of the application stop.
  */

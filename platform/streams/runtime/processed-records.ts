@@ -24,7 +24,7 @@ export class ProcessedRecords {
       if (this.#topics.has(topic)) this.#next.set(`${topic}-${partition}`, { topic, partition, beforeOffset: offset });
   }
 
-  /** Begins to delete the processed records from the brokers, unless the previous deletion is still under way. */
+  /** Begins to delete the processed records from the brokers, unless the previous deletion is still in progress. */
   delete(): void {
     if (this.#deleting !== null || this.#next.size === 0) return;
     const deletions = [...this.#next.values()];
@@ -34,7 +34,7 @@ export class ProcessedRecords {
     });
   }
 
-  /** Waits for the deletion of records that is under way, if there is one. */
+  /** Waits for the deletion of records that is in flight, if there is one. */
   async close(): Promise<void> {
     await this.#deleting;
   }

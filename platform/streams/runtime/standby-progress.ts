@@ -49,7 +49,7 @@ export class StandbyProgress {
     return loggedStores.filter(isFollowed).map((each) => read.get(placeOf(each)) ?? each.store.changelogOffset() ?? 0);
   }
 
-  /** Renews the task's `completeMs`. Returns false if the copy may have missed deletions, and must be built anew. */
+  /** Renews the task's `completeMs`. Returns false if the copy may have missed deletions, and must be built again. */
   async look(task: RunningTask, signal: AbortSignal): Promise<boolean> {
     const { clock, ends, states } = this.#options;
     const now = clock.wallMs();

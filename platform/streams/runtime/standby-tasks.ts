@@ -67,7 +67,7 @@ export class StandbyTasks {
     return new Map(this.tasks.map((task) => [task.name, sumOf(task)]));
   }
 
-  /** Notes how far the copies are, and opens anew those that may have missed deletions. */
+  /** Notes how far the copies are, and opens again those that may have missed deletions. */
   async look(): Promise<void> {
     const { signal } = this.#stop;
     const looks = this.tasks.map(async (task) => {
@@ -224,7 +224,7 @@ export class StandbyTasks {
     try {
       applyBatch(followed, batch);
     } catch (error) {
-      // The consumer would go on with the next batch, and the copy would lack this one for ever. So the copy is closed, and opened again at its last offset.
+      // The consumer would go on with the next batch, and the copy would lack this one forever. So the copy is closed, and opened again at its last offset.
       this.#tryAgain(error, taskId);
       return this.#close([this.#tasks.get(taskId)!]);
     }

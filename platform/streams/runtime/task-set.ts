@@ -131,7 +131,7 @@ export class TaskSet {
     return hasMore;
   }
 
-  /** Whether asynchronous functions of the program are under way. */
+  /** Whether asynchronous functions of the program are in progress. */
   get isWaiting(): boolean {
     return this.tasks.some(({ task }) => task.isWaiting);
   }

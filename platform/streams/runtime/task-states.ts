@@ -18,7 +18,7 @@ export interface TaskStatesOptions {
 
 /**
  * Reads what the task's stores lack from their changelogs. Returns the stores that cannot be continued, for example because their changelog topic was created
- * anew. If there are any, nothing is read.
+ * again. If there are any, nothing is read.
  */
 export type UpdateStores = (task: RunningTask) => Promise<readonly LoggedStore[]>;
 
@@ -29,7 +29,7 @@ export class TaskStates {
     this.#options = options;
   }
 
-  /** Opens a task. State that is too old, or that does not match its changelog, is deleted and read anew. `opened`: the task, if it is open already. */
+  /** Opens a task. State that is too old, or that does not match its changelog, is deleted and read again. `opened`: the task, if it is open already. */
   async open(id: TaskId, update: UpdateStores, opened: RunningTask | null = null): Promise<RunningTask> {
     const { clock, directory } = this.#options;
     let task = opened ?? (await this.#newTask(id, () => false));

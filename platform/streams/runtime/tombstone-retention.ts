@@ -1,5 +1,5 @@
 // How long changelogs keep the deletions of keys. A copy of the state that is older than this may have keys whose deletion can no longer be read, so it must be
-// built anew from the whole changelog.
+// built again from the whole changelog.
 import type { Admin } from "@blumfeld/client";
 
 const setting = "delete.retention.ms";

@@ -139,7 +139,7 @@ export class TaskBufferStore<K, V> implements StateStore, TaskStore<K, V> {
       this.#set(Buffer.from(key), buffered.bufferTime, buffered);
     }
     this.#changed.clear();
-    // The queue is built anew, because it may still have entries that later records have deleted.
+    // The queue is built again, because it may still have entries that later records have deleted.
     this.#queue.clear();
     for (const entry of this.#entries.values()) this.#queue.push(entry);
   }

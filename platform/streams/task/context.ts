@@ -11,11 +11,11 @@ import type { OwnSerdes, UsedSerdes } from "./task-nodes.ts";
 
 /** Work that an operator has begun and that ends later, such as calls of asynchronous functions. A commit waits until all of it has ended. */
 export interface PendingWork {
-  /** Whether so many calls of the program's asynchronous functions are under way that the task must not process more records. */
+  /** Whether so many calls of the program's asynchronous functions are in progress that the task must not process more records. */
   readonly isFull: boolean;
-  /** Whether no call of an asynchronous function is under way. */
+  /** Whether no call of an asynchronous function is in flight. */
   readonly isIdle: boolean;
-  /** Resolves when one of the calls of asynchronous functions that are under way has ended. */
+  /** Resolves when one of the calls of asynchronous functions that are in flight has ended. */
   ended(): Promise<void>;
   /** Passes on the results of the asynchronous functions that have ended. A result waits if the result of an earlier call must come first. */
   release(): void;

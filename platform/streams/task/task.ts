@@ -146,7 +146,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     this.#pending.push(work);
   }
 
-  /** Whether asynchronous functions of the program are under way. */
+  /** Whether asynchronous functions of the program are in progress. */
   get isWaiting(): boolean {
     return this.#pending.some(({ isIdle }) => !isIdle);
   }

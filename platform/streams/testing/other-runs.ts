@@ -46,7 +46,7 @@ function restartExemption({ config = {}, topology }: GoldenCase, losesFiles: boo
   const text = JSON.stringify(topology);
   if (/\["(set|cancel)",/.test(text)) return "a processor keeps state in its fields";
   if (text.includes('"by":"wall"') || Number(config["max.task.idle.ms"]) > 0)
-    return "a wait by the wall clock begins anew";
+    return "a wait by the wall clock starts over";
   return text.includes('"max":') ? "a changelog does not have the order in which keys were read" : null;
 }
 

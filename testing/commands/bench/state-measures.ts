@@ -1,4 +1,4 @@
-// Measures the state store on disk by itself: how many entries a second of processor time restores, reads and changes, the memory that it takes, the longest
+// Measures the state store on disk by itself: how many entries a second of CPU time restores, reads and changes, the memory that it takes, the longest
 // time for which writes stop the program while files are merged, and how long it takes to open the store again.
 import { mustRun } from "../compat/runner/process.ts";
 import { Bundles } from "../exactly-once/processes.ts";

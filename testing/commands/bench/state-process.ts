@@ -61,7 +61,7 @@ function changeHot(store: StateStore, count: number): void {
   }
 }
 
-/** Changes entries at random, so that files are merged. Measures the processor time of every ten writes, and returns the longest in microseconds. */
+/** Changes entries at random, so that files are merged. Measures the CPU time of every ten writes, and returns the longest in microseconds. */
 function changeRandom(store: StateStore, entryCount: number, count: number): number {
   const value = Buffer.alloc(valueBytes, 1);
   let longest = 0;
@@ -69,7 +69,7 @@ function changeRandom(store: StateStore, entryCount: number, count: number): num
   for (let index = 0; index < count; index++) {
     store.put(writeKey((index * stride) % entryCount), value);
     if (index % batchEntries === 0) store.commit(new Map([["changelog", index]]));
-    // Read the processor time only after every tenth write, because reading it takes longer than a write.
+    // Read the CPU time only after every tenth write, because reading it takes longer than a write.
     if (index % 10 !== 0) continue;
     const now = cpuMicros();
     longest = Math.max(longest, now - before);

@@ -127,7 +127,7 @@ export class SimWorld {
     for (let round = 0; ; round++) {
       await new Promise<void>((resolve) => void setImmediate(resolve));
       if (this.turnEnds.length === 0) return;
-      if (round > turnRoundsMax) throw new InvariantBroken("turn ends go on for ever");
+      if (round > turnRoundsMax) throw new InvariantBroken("turn ends go on forever");
       for (const { owner, run } of this.turnEnds.splice(0)) if (owner === null || owner.isAlive) run();
     }
   }

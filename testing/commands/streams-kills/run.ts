@@ -135,7 +135,7 @@ async function disturb(processes: Processes, options: KillsOptions): Promise<Omi
     if (unused.length === 0) unused.push(...faults);
     const [fault] = unused.splice(random.below(unused.length), 1);
     const victim = fault!.endsWith("broker") ? broker : instances[random.below(instances.length)]!;
-    // The first orders show that the application works again. The next ones are under way when the fault comes.
+    // The first orders show that the application works again. The next ones are in progress when the fault comes.
     await orders.write(share);
     await readUntil(() => orders.missing.length === 0);
     await orders.write(share);

@@ -341,7 +341,7 @@ test("an operator puts members out: one by its instance, then all", async () => 
   await Promise.all(members.map((one) => one.close()));
 });
 
-test("a topic by its id is described and deleted, and not the one made anew under its name", async () => {
+test("a topic by its id is described and deleted, and not the one created again under its name", async () => {
   const { id } = await admin.createTopic({ name: "reborn", partitions: 3 });
   expect(
     (await admin.describeTopics([{ id }, "reborn"])).map(({ name, partitions }) => [name, partitions.length]),

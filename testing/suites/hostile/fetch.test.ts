@@ -81,7 +81,7 @@ describe("fetch max bytes 2^31-1 over 10,000 partitions; min bytes 2^31-1, wait 
     watch = new StallWatch();
   });
 
-  test("1,000 parked fetches that wait for ever cost little, and go with their connections", async () => {
+  test("1,000 parked fetches that wait forever cost little, and go with their connections", async () => {
     const before = process.memoryUsage();
     const connections = await Promise.all(Array.from({ length: 1000 }, () => victim.open()));
     const request = fetchRequest(topic, 0, recordCount, { maxWaitMs: 2 ** 31 - 1, minBytes: 2 ** 31 - 1 });

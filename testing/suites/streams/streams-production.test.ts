@@ -152,7 +152,7 @@ test.each([{ groupProtocol: "streams" } as const, classic])(
   },
 );
 
-test("global tables run without a group, and are read anew after a pause that outlasts deletions", {
+test("global tables run without a group, and are read again after a pause that outlasts deletions", {
   timeout,
 }, async () => {
   await world.createTopics({ prices: 1 });

@@ -54,7 +54,7 @@ test("a join goes on after a refused commit, although its table gets no new reco
     .foreach((_key, value) => void joined.push(value));
   const producer = cluster.producer();
   await producer.send({ topic: "prices", key: "tea", value: "3", timestamp: 1 });
-  // With such short fetches, none is under way when the task begins again. So the consumer asks for the table's partition in the same fetch session as before.
+  // With such short fetches, none is in flight when the task begins again. So the consumer asks for the table's partition in the same fetch session as before.
   await using app = newApp(builder.build(), "quiet-table", { clients: { mainConsumer: { fetchWaitMsMax: 1 } } });
   await app.start();
   await expect.poll(() => committedOffset("quiet-table", "prices"), patiently).toBe(1);

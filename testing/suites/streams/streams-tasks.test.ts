@@ -121,7 +121,7 @@ test("partitions that are added to a topic are read by the running tasks", { tim
   expect(await world.recordsOf("merged", 1)).toEqual(["a=late"]);
 });
 
-test("state that is older than the deletions in its changelog is built anew", { timeout }, async () => {
+test("state that is older than the deletions in its changelog is built again", { timeout }, async () => {
   await world.createTopics({ seen: 1, "seen-again": 1 });
   const builder = new StreamsBuilder();
   builder

@@ -251,7 +251,7 @@ export function networkCompliance(name: string, make: () => NetworkSubject): voi
       await server.until(() => server.closedBecause !== null, "the end");
     });
 
-    it("closes on a negative size and on one above the bound, which is asked anew for each frame", async () => {
+    it("closes on a negative size and on one above the bound, which is asked again for each frame", async () => {
       const { server, client } = await pair();
       server.bytesMax = 100;
       client.connection.send([frameOf(1, 100)]);

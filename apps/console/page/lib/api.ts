@@ -48,7 +48,7 @@ export function failureOf(error: unknown): Failure {
 export const isAborted = (error: unknown): boolean => (error as { name?: string } | null)?.name === "AbortError";
 
 /**
- * The service refuses a request if the user has too many others under way. The page then tries again after each of these times. Often the other requests belong
+ * The service refuses a request if the user has too many others in flight. The page then tries again after each of these times. Often the other requests belong
  * to the page that the user has just left, and end soon.
  */
 const limitWaitsMs = [150, 400, 1000, 2000];

@@ -38,7 +38,7 @@ export interface HeldOrder<Row> {
 }
 
 interface HoldOptions {
-  /** Names the order that the user has chosen. When it changes, the rows are sorted anew. */
+  /** Names the order that the user has chosen. When it changes, the rows are sorted again. */
   readonly by: string;
   /** Whether the rows are sorted by figures that change by themselves. Only then do rows keep their places after a change, until the user sorts them again. */
   readonly isLive: boolean;

@@ -17,7 +17,7 @@ export interface ListState<Row> {
 }
 
 export interface LiveList<Row> extends Store<ListState<Row>> {
-  /** Asks the service for changes now, if no request is under way. */
+  /** Asks the service for changes now, if no request is in flight. */
   refresh(): Promise<void>;
   /** Keeps the list up to date until the returned function is called. */
   follow(): () => void;

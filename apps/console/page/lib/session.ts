@@ -21,7 +21,7 @@ export const readOnlyReason = (permission: Permission | null | undefined): strin
 let lastUser: string | null = null;
 
 /**
- * Takes over the answer about the session, such as after a login or a logout. If another user has logged in, the page is loaded anew, so that nothing stays on
+ * Takes over the answer about the session, such as after a login or a logout. If another user has logged in, the page is loaded again, so that nothing stays on
  * it that only the previous user may see.
  */
 export function takeSession(value: Session): void {

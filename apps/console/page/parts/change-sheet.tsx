@@ -19,7 +19,7 @@ interface ChangeSheetProps {
   verb: string;
   onClose: () => void;
   onDone?: (end: ApplyEnd) => void;
-  /** The fields that the user fills in. After every edit, the plan below these fields is made anew. */
+  /** The fields that the user fills in. After every edit, the plan below these fields is made again. */
   children?: ComponentChildren;
   isWide?: boolean;
   /** What the form still lacks, to be shown while `change` is null. */

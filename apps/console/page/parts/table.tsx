@@ -159,7 +159,7 @@ function openRow(event: TargetedMouseEvent<HTMLElement>): void {
   opener?.click();
 }
 
-/** Returns the first and the last row to draw. They change in steps, so that the table is not drawn anew whenever the user scrolls a little. */
+/** Returns the first and the last row to draw. They change in steps, so that the table is not drawn again whenever the user scrolls a little. */
 function useWindow(
   body: { current: HTMLElement | null },
   count: number,

@@ -1,6 +1,6 @@
 // Follows the records that are written to a topic. When the page has drawn the records that it got, it asks for the next ones. Following pauses while the user
-// has pressed "Pause" or the tab is hidden, and then goes on where it was. If records arrive faster than they can be drawn, some are left out, and the page says
-// how many.
+// has pressed "Pause" or the tab is hidden, and then goes on where it was. If records arrive faster than they can be
+// drawn, some are left out, and the page says how many.
 import type { EndLine, Failure, Position } from "../../contract/index.ts";
 import { failureOf, isAborted, lines, serviceNow } from "../lib/api.ts";
 import { createStore, type Store } from "../lib/store.ts";
@@ -79,7 +79,7 @@ export class RecordFollower {
 
   async #next(): Promise<void> {
     const { rows, end } = await this.#ask({ limit: 500, waitMs: 1000 });
-    // The user has pressed "Pause" while this request was under way. So the list stays as it is, and the same records are asked for again later.
+    // The user has pressed "Pause" while this request was in flight. So the list stays as it is, and the same records are asked for again later.
     if (end === null || this.state.get().isHeld) return;
     this.#position = end.position;
     this.#add(rows, 0);

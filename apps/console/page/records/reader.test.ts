@@ -143,7 +143,7 @@ test("the progress of a search counts all of its answers, from where it began", 
   ]);
 });
 
-test("partitions that cannot be read are tried again after growing pauses, and then on request", async () => {
+test("partitions that cannot be read are tried again with exponential backoff, and then on request", async () => {
   vi.useFakeTimers();
   try {
     const failure = {

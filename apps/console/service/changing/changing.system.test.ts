@@ -33,7 +33,7 @@ test("a deletion can be stopped, names who reads the topic, and hits no namesake
   expect([other.status, ((await other.json()) as { code: string }).code]).toEqual([409, "ANOTHER_TOPIC"]);
 });
 
-test("a deletion is refused if the topic was made anew since, and comes with the plan for the new one", async () => {
+test("a deletion is refused if the topic was created again since, and comes with the plan for the new one", async () => {
   const idOf = async (): Promise<string> => (await admin.describeTopics(["swapped"]))[0]!.id;
   await admin.createTopic({ name: "swapped", partitions: 1 });
   const id = await idOf();

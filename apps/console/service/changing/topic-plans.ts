@@ -78,7 +78,7 @@ export const planCreate: Planner<"topic.create"> = async ({ view }, { topics }) 
   };
 };
 
-/** Describes the topics by their names. Throws if one of them was deleted and created anew since the page has shown it. */
+/** Describes the topics by their names. Throws if one of them was deleted and created again since the page has shown it. */
 async function identified(admin: Admin, topics: readonly TopicIdentity[]): Promise<TopicDescription[]> {
   if (!Array.isArray(topics) || topics.length === 0) throw badRequest("no topic is named");
   const described = await admin.describeTopics(
@@ -195,7 +195,7 @@ export const planDelete: Planner<"topic.delete"> = async (asked, { topics }) => 
       return now.some(({ id }, at) => id !== topics[at]!.id) ? { kind: "topic.delete", topics: now } : null;
     },
     async *apply() {
-      // Topics are deleted by id, so that one that was created anew under the same name is left alone.
+      // Topics are deleted by id, so that one that was created again under the same name is left alone.
       const deleted = await admin.deleteTopics(
         described.map(({ id }) => ({ id })),
         options,

@@ -1,5 +1,5 @@
-// Serves the page itself: one HTML text, which is written anew for each request because its nonce and its first answers differ, and files whose names contain a
-// hash of their content.
+// Serves the page itself: one HTML text, which is written again for each request because its nonce and its first
+// answers differ, and files whose names contain a hash of their content.
 import { brotliDecompressSync } from "node:zlib";
 import { installedFile } from "@blumfeld/host/process";
 import { type Answer, answer } from "@blumfeld/service";

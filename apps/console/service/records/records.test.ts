@@ -212,7 +212,7 @@ test("a large value is cut in lists, and downloaded whole", async () => {
   ]);
 });
 
-test("a link to a topic that was made anew is refused", async () => {
+test("a link to a topic that was created again is refused", async () => {
   await admin.createTopic({ name: "again", partitions: 1 });
   const { end } = await page.records({ topics: ["again"] });
   await admin.deleteTopic("again");

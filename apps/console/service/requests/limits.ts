@@ -14,7 +14,7 @@ export class Limits {
   readonly #counts = new Map<string, Counts>();
   #searches = 0;
 
-  /** Counts a request of this session until the returned function is called. Throws a ConsoleError if too many are under way. */
+  /** Counts a request of this session until the returned function is called. Throws a ConsoleError if too many are in progress. */
   enter(session: string, isSearch: boolean): () => void {
     const counts = this.#counts.get(session) ?? { requests: 0, searches: 0 };
     if (counts.requests >= requestsMax) throw refused(`${requestsMax} requests at a time for each session`);

@@ -86,7 +86,7 @@ export class Viewers {
     return { seen, close: async () => seen.view.close() };
   }
 
-  /** The view ends with the login. Closing its client also ends the searches and downloads that are under way. */
+  /** The view ends with the login. Closing its client also ends the searches and downloads that are in progress. */
   #viewOf(person: Person, options: ClientOptions): Known {
     const { clock, rights } = this.#parts;
     const { user } = person;

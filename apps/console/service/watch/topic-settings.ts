@@ -7,7 +7,7 @@ import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 export type Values = Readonly<Record<string, string | null>>;
 
 export interface TopicSettings {
-  /** How long records are kept; -1: for ever, as in topics that are only compacted. */
+  /** How long records are kept; -1: forever, as in topics that are only compacted. */
   readonly keptMs: number | null;
   readonly isCompacted: boolean | null;
   /** The settings that were set for the topic itself, with their values. */

@@ -8,7 +8,7 @@ import type { TaskId } from "../runtime.ts";
 
 export interface TaskControl {
   readonly id: TaskId;
-  /** The connector's configuration, with the settings of this task added. Placeholders are replaced anew for each run, because a secret may have changed. */
+  /** The connector's configuration, with the settings of this task added. Placeholders are replaced again for each run, because a secret may have changed. */
   readonly config: Config;
   readonly secrets: Secrets;
   /** The connector's owner. Null if the task runs as the worker. */

@@ -19,7 +19,7 @@ test("waits double up to their limit, and end with the time limit", () => {
   expect(retries.failed(nowMs)).toBe(300);
 });
 
-test("without a timeout there is no second attempt, and -1 is for ever", () => {
+test("without a timeout there is no second attempt, and -1 is forever", () => {
   expect(new RetrySchedule({ delayMsFirst: 300, delayMsMax: 1000, timeoutMs: 0 }).failed(9)).toBeNull();
   const forever = new RetrySchedule({ delayMsFirst: 300, delayMsMax: 1000, timeoutMs: -1 });
   expect(forever.failed(0)).toBe(300);

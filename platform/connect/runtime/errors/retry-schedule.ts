@@ -4,7 +4,7 @@
 export interface RetryLimits {
   readonly delayMsFirst: number;
   readonly delayMsMax: number;
-  /** How long after an operation's first failure it is still retried. 0: it is not retried; -1: it is retried for ever. */
+  /** How long after an operation's first failure it is still retried. 0: it is not retried; -1: it is retried forever. */
   readonly timeoutMs: number;
 }
 

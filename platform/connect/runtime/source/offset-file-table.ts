@@ -1,4 +1,4 @@
-// Keeps the offsets of a standalone worker in a file, which is written anew at each change. After a crash the file has either the old or the new offsets.
+// Keeps the offsets of a standalone worker in a file, which is written again at each change. After a crash the file has either the old or the new offsets.
 import type { ProducerRecord } from "@blumfeld/client";
 import { type Disk, DiskError } from "@blumfeld/core/base";
 import { decodeOffsetFile, encodeOffsetFile } from "../../topics/offset-file.ts";

@@ -27,7 +27,7 @@ export class SentRecords {
   readonly #partitions = new Map<string, SourcePartition>();
   /** Source offsets that may be stored, because Kafka has the records up to them, and that are not stored yet. */
   #storable = new Map<string, SourceOffset>();
-  /** The offsets that a flush is storing now. Null while no flush is under way. */
+  /** The offsets that a flush is storing now. Null while no flush is in progress. */
   #inFlush: ReadonlyMap<string, SourceOffset> | null = null;
   #recordCount = 0;
 
@@ -75,7 +75,7 @@ export class SentRecords {
     }
   }
 
-  /** The offsets to store now; null if there are none, or if a flush is still under way. Call `endFlush` when it is over. */
+  /** The offsets to store now; null if there are none, or if a flush is still in progress. Call `endFlush` when it is over. */
   beginFlush(): readonly SourceOffset[] | null {
     if (this.#inFlush !== null || this.#storable.size === 0) return null;
     this.#inFlush = this.#storable;

@@ -1,4 +1,4 @@
-// Makes sure that a source's topics exist before their first records are sent. A producer without a time limit would wait for a missing topic for ever.
+// Makes sure that a source's topics exist before their first records are sent. A producer without a time limit would wait for a missing topic forever.
 import { type Admin, KafkaError, type Producer } from "@blumfeld/client";
 import type { TopicCreation } from "./topic-creation.ts";
 

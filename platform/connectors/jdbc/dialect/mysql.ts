@@ -331,7 +331,7 @@ class MysqlSession implements Session {
     const opened = new Promise<Cursor>((resolve, reject) => {
       const command = connection.execute(sql, values);
       const stream = command.stream({ highWaterMark: 1000 });
-      // The driver reports a lost connection only to the connection, and the result would wait for its rows for ever.
+      // The driver reports a lost connection only to the connection, and the result would wait for its rows forever.
       const fail = (error: Error): void => void stream.destroy(error);
       connection.on("error", fail);
       command.once("end", () => connection.off("error", fail));

@@ -110,7 +110,7 @@ function clientOptions({ database, parameters }: DatabaseUrl): ClientConfig {
     application_name: parameters.get("ApplicationName") ?? "blumfeld",
     connectionTimeoutMillis: seconds * 1000,
     query_timeout: Number(parameters.get("socketTimeout") ?? 0) * 1000,
-    // Without keep-alive, a query would wait for ever for a server that has vanished without closing the connection.
+    // Without keep-alive, a query would wait forever for a server that has vanished without closing the connection.
     keepAlive: true,
     keepAliveInitialDelayMillis: 10_000,
     options: options.filter((option) => option !== undefined).join(" "),

@@ -54,7 +54,7 @@ test("a mirror copies, tells where groups go on, and starts again where it ended
       "east to west",
       "west to east",
     ]);
-    // In the second round, the mirror starts again and must continue where it stopped. If it began anew, the target would get the first records twice.
+    // In the second round, the mirror starts again and must continue where it stopped. If it started over, the target would get the first records twice.
     await vi.waitFor(async () => {
       await using remote = new Admin({ ...client, apiTimeoutMs: 3000 });
       const [end] = await remote.listOffsets([{ topic: "east.orders", partition: 0, spec: "latest" }]);

@@ -1,4 +1,4 @@
-// Reads and writes the Kafka topic with the schema history. It has one partition, and its records have no keys and are kept for ever.
+// Reads and writes the Kafka topic with the schema history. It has one partition, and its records have no keys and are kept forever.
 import {
   Admin,
   adminOptionsFromProperties,

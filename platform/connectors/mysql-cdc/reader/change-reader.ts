@@ -27,7 +27,7 @@ export class MysqlReader implements ChangeReader {
     try {
       this.#run = new Run(this.#options, run, sessions, this.#history(), this.#serverId);
       const reading = this.#run.read(this.#hasStarted, at);
-      // When the task ends, nobody takes records from the queue any more. A reader that waits for room there would wait for ever, so the end of the task ends
+      // When the task ends, nobody takes records from the queue any more. A reader that waits for room there would wait forever, so the end of the task ends
       // this wait too.
       await Promise.race([reading, aborted(run.signal)]);
     } catch (error) {

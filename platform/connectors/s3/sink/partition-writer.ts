@@ -2,7 +2,7 @@
 // are uploaded, the next ones are already filled.
 //
 // After an error of the bucket, the worker hands over the same records again. Those that are already in an object are skipped, so nothing is written twice. To
-// find them, the writer counts the records and does not compare offsets, because the offsets of a topic that was deleted and made again begin anew.
+// find them, the writer counts the records and does not compare offsets, because the offsets of a topic that was deleted and made again start over.
 import { RetriableError, type SinkRecord } from "@blumfeld/connect";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { UnfitValue } from "../formats/format.ts";
@@ -125,7 +125,7 @@ export class PartitionWriter {
     return this.#ended?.firstOffset ?? this.#firstOffset;
   }
 
-  /** Resolves when no upload is under way, whether it succeeded or not. */
+  /** Resolves when no upload is in progress, whether it succeeded or not. */
   async settled(): Promise<void> {
     await this.#upload?.catch(() => undefined);
   }

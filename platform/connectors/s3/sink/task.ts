@@ -51,7 +51,7 @@ export class S3SinkTask implements SinkTask {
 
   /** Returns an offset for each partition: all records before it are in the bucket. Never throws: if an upload has failed, the next `put` repeats it. */
   async preCommit(wanted: ReadonlyMap<TopicPartition, number>): Promise<ReadonlyMap<TopicPartition, number>> {
-    // If the task is ending, this is its last commit. So it waits for the uploads under way; otherwise the next task would have to write their objects again.
+    // If the task is ending, this is its last commit. So it waits for the uploads in progress; otherwise the next task would have to write their objects again.
     if (this.#context.signal.aborted) await Promise.all([...this.#writers.values()].map((writer) => writer.settled()));
     return new Map(
       [...wanted].map(([partition, offset]) => {

@@ -49,7 +49,7 @@ export function decompressed(key: string, chunks: AsyncIterable<Buffer>): AsyncI
   if (!key.endsWith(".gz")) return chunks;
   const source = Readable.from(chunks, { objectMode: false });
   const gunzip = createGunzip();
-  // Pass errors of the stream `source` on to `gunzip`. Otherwise they would be lost, and the reader would wait for ever.
+  // Pass errors of the stream `source` on to `gunzip`. Otherwise they would be lost, and the reader would wait forever.
   source.on("error", (error) => gunzip.destroy(error));
   gunzip.on("close", () => source.destroy());
   return source.pipe(gunzip);

@@ -24,7 +24,7 @@ export function plansOf(registry: Registry, isGenerated: boolean): Plans {
 
 /**
  * The messages that were already converted to the usual form, which is the one that `decode` returns. They should never need another conversion. If one does,
- * this module has a bug that would make it convert the message for ever, so an error is thrown.
+ * this module has a bug that would make it convert the message forever, so an error is thrown.
  */
 const converted = new WeakSet<object>();
 

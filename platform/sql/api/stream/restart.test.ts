@@ -106,7 +106,7 @@ test("steps without state may change before a program is started again, and thos
   }
 });
 
-test("a job that has failed goes on where it was when its mended program starts it again", async () => {
+test("a job that has failed goes on where it was when its fixed program starts it again", async () => {
   const folder = mkdtempSync(join(tmpdir(), "stream-failed-"));
   const positions: number[] = [];
   const run = async (isBroken: boolean): Promise<void> => {

@@ -54,7 +54,7 @@ export type Aggregate<T> = Expression<T> & {
   distinct(): Aggregate<T>;
   /** Lets the aggregate take only the rows for which the condition is true. */
   filter(condition: Condition): Aggregate<T>;
-  /** Computes the aggregate anew for each row, from the rows around it. */
+  /** Computes the aggregate again for each row, from the rows around it. */
   over(window: OverWindow): Expression<T>;
 };
 

@@ -99,7 +99,7 @@ export class KafkaSource implements Source {
   async #firstPartitions(saved: Uint8Array | null, admin: Admin, consumer: Consumer): Promise<TopicPartitionInput[]> {
     const { end } = this.#options;
     // A restarted job ends at the offsets that its first run has determined, even if more records were written since. They are taken over before the first
-    // request, because a checkpoint may call `save` while that is under way.
+    // request, because a checkpoint may call `save` while that is in flight.
     if (end === null) this.#hasBegun = endsOf(saved) !== null;
     else this.#ends = endsOf(saved);
     const watch = new ClusterWatch(this.#options.properties, this.#host);

@@ -1,6 +1,6 @@
 // All exchanges of one subtask, and their back-pressure. Does no IO: messages go through `ExchangePorts`.
 //
-// A subtask works off each message at once, but acknowledges it only when there is room for its results: in the exchanges downstream, and in the sinks.
+// A subtask processes each message at once, but acknowledges it only when there is room for its results: in the exchanges downstream, and in the sinks.
 // Sources wait while any exchange has too many unacknowledged bytes. So a slow sink slows down all sources. An acknowledgement never waits for an exchange
 // upstream, so two subtasks cannot wait for each other.
 import type { RowInput } from "../base/row-operator.ts";
@@ -16,7 +16,7 @@ export type ExchangeMessage =
 export interface ExchangePorts {
   /** Messages to one subtask must arrive in their order. */
   send(to: number, message: ExchangeMessage): void;
-  /** Asks for a call of `flush` when the present rows are worked off. */
+  /** Asks for a call of `flush` when the present rows are processed. */
   flushSoon(): void;
   /** Whether this subtask may take more rows, as far as its sinks are concerned. When that becomes true again, call `acknowledge`. */
   takesRows(): boolean;
@@ -30,7 +30,7 @@ const messageCostBytes = 1024;
 interface OpenExchange {
   readonly exchange: Exchange;
   unacknowledgedBytes: number;
-  /** For each subtask, the bytes of its messages that were worked off here and are not acknowledged yet. */
+  /** For each subtask, the bytes of its messages that were processed here and are not acknowledged yet. */
   readonly owedBytes: Map<number, number>;
 }
 
@@ -79,7 +79,7 @@ export class Exchanges {
     return this.#hasRoomAfter(-1);
   }
 
-  /** Whether the other subtasks have worked off everything that this one has sent. */
+  /** Whether the other subtasks have processed everything that this one has sent. */
   get isAcknowledged(): boolean {
     return this.#open.every(({ unacknowledgedBytes }) => unacknowledgedBytes === 0);
   }

@@ -1,5 +1,5 @@
 // A job with a parallelism above 1 has several subtasks, each with its own copy of the operators. This file decides which subtask gets the rows of a key.
-// Nothing that is stored depends on this decision, because a restored job divides its state anew.
+// Nothing that is stored depends on this decision, because a restored job divides its state again.
 
 export interface Subtask {
   /** The subtask's number, from 0. The first subtask also does all work that cannot be divided. */

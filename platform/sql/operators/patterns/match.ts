@@ -186,7 +186,7 @@ export class Match extends SingleInput {
     this.#expiring.add(partition.attempts[0]!.startTime + withinMs, partition);
   }
 
-  /** Gives up the attempts that no row after this watermark can continue. Otherwise a partition that gets no more rows would keep them for ever. */
+  /** Gives up the attempts that no row after this watermark can continue. Otherwise a partition that gets no more rows would keep them forever. */
   #expire(partition: Partition, watermark: number): void {
     const withinMs = this.#options.withinMs!;
     partition.isExpiring = false;

@@ -286,7 +286,7 @@ function run(
     operator = open();
     restoreStates([operator], store, plainOnly);
     operator.output = output;
-    // Sources compute their watermarks anew after a restart, so the first watermarks after it are lower than the last ones before it.
+    // Sources compute their watermarks again after a restart, so the first watermarks after it are lower than the last ones before it.
     for (const each of inputsOf(operator)) each.onWatermark(second - 30);
   }
   return results.sort();

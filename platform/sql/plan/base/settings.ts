@@ -9,7 +9,7 @@ import { type AsyncLimits, readAsyncLimits } from "./call-limits.ts";
 export interface PlanSettings {
   readonly isStreaming: boolean;
   readonly timeZone: string;
-  /** `table.exec.state.ttl`: how long state is kept after its last change. 0: for ever. */
+  /** `table.exec.state.ttl`: how long state is kept after its last change. 0: forever. */
   readonly stateTtlMs: number;
   /** `table.exec.mini-batch`: aggregates work on batches of rows, which end after this time or number of rows. Null: they work on each row by itself. */
   readonly miniBatch: { readonly latencyMs: number; readonly rowsMax: number } | null;

@@ -179,7 +179,7 @@ function ofJoin(node: JoinNode, at: Place): Decorrelated {
   return { node: pickColumns(join, order), conditions: moved(conditions, (index) => order.indexOf(index)) };
 }
 
-/** In a correlated subquery, LIMIT applies anew for each outer row. */
+/** In a correlated subquery, LIMIT applies again for each outer row. */
 function ofSort(node: SortNode, at: Place): Decorrelated {
   const inner = decorrelate(node.input, at);
   if (node.limit === Number.POSITIVE_INFINITY && node.offset === 0)

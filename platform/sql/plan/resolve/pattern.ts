@@ -51,7 +51,7 @@ function canBeEmpty(node: PatternNode): boolean {
   return node.kind === "repeat" && (node.min === 0 || canBeEmpty(node.part));
 }
 
-/** Refuses a greedy repetition at the end of the pattern. It would wait for ever, because the next row might belong to it too. */
+/** Refuses a greedy repetition at the end of the pattern. It would wait forever, because the next row might belong to it too. */
 function checkEnd(node: PatternNode): void {
   if (node.kind === "sequence") return checkEnd(node.parts.at(-1)!);
   if (node.kind === "choice") return node.parts.forEach(checkEnd);

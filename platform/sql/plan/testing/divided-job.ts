@@ -24,7 +24,7 @@ export type TestJob = Pick<Job, "onClock" | "restore" | "sinks" | "snapshot" | "
 export class DividedJob implements TestJob {
   readonly #jobs: readonly Job[];
   readonly #random: SeededRandom;
-  /** The messages under way, for each pair of subtasks. */
+  /** The messages in flight, for each pair of subtasks. */
   readonly #channels: readonly { from: number; to: number; messages: ExchangeMessage[] }[];
   readonly sources: readonly PlannedSource[];
 

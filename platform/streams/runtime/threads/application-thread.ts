@@ -73,7 +73,7 @@ export interface ApplicationThread {
   answer(store: string, question: StoreQuestion): Promise<StoreAnswer>;
   /** Commits, and leaves the group. */
   close(): Promise<void>;
-  /** Makes a `close` that is under way end soon, without the last commit. */
+  /** Makes a `close` that is in progress end soon, without the last commit. */
   giveUp(): void;
 }
 

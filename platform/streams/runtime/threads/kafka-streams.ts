@@ -289,8 +289,8 @@ export class KafkaStreams implements AsyncDisposable {
   }
 
   /**
-   * Deletes the application's state on this machine, for example after `blum streams reset`. The next start reads it anew from the changelogs. Call this before
-   * `start` or after `close`.
+   * Deletes the application's state on this machine, for example after `blum streams reset`. The next start reads it
+   * again from the changelogs. Call this before `start` or after `close`.
    */
   async cleanUp(): Promise<void> {
     if (this.#starting !== null && this.#state !== "closed")

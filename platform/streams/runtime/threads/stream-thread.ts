@@ -31,7 +31,7 @@ import { type ThreadParts, type ThreadPlace, threadParts } from "./thread-parts.
 
 /** How long a fetch waits for records. Meanwhile the thread runs no timers and starts no new tasks, so these are delayed by up to this time. */
 const pollMs = 100;
-/** How long a fetch waits for records while asynchronous functions are under way, because their results must be passed on soon. */
+/** How long a fetch waits for records while asynchronous functions are in flight, because their results must be passed on soon. */
 const waitingPollMs = 5;
 const retryMs = 500;
 /** If processing has held the event loop for this long, the thread waits up to `heartbeatWaitMsMax` for a heartbeat that is due. */
@@ -316,7 +316,7 @@ export class StreamThread implements ApplicationThread {
     return isReady;
   }
 
-  /** Reads the global tables anew. The tasks use their stores, so they are committed, and opened again afterwards. */
+  /** Reads the global tables again. The tasks use their stores, so they are committed, and opened again afterwards. */
   async #refillGlobalTables(): Promise<void> {
     const { globalTables, running, standbys, tasks } = this.#parts;
     this.#setState("rebalancing");
@@ -438,7 +438,7 @@ export class StreamThread implements ApplicationThread {
 
   #setState(state: StreamsState): void {
     if (this.#state === state) return;
-    // An assignment may still be under way while the application is being closed. It must no longer change the application's state to "rebalancing" or
+    // An assignment may still be in progress while the application is being closed. It must no longer change the application's state to "rebalancing" or
     // "running".
     if (this.#stop.signal.aborted && (state === "rebalancing" || state === "running")) return;
     if (state === "running") this.#parts.missingTopics.onSourcesFound();

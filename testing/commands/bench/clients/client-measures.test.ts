@@ -8,7 +8,7 @@ function lineOf(micros: Partial<Record<ClientName, number>>): string | undefined
   return lines.find((line) => line.startsWith("produce 1 KiB, CPU"));
 }
 
-test("processor time is judged against the best of the other clients for Node.js", () => {
+test("CPU time is judged against the best of the other clients for Node.js", () => {
   const others = { kafkajs: 20, platformatic: 8, "node-rdkafka": 4, librdkafka: 1 };
   expect(lineOf({ blumfeld: 2, ...others })).toMatch(/: 0\.50 × of node-rdkafka, met$/);
   expect(lineOf({ blumfeld: 2.2, ...others })).toMatch(/: 0\.55 × of node-rdkafka, missed$/);

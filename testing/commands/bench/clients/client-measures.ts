@@ -41,7 +41,7 @@ interface Line {
 
 const perSecond = (one: ClientResult): number | undefined => one.perSecond;
 const cpuMicros = (one: ClientResult): number | undefined => one.cpuMicros;
-/** What is promised of this project's client: it needs at most half as much processor time for a record as any other client for Node.js. */
+/** What is promised of this project's client: it needs at most half as much CPU time for a record as any other client for Node.js. */
 const shareMax = 0.5;
 const twice = `≤ ${shareMax} × of every other for Node.js`;
 const othersForNode: readonly ClientName[] = ["kafkajs", "platformatic", "node-rdkafka"];
@@ -153,7 +153,7 @@ function figureOf(line: Line, name: ClientName, results: Results): number | unde
   return values.length === 0 ? undefined : median(values);
 }
 
-/** What is promised in a line. A promise of processor time is judged against the best of the other clients for Node.js, and names those that did not run. */
+/** What is promised in a line. A promise of CPU time is judged against the best of the other clients for Node.js, and names those that did not run. */
 function promiseOf(line: Line, results: Results): string {
   if (line.promised !== twice) return line.promised ?? "";
   const ours = figureOf(line, "blumfeld", results);

@@ -1,4 +1,4 @@
-// Measures how many records a Connect worker copies for each second of processor time that it uses. The records go from a file to a topic, and from there to
+// Measures how many records a Connect worker copies for each second of CPU time that it uses. The records go from a file to a topic, and from there to
 // another file.
 import { appendFileSync, existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";

@@ -37,7 +37,7 @@ export const consoleFigures: readonly Figure[] = [
   { name: "loaded for the first page", unit: "KB", better: "lower", bound: 300 },
   { name: "first words from the cluster", unit: "ms", better: "lower", bound: 1000 },
   { name: "list of all topics, after the click", unit: "ms", better: "lower", bound: 1000 },
-  { name: "a key in its filter", unit: "ms of processor time", better: "lower", bound: 50 },
+  { name: "a key in its filter", unit: "ms of CPU time", better: "lower", bound: 50 },
   { name: "frames while following 5,000 records/s", unit: "frames/s", better: "higher", least: 50 },
   { name: "growth of the page's memory meanwhile", unit: "MB", better: "lower", bound: 50 },
   { name: "memory of the service", unit: "MB", better: "lower", bound: 80 },
@@ -101,7 +101,7 @@ async function drawnMs(page: Page, what: "first" | "list"): Promise<number> {
   }
 }
 
-/** Types letters into the page's filter. Returns the processor time that the page's main thread needs for one letter, as a median. */
+/** Types letters into the page's filter. Returns the CPU time that the page's main thread needs for one letter, as a median. */
 async function keyCost(page: Page, session: CDPSession): Promise<number> {
   await session.send("Performance.enable", { timeDomain: "threadTicks" });
   const spentMs = async (): Promise<number> => {

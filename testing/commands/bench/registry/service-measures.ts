@@ -27,7 +27,7 @@ export function serviceFigures(isQuick: boolean): readonly Figure[] {
       better: "lower",
       ...(isQuick ? {} : { bound: 5 }),
     },
-    { name: "– processor time", unit: "s", better: "lower" },
+    { name: "– CPU time", unit: "s", better: "lower" },
     { name: "– memory", unit: "MB", better: "lower", ...(isQuick ? {} : { bound: 300 }) },
   ];
 }

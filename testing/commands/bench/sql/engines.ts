@@ -16,7 +16,7 @@ import { type NexmarkQuery, type NexmarkRun, sideInputRowCount } from "./nexmark
 
 export interface Engine extends AsyncDisposable, Pick<NexmarkRun, "countChar" | "sideInput"> {
   readonly pid: number;
-  /** The processor time that counts against the engine, since its start. */
+  /** The CPU time that counts against the engine, since its start. */
   cpuSeconds(): number;
   /** Runs a statement, and resolves when its job has ended. `onBegin` is called at the moment from which the job is timed. */
   run(statement: string, onBegin?: () => void): Promise<void>;
@@ -107,7 +107,7 @@ export async function startFlink(folder: string, query: NexmarkQuery): Promise<E
   const pairs = Object.entries(settings).map((pair) => pair.join("="));
   const output = new PassThrough();
   const lines = createInterface({ input: output })[Symbol.asyncIterator]();
-  // The compiler's threads must not end, or their processor time could not be read.
+  // The compiler's threads must not end, or their CPU time could not be read.
   const flags = [`-Djava.io.tmpdir=${folder}`, "-XX:-UseDynamicNumberOfCompilerThreads"];
   const program = startProgram(command, [...flags, ...args, ...pairs], {
     onLine: (line) => output.write(`${line}\n`),

@@ -33,7 +33,7 @@ interface Input {
 }
 
 const figuresOf = ({ keeps }: NexmarkQuery): readonly Figure[] => [
-  { name: "events in a second of processor time", unit: "/s", better: "higher", ratio: keeps === "nothing" ? 1 : 0.7 },
+  { name: "events in a second of CPU time", unit: "/s", better: "higher", ratio: keeps === "nothing" ? 1 : 0.7 },
   { name: "events in a second", unit: "/s", better: "higher" },
   { name: "memory", unit: "MB", better: "lower", ratio: 0.25 },
 ];

@@ -10,7 +10,7 @@ import { blum } from "../service-process.ts";
 const heapMegabytes = 256;
 
 export const sqlStateFigures: readonly Figure[] = [
-  { name: "rows in a second of processor time", unit: "/s", better: "higher" },
+  { name: "rows in a second of CPU time", unit: "/s", better: "higher" },
   { name: `memory, with ${heapMegabytes} MB for objects`, unit: "MB", better: "lower", bound: 1000 },
 ];
 
@@ -42,7 +42,7 @@ interface Cost {
   readonly residentMegabytes: number;
 }
 
-/** Runs a command in a shell, and measures its processor time and memory. */
+/** Runs a command in a shell, and measures its CPU time and memory. */
 async function costOf(command: string): Promise<Cost> {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-cost-"));
   try {

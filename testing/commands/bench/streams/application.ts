@@ -7,7 +7,7 @@ import { type ApplicationName, topologyOf } from "./topologies.ts";
 
 export interface ApplicationArgument {
   readonly name: ApplicationName;
-  /** The application prints its processor time when it has processed as many order records as the first number says, and again at the second number. */
+  /** The application prints its CPU time when it has processed as many order records as the first number says, and again at the second number. */
   readonly marks: readonly number[];
   readonly options: KafkaStreamsOptions;
   /** The address of the module with the topology, for an application with worker threads. Default: the topology runs in the main thread. */

@@ -14,7 +14,7 @@ export interface ApplicationPlan {
   readonly applicationId: string;
   readonly bootstrap: string;
   readonly stateDirectory: string;
-  /** The processor time is read when the application has read `first` orders, and again when it has read `last` orders. */
+  /** The CPU time is read when the application has read `first` orders, and again when it has read `last` orders. */
   readonly marks: readonly [first: number, last: number];
   /** How many worker threads process the orders. Default: the main thread processes them. The application in Java ignores this, and has one stream thread. */
   readonly threads?: number;
@@ -24,7 +24,7 @@ export interface Application {
   readonly pid: number;
   /**
    * `what` is a state of the application, such as "running", or a number of orders. Resolves when the application has reached this state or read this many
-   * orders. The result is the processor time that the process has used up to then, in seconds. Rejects if the process ends before.
+   * orders. The result is the CPU time that the process has used up to then, in seconds. Rejects if the process ends before.
    */
   cpuAt(what: string): Promise<number>;
   /** Stops the application. Before it ends, it commits and leaves its group. */

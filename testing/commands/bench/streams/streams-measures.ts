@@ -1,4 +1,4 @@
-// npm run bench -- streams: how many records an application of this project processes in a second of its processor time, and with `--against java` the same for
+// npm run bench -- streams: how many records an application of this project processes in a second of its CPU time, and with `--against java` the same for
 // Java's Kafka Streams. Both read the same topics of the same broker, in turn.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,7 +30,7 @@ interface Sizes {
 interface MeasuredApplication {
   readonly name: ApplicationName;
   readonly title: string;
-  /** How fast this project must be, compared with Java's Kafka Streams: 1.5 means that it must process 1.5 times as many records in the same processor time. */
+  /** How fast this project must be, compared with Java's Kafka Streams: 1.5 means that it must process 1.5 times as many records in the same CPU time. */
   readonly ratio: number;
 }
 

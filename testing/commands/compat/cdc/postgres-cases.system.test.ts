@@ -240,7 +240,7 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
     expect(String(rows[1]!.t)).toHaveLength(100_000_000);
   });
 
-  test("a slot that is gone, moved or foreign is told, and when_needed begins anew", async () => {
+  test("a slot that is gone, moved or foreign is told, and when_needed starts over", async () => {
     await client.query("CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept VALUES (1)");
     const config = configOf("kept", "public.kept");
     const { offsets } = await run(config);

@@ -27,7 +27,7 @@ describe("changes on the page", { timeout: testMsMax }, () => {
     expect((await lab().admin.listTopics()).map(({ name }) => name)).toContain("orders");
   });
 
-  test("check 43: a topic that was created anew while its sheet was open is not deleted, and the sheet shows the new one", async () => {
+  test("check 43: a topic that was created again while its sheet was open is not deleted, and the sheet shows the new one", async () => {
     await lab().admin.createTopic({ name: "renewed", partitions: 1 });
     const { page, faults } = await lab().open("#/topics/renewed");
     await page.getByTitle("More to do with this topic").click();

@@ -41,7 +41,7 @@ const steady = `async (font) => {
   replace();
 }`;
 
-/** Rids the page of what differs from run to run, until it is loaded anew. */
+/** Rids the page of what differs from run to run, until it is loaded again. */
 export async function makeSteady(page: Page): Promise<void> {
   await page.evaluate(`(${steady})("${barFont().toString("base64")}")`);
 }

@@ -24,7 +24,7 @@ export function labFor(options: LabOptions, fill?: (lab: ConsoleLab) => Promise<
   return () => lab;
 }
 
-/** Goes to another page of the console without loading it anew, as a link does. */
+/** Goes to another page of the console without loading it again, as a link does. */
 export const visit = (page: Page, hash: string): Promise<unknown> =>
   page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
 

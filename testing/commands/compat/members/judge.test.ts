@@ -63,7 +63,7 @@ describe("records", () => {
     expect(notProcessed([records("a", 0, 2)], { "0": 3 })).toEqual(["partition 0: 1 of 3, the first at 1"]);
   });
 
-  it("come in order while a partition is held, and anew when it comes back", () => {
+  it("come in order while a partition is held, and again when it comes back", () => {
     const held = says("a", "assigned", { partitions: [0] });
     const again = [held, records("a", 0, 1), says("a", "revoked", { partitions: [0] }), held, records("a", 0, 1)];
     expect(outOfOrder(again)).toEqual([]);

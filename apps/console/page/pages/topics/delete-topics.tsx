@@ -1,4 +1,4 @@
-// Deletes topics by their ids. A topic that was created anew under the same name has another id and stays.
+// Deletes topics by their ids. A topic that was created again under the same name has another id and stays.
 import type { TopicIdentity } from "../../../contract/index.ts";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 

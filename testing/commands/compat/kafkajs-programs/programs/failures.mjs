@@ -1,4 +1,4 @@
-// Handlers that fail: tried again, given up, begun anew.
+// Handlers that fail: tried again, given up, started over.
 import { Kafka, logLevel } from "kafkajs";
 import { brokers, counted, nameOf, quick, saw } from "./seen.mjs";
 
@@ -59,5 +59,5 @@ await consume("a mistake", {
   error: () => new TypeError("undefined is not a function"),
   until: 100,
 });
-await consume("begun anew", { failsAt: (seen, value) => value === "b" && seen.length < 6, error, until: 7 });
+await consume("started over", { failsAt: (seen, value) => value === "b" && seen.length < 6, error, until: 7 });
 await admin.disconnect();
