@@ -15,7 +15,7 @@ import { MemoryDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import fc from "fast-check";
 import { afterEach, expect, it } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 const runs = Number(process.env.BLUMFELD_PROPERTY_RUNS ?? 25);
 const settlingCodes: ReadonlySet<number> = new Set([

@@ -9,7 +9,7 @@ import { ApiKey, type FetchRequestInit } from "@blumfeld/core/protocol";
 import { FileDisk } from "@blumfeld/host/disk";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readBatches } from "../../testing/support/wire/batches.ts";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 import { lentBytesMin } from "./fetch-lend.ts";
 
 const version = 11;

@@ -1,7 +1,7 @@
 // Tests reads that fail with an error that is not a disk error. The caller reuses the buffer after an error, so no read may still write into it then.
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
-import { silentLogger } from "../fixture/broker-fixture.ts";
+import { silentLogger } from "../test-support/broker-fixture.ts";
 import { FetchItem } from "./fetch-item.ts";
 import { type ReadParts, readItems } from "./fetch-read.ts";
 

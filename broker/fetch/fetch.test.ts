@@ -8,7 +8,7 @@ import { MemoryDisk } from "@blumfeld/host/disk";
 import { smallReadBytesMax, turnReadBytesMax } from "@blumfeld/host/process";
 import { afterEach, describe, expect, it } from "vitest";
 import { readBatches } from "../../testing/support/wire/batches.ts";
-import { BrokerFixture, type FixtureClient, type FixtureOptions } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient, type FixtureOptions } from "../test-support/broker-fixture.ts";
 import { FetchItem } from "./fetch-item.ts";
 import { FetchSessionCache, nextSessionEpoch, sessionEvictionMs } from "./fetch-session.ts";
 import { ResponseBuffers } from "./response-buffers.ts";

@@ -3,7 +3,7 @@ import { codecByName } from "@blumfeld/core/compression";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, describe, expect, it } from "vitest";
-import { BrokerFixture } from "../fixture/broker-fixture.ts";
+import { BrokerFixture } from "../test-support/broker-fixture.ts";
 import { decompressedAtOnceBytesMax } from "./compressed-records.ts";
 
 describe("produce", () => {

@@ -3,8 +3,8 @@
 import { uuidZero } from "@blumfeld/core/base";
 import { ApiKey, apiFacts, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
-import { fixtureEndpoint, type MetadataFixture, startMetadata } from "../fixture/metadata-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
+import { fixtureEndpoint, type MetadataFixture, startMetadata } from "../test-support/metadata-fixture.ts";
 
 let metadata: MetadataFixture;
 let fixture: BrokerFixture;

@@ -3,8 +3,8 @@
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, describe, expect, test } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
 import { followMovedReplica, takeDirectoryOffline } from "../partition/index.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 let fixture: BrokerFixture | null = null;
 afterEach(async () => {

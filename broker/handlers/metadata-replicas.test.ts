@@ -3,7 +3,7 @@ import type { Uuid } from "@blumfeld/core/base";
 import { brokerHeartbeat, directoryUnassigned } from "@blumfeld/core/controller";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, expect, test } from "vitest";
-import { DataCluster } from "../fixture/data-cluster.ts";
+import { DataCluster } from "../test-support/data-cluster.ts";
 
 let cluster: DataCluster | null = null;
 afterEach(async () => {

@@ -5,7 +5,7 @@ import { uuidFromBytes } from "@blumfeld/core/base";
 import { ApiKey, decodeResponseFrame } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 const recording = "protocol/transcripts/errors-produce-fetch.jsonl";
 

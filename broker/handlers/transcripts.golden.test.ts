@@ -4,7 +4,7 @@ import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { type ApiKey, decodeRequestHead, decodeResponseFrame, type ProduceRequest } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 interface Line {
   conn: number;

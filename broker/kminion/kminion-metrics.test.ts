@@ -2,7 +2,7 @@
 // metric's `# HELP` line.
 import type { MetricReading } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
-import { BrokerFixture, noMeter } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, noMeter } from "../test-support/broker-fixture.ts";
 import { registerKminionMetrics } from "./kminion-metrics.ts";
 
 test("each metric's description says what that metric counts", async () => {

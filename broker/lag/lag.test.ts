@@ -7,7 +7,7 @@ import type { PartitionLog } from "@blumfeld/core/log";
 import { controlKey, endTxnMarkerValue, offsetOf, RecordBatchBuilder } from "@blumfeld/core/model";
 import { systemTimers } from "@blumfeld/host/process";
 import { afterEach, expect, test } from "vitest";
-import { BrokerFixture } from "../fixture/broker-fixture.ts";
+import { BrokerFixture } from "../test-support/broker-fixture.ts";
 import { GroupLags, lagPartitionCountMax } from "./group-lag.ts";
 import { nextRecord } from "./next-record.ts";
 

@@ -5,7 +5,7 @@ import { ApiKey, type BrokerHeartbeatRequest, ErrorCode } from "@blumfeld/core/p
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { afterEach, expect, test, vi } from "vitest";
 import { RequestError } from "../base/request-context.ts";
-import { silentLogger } from "../fixture/broker-fixture.ts";
+import { silentLogger } from "../test-support/broker-fixture.ts";
 import { BrokerLifecycle, type BrokerLifecycleOptions } from "./broker-lifecycle.ts";
 
 const directory = "AAAAAAAAQACAAAAAAAAABA" as Uuid;

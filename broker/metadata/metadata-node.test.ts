@@ -19,7 +19,7 @@ import { FileDisk } from "@blumfeld/host/disk";
 import { afterAll, describe, expect, test } from "vitest";
 import { dataDirs, goldenPath, missingDataDirs } from "../../testing/golden/index.ts";
 import { ownOrigin } from "../controller/requests/controller-requests.ts";
-import { type MetadataFixture, startMetadata, tryMetadata } from "../fixture/metadata-fixture.ts";
+import { type MetadataFixture, startMetadata, tryMetadata } from "../test-support/metadata-fixture.ts";
 
 const scratch: string[] = [];
 afterAll(() => {

@@ -4,7 +4,7 @@ import type { Clock } from "@blumfeld/core/base";
 import { partitionIndexOf } from "@blumfeld/core/model";
 import { systemClock } from "@blumfeld/host/process";
 import { afterEach, describe, expect, it } from "vitest";
-import { BrokerFixture } from "../fixture/broker-fixture.ts";
+import { BrokerFixture } from "../test-support/broker-fixture.ts";
 import { openingMsMax } from "./partition-manager.ts";
 
 /**

@@ -5,7 +5,7 @@ import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { afterEach, describe, expect, it } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 import { quickWriteCountMin, slowWriteCountMax, slowWriteMs, stalledWriteMs, WritePace } from "./write-pace.ts";
 
 function batch(value: string): Buffer {

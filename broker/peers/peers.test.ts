@@ -11,7 +11,7 @@ import {
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { silentLogger } from "../fixture/broker-fixture.ts";
+import { silentLogger } from "../test-support/broker-fixture.ts";
 import { type PeerAddress, PeerConnections, PeerFailure, peerRequestCountMax, peerTimesDefault } from "./index.ts";
 
 type Answering = (head: RequestHead, connection: Connection) => void;

@@ -1,7 +1,7 @@
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type MetadataRecord } from "@blumfeld/core/protocol";
 import { afterEach, describe, expect, it } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 let broker: BrokerFixture;
 afterEach(() => broker.stop());

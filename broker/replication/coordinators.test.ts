@@ -13,8 +13,8 @@ import { javaPartition } from "../coordinators/coordinator-shards.ts";
 import { RemoteMarkers } from "../coordinators/remote-markers.ts";
 import { RemoteVerifier } from "../coordinators/remote-verifier.ts";
 import { SharePersister } from "../coordinators/share-persister.ts";
-import type { FixtureClient } from "../fixture/broker-fixture.ts";
-import { DataCluster, until } from "../fixture/data-cluster.ts";
+import type { FixtureClient } from "../test-support/broker-fixture.ts";
+import { DataCluster, until } from "../test-support/data-cluster.ts";
 
 const settling: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,

@@ -3,8 +3,8 @@ import { alterPartitionReassignments } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, expect, it } from "vitest";
-import type { FixtureClient } from "../fixture/broker-fixture.ts";
-import { DataCluster, until } from "../fixture/data-cluster.ts";
+import type { FixtureClient } from "../test-support/broker-fixture.ts";
+import { DataCluster, until } from "../test-support/data-cluster.ts";
 
 const timestampMs = 1_700_000_000_000;
 let cluster: DataCluster | null = null;

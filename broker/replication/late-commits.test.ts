@@ -5,8 +5,8 @@ import { consumerOffsetsTopic, iterateBatches, shareGroupStateTopic } from "@blu
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, expect, it } from "vitest";
 import { javaPartition } from "../coordinators/coordinator-shards.ts";
-import type { FixtureClient } from "../fixture/broker-fixture.ts";
-import { DataCluster, until } from "../fixture/data-cluster.ts";
+import type { FixtureClient } from "../test-support/broker-fixture.ts";
+import { DataCluster, until } from "../test-support/data-cluster.ts";
 
 let cluster: DataCluster | null = null;
 afterEach(async () => {

@@ -6,8 +6,8 @@ import { fenceBroker, unfenceBroker } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, expect, it } from "vitest";
-import type { FixtureClient } from "../fixture/broker-fixture.ts";
-import { DataCluster, until } from "../fixture/data-cluster.ts";
+import type { FixtureClient } from "../test-support/broker-fixture.ts";
+import { DataCluster, until } from "../test-support/data-cluster.ts";
 
 const seeds = process.env.BLUMFELD_SEEDS?.split(",").map(Number) ?? [1, 2, 3];
 const steps = 60;

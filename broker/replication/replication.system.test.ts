@@ -4,8 +4,8 @@ import { alterPartitionReassignments, deleteTopics, fenceBroker, unfenceBroker }
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import type { FixtureClient } from "../fixture/broker-fixture.ts";
-import { DataCluster, directoryOf, until } from "../fixture/data-cluster.ts";
+import type { FixtureClient } from "../test-support/broker-fixture.ts";
+import { DataCluster, directoryOf, until } from "../test-support/data-cluster.ts";
 
 function batch(value: string, count = 1): Buffer {
   const builder = new RecordBatchBuilder();

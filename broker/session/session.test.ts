@@ -2,7 +2,7 @@
 import { batchHeaderBytes, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, decodeCorrelationId, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, describe, expect, it } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 function batch(value: string): Buffer {
   const builder = new RecordBatchBuilder();

@@ -6,8 +6,8 @@ import { RecordCursor } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import type { DeadLetterTarget } from "../coordinators/share-config.ts";
-import { silentLogger } from "../fixture/broker-fixture.ts";
 import type { Partition } from "../partition/partition.ts";
+import { silentLogger } from "../test-support/broker-fixture.ts";
 import type { DeadLetterTopics } from "./dead-letter-topics.ts";
 import { DeadLetterWriter, deadLetterRetryMsMax } from "./dead-letter-writer.ts";
 

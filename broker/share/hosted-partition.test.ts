@@ -2,9 +2,9 @@
 import type { TimerHandle } from "@blumfeld/core/base";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
-import { silentLogger } from "../fixture/broker-fixture.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { WaitingFetch } from "../partition/waiting.ts";
+import { silentLogger } from "../test-support/broker-fixture.ts";
 import { type HostedParts, HostedSharePartition } from "./hosted-partition.ts";
 
 test.each([

@@ -5,7 +5,7 @@ import { RecordBatchBuilder, shareGroupStateTopic } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, expect, test } from "vitest";
 import { ShareCoordinator } from "../coordinators/share-coordinator.ts";
-import { DataCluster } from "../fixture/data-cluster.ts";
+import { DataCluster } from "../test-support/data-cluster.ts";
 import { DeadLetterTopics } from "./dead-letter-topics.ts";
 import { latestOffsets } from "./latest-offsets.ts";
 

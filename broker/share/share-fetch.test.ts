@@ -5,8 +5,8 @@ import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import { ResponseBuffers } from "../fetch/response-buffers.ts";
-import { silentLogger } from "../fixture/broker-fixture.ts";
 import type { BrokerParts } from "../parts.ts";
+import { silentLogger } from "../test-support/broker-fixture.ts";
 import type { HostedSharePartition } from "./hosted-partition.ts";
 import { ShareFetch, type ShareFetchInput, ShareFetchItem } from "./share-fetch.ts";
 

@@ -6,7 +6,7 @@ import { deleteTopics } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { S3Storage } from "@blumfeld/host/remote";
 import { afterEach, expect, test } from "vitest";
-import { DataCluster, until } from "../fixture/data-cluster.ts";
+import { DataCluster, until } from "../test-support/data-cluster.ts";
 
 let on: DataCluster;
 let server: Server;

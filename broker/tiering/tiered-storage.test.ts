@@ -10,8 +10,8 @@ import { type RemoteStorage, RemoteStorageError, remoteLogMetadataTopic } from "
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { DirectoryStorage } from "@blumfeld/host/remote";
 import { afterEach, expect, test, vi } from "vitest";
-import type { FixtureClient } from "../fixture/broker-fixture.ts";
-import { DataCluster, type DataClusterOptions, until } from "../fixture/data-cluster.ts";
+import type { FixtureClient } from "../test-support/broker-fixture.ts";
+import { DataCluster, type DataClusterOptions, until } from "../test-support/data-cluster.ts";
 
 const tiered: Partial<LogConfig> = {
   remoteStorageEnable: true,

@@ -8,8 +8,8 @@ import type { ProducerOptions } from "../producer/options.ts";
 import { Producer } from "../producer/producer.ts";
 import { json } from "../serde/serde.ts";
 import { topic } from "../serde/topic.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
-import { ModelTransactions } from "../test-double/model-transactions.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
+import { ModelTransactions } from "../test-support/model-transactions.ts";
 
 let cluster: ModelCluster;
 let producer: Producer;

@@ -3,7 +3,7 @@ import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import { ClusterClient } from "./cluster-client.ts";
 
 const refusal = { code: "SASL_AUTHENTICATION_FAILED", retriable: false, recovery: "none", nextStep: "" } as const;

@@ -1,7 +1,7 @@
 // Tests what the client learns from the answers to Metadata requests, and when it forgets a topic or a broker again.
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import { ClusterClient } from "./cluster-client.ts";
 
 let cluster: ModelCluster;

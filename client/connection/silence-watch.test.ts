@@ -3,7 +3,7 @@ import { ApiKey } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import { Consumer } from "../consumer/consumer.ts";
 import { Producer } from "../producer/producer.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 
 function start() {
   const cluster = new ModelCluster(3);

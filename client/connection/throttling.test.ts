@@ -4,8 +4,8 @@ import { beforeEach, expect, test } from "vitest";
 import { Admin } from "../admin/admin.ts";
 import { Consumer } from "../consumer/consumer.ts";
 import { Producer } from "../producer/producer.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
-import { ModelGroup } from "../test-double/model-group.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
+import { ModelGroup } from "../test-support/model-group.ts";
 import type { ClientOptions } from "./options.ts";
 
 let cluster: ModelCluster;

@@ -5,7 +5,7 @@ import { controlKey, endTxnMarkerValue } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type FetchRequest } from "@blumfeld/core/protocol";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import { Consumer } from "./consumer.ts";
 import type { Message } from "./message.ts";
 import type { ConsumerOptions } from "./options.ts";

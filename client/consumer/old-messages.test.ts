@@ -3,7 +3,7 @@
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { describe, expect, test } from "vitest";
 import { oldMessages } from "../../testing/support/log/old-messages.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import { Consumer } from "./consumer.ts";
 import type { Message } from "./message.ts";
 

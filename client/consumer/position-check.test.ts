@@ -3,8 +3,8 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
-import { ModelCluster, type ModelPartition } from "../test-double/model-cluster.ts";
-import { ModelGroup } from "../test-double/model-group.ts";
+import { ModelCluster, type ModelPartition } from "../test-support/model-cluster.ts";
+import { ModelGroup } from "../test-support/model-group.ts";
 import { Consumer } from "./consumer.ts";
 import { LogTruncatedError } from "./log-truncated.ts";
 import type { ConsumerOptions } from "./options.ts";

@@ -2,8 +2,8 @@
 // or cannot reach the coordinator.
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ModelCluster } from "../test-double/model-cluster.ts";
-import { ModelGroup } from "../test-double/model-group.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
+import { ModelGroup } from "../test-support/model-group.ts";
 import { type ClassicGroupListener, ClassicGroupMember, type JoinedGroup } from "./classic-group-member.ts";
 import type { ClassicGroupMemberOptions } from "./options.ts";
 

@@ -2,7 +2,7 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RecordMetadata } from "../base/records.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import type { SendListError } from "./calls.ts";
 import type { ProducerOptions } from "./options.ts";
 import { Producer } from "./producer.ts";

@@ -6,7 +6,7 @@ import { KafkaError } from "../base/errors.ts";
 import { Consumer } from "../consumer/consumer.ts";
 import type { MessageBatch } from "../consumer/message.ts";
 import { spread } from "../reading/hot-keys.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import type { ProducerInterceptor } from "./interceptors.ts";
 import { Producer } from "./producer.ts";
 

@@ -2,7 +2,7 @@
 
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import type { ProducerOptions } from "./options.ts";
 import type { PackedRecords } from "./packed-records.ts";
 import { Producer } from "./producer.ts";

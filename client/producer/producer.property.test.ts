@@ -5,7 +5,7 @@ import { seededRandom } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import { Producer } from "./producer.ts";
 
 interface Plan {

@@ -5,7 +5,7 @@ import { RecordBatchView } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type ProduceRequest } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ProducerRecord } from "../base/records.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import type { ProducerOptions } from "./options.ts";
 import { Producer } from "./producer.ts";
 

@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { KafkaError } from "../base/errors.ts";
 import type { Bytes, ProducerRecord, RecordMetadata } from "../base/records.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import type { SendListError } from "./calls.ts";
 import type { ProducerOptions } from "./options.ts";
 import { Producer } from "./producer.ts";

@@ -3,8 +3,8 @@ import { seededRandom } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { ModelCluster } from "../test-double/model-cluster.ts";
-import { ModelTransactions } from "../test-double/model-transactions.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
+import { ModelTransactions } from "../test-support/model-transactions.ts";
 import type { ProducerOptions } from "./options.ts";
 import { Producer } from "./producer.ts";
 

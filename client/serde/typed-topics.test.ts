@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Consumer } from "../consumer/consumer.ts";
 import { Producer } from "../producer/producer.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
 import { bytes, float32, float64, int16, int32, int64, json, nullable, type Serde, string, uuid } from "./serde.ts";
 import { topic } from "./topic.ts";
 

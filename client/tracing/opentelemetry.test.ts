@@ -4,8 +4,8 @@ import { describe, expect, test } from "vitest";
 import { Consumer } from "../consumer/consumer.ts";
 import type { Message } from "../consumer/message.ts";
 import { Producer } from "../producer/producer.ts";
-import { ModelCluster } from "../test-double/model-cluster.ts";
-import { ModelGroup } from "../test-double/model-group.ts";
+import { ModelCluster } from "../test-support/model-cluster.ts";
+import { ModelGroup } from "../test-support/model-group.ts";
 import { type OpenTelemetryApi, openTelemetry } from "./opentelemetry.ts";
 
 interface Recorded {

@@ -8,7 +8,7 @@ import type { RunningService } from "@blumfeld/service";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
 import { answersIn, RestClient } from "../../testing/support/service/rest-client.ts";
-import { encrypting } from "../registry/testing/tagged-schemas.ts";
+import { encrypting } from "../registry/test-support/tagged-schemas.ts";
 import { startRestProxy } from "./index.ts";
 
 let broker: Subject;

@@ -146,7 +146,7 @@ test("small entries that come and go do not pile up in memory", () => {
 });
 
 test("after kill -9 in the middle of writes, the entries are those of the offsets", { timeout: 60_000 }, async () => {
-  const program = fileURLToPath(new URL("./fixture/endless-writer.ts", import.meta.url));
+  const program = fileURLToPath(new URL("./test-support/endless-writer.ts", import.meta.url));
   const path = join(directory, "killed");
   let batches = 0;
   for (let round = 0; round < 3; round++) {

@@ -1,9 +1,9 @@
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
-import type { GoldenCase } from "./testing/golden-case.ts";
-import { comparable, runCase, runCaseWith } from "./testing/run-case.ts";
-import { isBuilt } from "./testing/unbuilt.ts";
+import type { GoldenCase } from "./test-support/golden-case.ts";
+import { comparable, runCase, runCaseWith } from "./test-support/run-case.ts";
+import { isBuilt } from "./test-support/unbuilt.ts";
 
 describe.each(["cases", "generated", "wire"])("Kafka Streams' %s", (name) => {
   const file = `streams/${name}.jsonl`;

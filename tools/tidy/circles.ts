@@ -16,9 +16,7 @@ interface Import {
 }
 
 export function circleFindings(files: readonly SourceFile[]): Finding[] {
-  const sources = files.filter(
-    ({ path }) => isTypeScript(path) && layers.test(path) && !isTest(path) && !path.includes("/fixture/"),
-  );
+  const sources = files.filter(({ path }) => isTypeScript(path) && layers.test(path) && !isTest(path));
   const paths = new Set(sources.map(({ path }) => path));
   const imports = sources.flatMap((file) => importsOf(file, paths));
   const circleOf = strongComponents(imports);

@@ -43,7 +43,7 @@ export function dependencyFindings(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = [];
   for (const file of files.filter(({ path }) => isChecked(path))) {
     const own = ownerOf(file.path);
-    const isShipped = own !== root && !isTest(file.path) && !/\/(fixture|testing|test-double)\//.test(file.path);
+    const isShipped = own !== root && !isTest(file.path);
     for (const { name: imported, position } of importsIn(file)) {
       const target = targetOf(file.path, imported);
       const other = target === null ? null : ownerOf(target);

@@ -24,7 +24,7 @@ export function lineAt(text: string, position: number): number {
 
 /** Whether the file is a test or a helper of tests. Those may import testing/ and use what shipped code may not. */
 export function isTest(path: string): boolean {
-  return /\.(test|golden|sim|fuzz|bench)\.tsx?$/.test(path) || path.startsWith("testing/");
+  return /\.(test|golden|sim|fuzz|bench)\.tsx?$/.test(path) || /^testing\/|\/test-support\//.test(path);
 }
 
 export function isTypeScript(path: string): boolean {

@@ -92,7 +92,7 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
 
 /** The folder with simulated clocks, disks and networks. Only tests and the published test kit may import it. */
 const pretending = "host/simulated";
-const mayPretend = /^(apps\/testkit|host\/simulated|testing|tools|client\/test-double)\//;
+const mayPretend = /^(apps\/testkit|host\/simulated|testing|tools)\//;
 
 /** Matches Node.js modules with side effects: files, sockets, processes, time. */
 const doing =

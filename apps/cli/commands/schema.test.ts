@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { schemaFormats } from "@blumfeld/schemas";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { RegistryFixture } from "../../../platform/registry/testing/registry-fixture.ts";
+import { RegistryFixture } from "../../../platform/registry/test-support/registry-fixture.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-schema-"));
 const order = (fields: readonly object[]) => ({ type: "record", name: "Order", fields });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { TestScreen } from "../fixture/test-screen.ts";
+import { TestScreen } from "../test-support/test-screen.ts";
 import { CurrentRows, keptRowsMax } from "./current-rows.ts";
 import { LiveTable } from "./live-table.ts";
 import { type ShownKind, type ShownRow, shownColumn } from "./shell-session.ts";

@@ -6,7 +6,7 @@ import { PassThrough } from "node:stream";
 import { SqlError } from "@blumfeld/sql/syntax";
 import { processIo } from "@blumfeld/terminal/io";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { TestScreen } from "../fixture/test-screen.ts";
+import { TestScreen } from "../test-support/test-screen.ts";
 import { openLocalSession } from "./local-session.ts";
 import { type ShellSession, type ShownPage, shownColumn } from "./shell-session.ts";
 import { openShell, type ShellOptions } from "./sql-shell.ts";

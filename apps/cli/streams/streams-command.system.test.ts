@@ -7,11 +7,11 @@ import { KafkaStreams } from "@blumfeld/streams";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
 import { afterAll, expect, test } from "vitest";
-import { topology } from "./fixture/word-count.ts";
+import { topology } from "./test-support/word-count.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-streams-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const file = fileURLToPath(new URL("./fixture/word-count.ts", import.meta.url));
+const file = fileURLToPath(new URL("./test-support/word-count.ts", import.meta.url));
 
 test("a topology is described, and tried forwards and back", { timeout: 60_000 }, async () => {
   const described = await runBlumWith({}, "streams", "describe", file);
@@ -38,7 +38,7 @@ test("a topology is described, and tried forwards and back", { timeout: 60_000 }
 });
 
 test("stores with 64-bit integers are shown", { timeout: 60_000 }, async () => {
-  const sums = fileURLToPath(new URL("./fixture/sums.ts", import.meta.url));
+  const sums = fileURLToPath(new URL("./test-support/sums.ts", import.meta.url));
   const input = join(folder, "amounts.jsonl");
   writeFileSync(input, JSON.stringify({ topic: "amounts", timestamp: 1, key: "k", value: "9007199254740993" }));
   const { out } = await runBlumWith({ input: Buffer.from("n\ns\nq\n") }, "streams", "step", sums, "--input", input);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, expect, test } from "vitest";
-import { writeMetadataSnapshot } from "../fixture/metadata-snapshot.ts";
+import { writeMetadataSnapshot } from "../test-support/metadata-snapshot.ts";
 import { loadMetadata } from "./load-metadata.ts";
 import { metadataTree } from "./metadata-tree.ts";
 import { MetadataShell, ShellProblem } from "./shell-commands.ts";

@@ -10,8 +10,8 @@ import {
 } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import type { FixtureClient } from "../../fixture/broker-fixture.ts";
-import { ControllerFixture } from "../../fixture/controller-fixture.ts";
+import type { FixtureClient } from "../../test-support/broker-fixture.ts";
+import { ControllerFixture } from "../../test-support/controller-fixture.ts";
 
 const recording = "protocol/transcripts/cluster.jsonl";
 

@@ -14,8 +14,8 @@ import {
 import { listSnapshots } from "@blumfeld/core/quorum";
 import { afterEach, describe, expect, test } from "vitest";
 import { allowAll } from "../../base/security-interfaces.ts";
-import type { FixtureClient } from "../../fixture/broker-fixture.ts";
-import { ControllerFixture, metadataFetch, onlyPartitionOf } from "../../fixture/controller-fixture.ts";
+import type { FixtureClient } from "../../test-support/broker-fixture.ts";
+import { ControllerFixture, metadataFetch, onlyPartitionOf } from "../../test-support/controller-fixture.ts";
 
 let fixture: ControllerFixture;
 afterEach(() => fixture.stop());

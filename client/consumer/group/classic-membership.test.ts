@@ -1,7 +1,7 @@
 // Tests members of a classic group whose handlers take longer than the session timeout. The model coordinator removes members without heartbeats.
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ModelCluster } from "../../test-double/model-cluster.ts";
-import { ModelGroup } from "../../test-double/model-group.ts";
+import { ModelCluster } from "../../test-support/model-cluster.ts";
+import { ModelGroup } from "../../test-support/model-group.ts";
 import { Consumer } from "../consumer.ts";
 import type { ConsumerOptions } from "../options.ts";
 import { type AnyAssignor, assignorsByName } from "./assignors.ts";

@@ -2,8 +2,8 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import { describe, expect, test } from "vitest";
 import { ClusterClient } from "../../connection/cluster-client.ts";
-import { ModelCluster } from "../../test-double/model-cluster.ts";
-import { ModelGroup } from "../../test-double/model-group.ts";
+import { ModelCluster } from "../../test-support/model-cluster.ts";
+import { ModelGroup } from "../../test-support/model-group.ts";
 import { Consumer } from "../consumer.ts";
 import { fetchCommitted } from "./group-offsets.ts";
 

@@ -1,8 +1,8 @@
 // Tests commits of a member that its coordinator has removed from the group. The coordinator is a small model.
 import { ApiKey, ErrorCode, type OffsetCommitRequest } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
-import { ModelCluster } from "../../test-double/model-cluster.ts";
-import type { ScriptedRequest } from "../../test-double/scripted-network.ts";
+import { ModelCluster } from "../../test-support/model-cluster.ts";
+import type { ScriptedRequest } from "../../test-support/scripted-network.ts";
 import { Consumer } from "../consumer.ts";
 
 const groupId = "readers";

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { ScriptRunner } from "./fixture/script-runner.ts";
+import { ScriptRunner } from "./test-support/script-runner.ts";
 
 const folder = join(dirname(fileURLToPath(import.meta.url)), "testdata");
 

@@ -8,7 +8,7 @@ import { unpack } from "../../../testing/suites/data-dirs/untar.ts";
 import { readConsumerAssignment } from "../../protocol/index.ts";
 import { ClassicGroup } from "./classic/classic-group.ts";
 import type { ConsumerGroup } from "./consumer/consumer-group.ts";
-import { TestShard } from "./fixture/test-shard.ts";
+import { TestShard } from "./test-support/test-shard.ts";
 
 interface ExpectedGroup {
   readonly type: "Classic" | "Consumer" | "Share";

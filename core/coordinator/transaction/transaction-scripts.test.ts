@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { ErrorCode, errorOf } from "../../protocol/index.ts";
-import { TestTransactions } from "./fixture/test-transactions.ts";
+import { TestTransactions } from "./test-support/test-transactions.ts";
 import { noProducerEpoch, type ProducerIdAndEpoch } from "./transaction.ts";
 import type { ProducerAnswer } from "./transaction-shard.ts";
 

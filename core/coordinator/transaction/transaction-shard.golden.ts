@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { dataDirs, goldenPath, missingDataDirs } from "../../../testing/golden/index.ts";
 import { unpack } from "../../../testing/suites/data-dirs/untar.ts";
 import { iterateBatches, iterateRecords } from "../../model/index.ts";
-import { TestTransactions } from "./fixture/test-transactions.ts";
+import { TestTransactions } from "./test-support/test-transactions.ts";
 
 interface Expected {
   readonly state: string;

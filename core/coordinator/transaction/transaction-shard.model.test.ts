@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { ErrorCode } from "../../protocol/index.ts";
-import { TestTransactions } from "./fixture/test-transactions.ts";
+import { TestTransactions } from "./test-support/test-transactions.ts";
 import { isEpochExhausted, noProducerEpoch, type Transaction, transactionValue } from "./transaction.ts";
 
 const ids = ["a", "b"];

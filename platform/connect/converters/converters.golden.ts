@@ -5,7 +5,7 @@ import type { RunningConverter } from "../api/conversion.ts";
 import { builtInPlugins } from "../plugins/built-in.ts";
 import { readConverterSettings } from "../plugins/plugin-settings.ts";
 import { PluginTable } from "../plugins/plugin-table.ts";
-import { fromGolden, type GoldenData, toGolden } from "../testing/golden-data.ts";
+import { fromGolden, type GoldenData, toGolden } from "../test-support/golden-data.ts";
 
 type GoldenBytes = null | string | { readonly hex: string };
 interface Line {

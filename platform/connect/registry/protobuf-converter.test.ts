@@ -6,10 +6,10 @@ import { protobufFormat } from "@blumfeld/schemas";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
+import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import type { RunningConverter } from "../api/conversion.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
-import { converterNamed, throughKafka } from "../testing/running-converters.ts";
+import { converterNamed, throughKafka } from "../test-support/running-converters.ts";
 
 const fixture = new RegistryFixture({}, { PROTOBUF: protobufFormat });
 let registry: JsonServer;

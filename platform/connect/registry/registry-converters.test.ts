@@ -4,11 +4,11 @@
 import { Decimal } from "@blumfeld/core/java";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
-import { encrypting } from "../../registry/testing/tagged-schemas.ts";
+import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
+import { encrypting } from "../../registry/test-support/tagged-schemas.ts";
 import type { RunningConverter } from "../api/conversion.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
-import { converterNamed, throughKafka } from "../testing/running-converters.ts";
+import { converterNamed, throughKafka } from "../test-support/running-converters.ts";
 
 const fixture = new RegistryFixture();
 let registry: JsonServer;

@@ -6,11 +6,11 @@ import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
 import { Type } from "avsc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
+import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import type { Config } from "../api/connector.ts";
 import type { SchemaAndValue } from "../api/conversion.ts";
 import { arrayOf, decimal, mapOf, type Schema, schemaOf, struct, timestamp } from "../data/schema.ts";
-import { converterNamed, throughKafka } from "../testing/running-converters.ts";
+import { converterNamed, throughKafka } from "../test-support/running-converters.ts";
 import { RegistryAway } from "./registry-away.ts";
 
 const fixture = new RegistryFixture({}, { PROTOBUF: protobufFormat, JSON: jsonSchemaFormat });

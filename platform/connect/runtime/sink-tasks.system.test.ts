@@ -4,8 +4,8 @@ import { MetricRegistry } from "@blumfeld/host/metrics";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { RetriableError } from "../api/connector.ts";
-import { ListSink } from "./testing/list-connectors.ts";
-import { TestWorker } from "./testing/test-worker.ts";
+import { ListSink } from "./test-support/list-connectors.ts";
+import { TestWorker } from "./test-support/test-worker.ts";
 
 let broker: Subject;
 let producer: Producer;

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { RetriableError } from "../api/connector.ts";
 import { TaskSuperseded } from "./base/task-control.ts";
-import { ListSource } from "./testing/list-connectors.ts";
-import { TestWorker } from "./testing/test-worker.ts";
+import { ListSource } from "./test-support/list-connectors.ts";
+import { TestWorker } from "./test-support/test-worker.ts";
 
 let broker: Subject;
 const soon = { timeout: 50_000, interval: 50 };

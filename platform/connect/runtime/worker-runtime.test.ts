@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { defineSource } from "../api/connector.ts";
-import { TestWorker } from "./testing/test-worker.ts";
+import { TestWorker } from "./test-support/test-worker.ts";
 
 test("the worker does not wait for a connector that hangs while it starts", async () => {
   const folder = mkdtempSync(join(tmpdir(), "connect-runtime-"));

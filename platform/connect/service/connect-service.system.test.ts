@@ -2,7 +2,7 @@ import { createProcessLogger } from "@blumfeld/host/logging";
 import { type ServiceOptions, startService } from "@blumfeld/service";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { PretendedRuntime, pretendedPlugins } from "../testing/pretended-runtime.ts";
+import { PretendedRuntime, pretendedPlugins } from "../test-support/pretended-runtime.ts";
 import { connectServiceWith } from "./connect-service.ts";
 
 let broker: Subject;

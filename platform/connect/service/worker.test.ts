@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Config } from "../api/connector.ts";
 import { changeConnector, deleteConnector } from "../herder/changes.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
-import { PretendedRuntime, pretendedPlugins } from "../testing/pretended-runtime.ts";
+import { PretendedRuntime, pretendedPlugins } from "../test-support/pretended-runtime.ts";
 import { ConfigMemory } from "./config-log.ts";
 import { statusMemory } from "./status-log.ts";
 import { Worker } from "./worker.ts";

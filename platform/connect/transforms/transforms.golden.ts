@@ -5,7 +5,7 @@ import type { SinkRecord } from "../api/record.ts";
 import { builtInPlugins } from "../plugins/built-in.ts";
 import { readPluginSettings } from "../plugins/plugin-settings.ts";
 import { PluginTable } from "../plugins/plugin-table.ts";
-import { fromGolden, type GoldenData, toGolden } from "../testing/golden-data.ts";
+import { fromGolden, type GoldenData, toGolden } from "../test-support/golden-data.ts";
 
 interface GoldenRecord {
   readonly topic?: string;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { TestWorker } from "../../connect/runtime/testing/test-worker.ts";
+import { TestWorker } from "../../connect/runtime/test-support/test-worker.ts";
 import { connectors } from "../index.ts";
 import { LineReader } from "./lines.ts";
 

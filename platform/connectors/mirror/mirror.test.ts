@@ -5,7 +5,7 @@ import { type Subject, startMsMax, startSubject } from "../../../testing/suites/
 import { createPipelines } from "../../connect/pipeline/index.ts";
 import { builtInPlugins } from "../../connect/plugins/built-in.ts";
 import { PluginTable } from "../../connect/plugins/index.ts";
-import { TestWorker } from "../../connect/runtime/testing/test-worker.ts";
+import { TestWorker } from "../../connect/runtime/test-support/test-worker.ts";
 import { connectors } from "../index.ts";
 
 let east: Subject;

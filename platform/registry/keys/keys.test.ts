@@ -2,7 +2,7 @@
 // responses with the recorded ones.
 import { describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 import { type KeyRecord, readKeyRecord, writeKeyRecord } from "./key-record.ts";
 
 const base = "/dek-registry/v1/keks";

@@ -1,6 +1,6 @@
 // Tests the routes that associate subjects with topics, with a registry in memory. The rules are those of Confluent's registry.
 import { expect, test } from "vitest";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 
 const resource = { resourceName: "orders", resourceNamespace: "lkc-1", resourceId: "id-1", resourceType: "topic" };
 

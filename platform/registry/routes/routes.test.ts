@@ -1,7 +1,7 @@
 // Tests the rules of the Schema Registry's API one by one, with a registry in memory.
 import { parseAvro } from "@blumfeld/schemas";
 import { describe, expect, test } from "vitest";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 
 const record = (...fields: (string | [string, unknown])[]): object => ({
   type: "record",

@@ -1,6 +1,6 @@
 import type { Serde, SerdeContext } from "@blumfeld/client";
 import { expect, test } from "vitest";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 import { avro, RegistryClient, type SchemaSerdeOptions } from "./index.ts";
 
 /** Creates this project's own registry in memory. Returns a client for it, a list of the requests that it gets, and a function that creates serializers. */

@@ -1,7 +1,7 @@
 // Tests that long work, such as a check against 1,000 versions, lets other requests run meanwhile, and ends at its time limit.
 import { expect, test } from "vitest";
 import type { Steps } from "../decisions/steps.ts";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 import { inSlices, type SlicePorts, workMsMax } from "./slices.ts";
 
 /**

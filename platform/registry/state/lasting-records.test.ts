@@ -1,6 +1,6 @@
 // Tests that a registry which starts from a compacted topic knows the same as the one that wrote it.
 import { expect, test } from "vitest";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 
 /** Starts a registry from what compaction leaves: the latest record of each key, and no tombstones. */
 function afterCompaction({ written }: RegistryFixture): RegistryFixture {

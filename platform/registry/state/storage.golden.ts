@@ -2,7 +2,7 @@
 // recorded ones.
 import { describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { RegistryFixture } from "../testing/registry-fixture.ts";
+import { RegistryFixture } from "../test-support/registry-fixture.ts";
 import { guidOf } from "./fingerprint.ts";
 import { readRecord, writeRecord } from "./record-codec.ts";
 import type { Metadata, RuleSet } from "./schema-record.ts";

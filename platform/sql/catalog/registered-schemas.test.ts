@@ -3,7 +3,7 @@ import { avro, jsonSchema, protobuf } from "@blumfeld/registry/serdes";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/testing/registry-fixture.ts";
+import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import { formatFinder } from "../formats/index.ts";
 import { type Field, typeText } from "../types/index.ts";
 import type { Row } from "../values/value.ts";

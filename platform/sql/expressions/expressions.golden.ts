@@ -2,7 +2,7 @@
 // stage.
 import { describe, expect, test } from "vitest";
 import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { differencesIn, type ExpressionCase } from "./testing/golden-expressions.ts";
+import { differencesIn, type ExpressionCase } from "./test-support/golden-expressions.ts";
 
 /** Differences that are allowed, because Flink's answer is wrong or depends on the order of a hash table. */
 const faults: readonly RegExp[] = [

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { finalRows } from "./testing/final-rows.ts";
+import { finalRows } from "./test-support/final-rows.ts";
 
 test("FROM_CHANGELOG: a key of op_mapping may list several codes", () => {
   const query = `SELECT * FROM FROM_CHANGELOG(input => TABLE t, op_mapping => MAP['c, r', 'INSERT', 'd', 'DELETE'])`;

@@ -1,7 +1,7 @@
 // Tests steps of correlated subqueries that compute something from several rows. For each outer row, they must see only the rows that fit it.
 import { describe, expect, test } from "vitest";
-import { finalRows } from "./testing/final-rows.ts";
-import type { InputItem } from "./testing/golden-case.ts";
+import { finalRows } from "./test-support/final-rows.ts";
+import type { InputItem } from "./test-support/golden-case.ts";
 
 const orders = [
   [1, 10],

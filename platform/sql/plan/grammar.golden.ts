@@ -4,7 +4,7 @@ import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { SqlError, type Stage } from "../errors.ts";
 import { parseScript } from "../syntax/index.ts";
 import { planInserts, planQuery } from "./index.ts";
-import { TestSession } from "./testing/test-session.ts";
+import { TestSession } from "./test-support/test-session.ts";
 
 interface Line {
   readonly id: string;

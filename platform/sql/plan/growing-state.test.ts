@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseQuery } from "../syntax/index.ts";
 import { planQuery } from "./index.ts";
-import { TestSession } from "./testing/test-session.ts";
+import { TestSession } from "./test-support/test-session.ts";
 
 const warningsOf = (query: string, settings: readonly (readonly [string, string])[] = []): readonly string[] => {
   const session = new TestSession(new Map(settings));

@@ -1,7 +1,7 @@
 // Tests which rows a lookup join finds, if its condition is more than the comparison of two columns.
 import { expect, test } from "vitest";
-import { finalRows } from "./testing/final-rows.ts";
-import type { InputItem } from "./testing/golden-case.ts";
+import { finalRows } from "./test-support/final-rows.ts";
+import type { InputItem } from "./test-support/golden-case.ts";
 
 const rows = "WITH ('connector' = 'rows')";
 const searched = "WITH ('connector' = 'rows', 'lookup' = 'true')";

@@ -1,6 +1,6 @@
 // Tests which columns with METADATA are refused when a query is planned. The tables' connector has the metadata `timestamp`, and `offset`, which is read-only.
 import { expect, test } from "vitest";
-import { runCase } from "./testing/run-case.ts";
+import { runCase } from "./test-support/run-case.ts";
 
 function errorOf(column: string, statement: string): string | null {
   const setup = [`CREATE TABLE t (a INT, ${column}) WITH ('connector' = 'rows')`];

@@ -1,8 +1,8 @@
 // Tests after how many rows a mini-batch ends. With two phases, Flink counts the groups among the rows and not the rows themselves. It needs two phases only
 // if all aggregate functions can merge their accumulators.
 import { expect, test } from "vitest";
-import type { GoldenRows, InputItem } from "./testing/golden-case.ts";
-import { runCase } from "./testing/run-case.ts";
+import type { GoldenRows, InputItem } from "./test-support/golden-case.ts";
+import { runCase } from "./test-support/run-case.ts";
 
 const rows: InputItem[] = [1, 2, 3, 4].map((a) => ["+I", "x", a]);
 

@@ -1,8 +1,8 @@
 // Tests queries whose updates change more than a value: the row takes another place, gets another key, or leaves the result.
 import { describe, expect, test } from "vitest";
-import { finalRows } from "./testing/final-rows.ts";
-import type { GoldenCase, InputItem } from "./testing/golden-case.ts";
-import { runCase } from "./testing/run-case.ts";
+import { finalRows } from "./test-support/final-rows.ts";
+import type { GoldenCase, InputItem } from "./test-support/golden-case.ts";
+import { runCase } from "./test-support/run-case.ts";
 
 const inserts = (...rows: (number | null)[][]): InputItem[] => rows.map((row) => ["+I", ...row]);
 

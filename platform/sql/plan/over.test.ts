@@ -2,9 +2,9 @@
 import { describe, expect, test } from "vitest";
 import { parseQuery } from "../syntax/index.ts";
 import { planQuery } from "./index.ts";
-import { finalRows } from "./testing/final-rows.ts";
-import type { InputItem } from "./testing/golden-case.ts";
-import { TestSession } from "./testing/test-session.ts";
+import { finalRows } from "./test-support/final-rows.ts";
+import type { InputItem } from "./test-support/golden-case.ts";
+import { TestSession } from "./test-support/test-session.ts";
 
 describe("ranks in the order of a column that is no time attribute", () => {
   const rows: InputItem[] = [3, 1, 2, 1, 3].map((a, id) => ["+I", id, a]);

@@ -4,11 +4,11 @@ import { seededRandom } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { inputFile } from "../../../testing/support/sql-input-file.ts";
-import { compare } from "./testing/compare.ts";
-import { DividedJob } from "./testing/divided-job.ts";
-import type { GoldenCase } from "./testing/golden-case.ts";
-import { ownAnswers } from "./testing/own-answers.ts";
-import { type CreateJob, inputOf, runCase } from "./testing/run-case.ts";
+import { compare } from "./test-support/compare.ts";
+import { DividedJob } from "./test-support/divided-job.ts";
+import type { GoldenCase } from "./test-support/golden-case.ts";
+import { ownAnswers } from "./test-support/own-answers.ts";
+import { type CreateJob, inputOf, runCase } from "./test-support/run-case.ts";
 
 const withoutChangelogs = <Answer>(each: Answer): Answer =>
   JSON.parse(JSON.stringify(each, (name, value: unknown) => (name === "changelog" ? undefined : value)));

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { inputFile } from "../../../testing/support/sql-input-file.ts";
-import { compare } from "./testing/compare.ts";
-import { disturbedDifferences } from "./testing/disturbed.ts";
-import type { ChangeItem, GoldenAnswer, GoldenCase } from "./testing/golden-case.ts";
-import { earlyWatermarks, ownAnswers } from "./testing/own-answers.ts";
-import { runCase } from "./testing/run-case.ts";
-import { expectedResults, hasRestore, type Program, runProgram } from "./testing/run-program.ts";
+import { compare } from "./test-support/compare.ts";
+import { disturbedDifferences } from "./test-support/disturbed.ts";
+import type { ChangeItem, GoldenAnswer, GoldenCase } from "./test-support/golden-case.ts";
+import { earlyWatermarks, ownAnswers } from "./test-support/own-answers.ts";
+import { runCase } from "./test-support/run-case.ts";
+import { expectedResults, hasRestore, type Program, runProgram } from "./test-support/run-program.ts";
 
 /**
  * Returns the case with its expected answer. Some nexmark queries have the same answer in batch and in streaming mode, and only one of the two cases has it. In

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { GoldenRows } from "./testing/golden-case.ts";
-import { runCase } from "./testing/run-case.ts";
+import type { GoldenRows } from "./test-support/golden-case.ts";
+import { runCase } from "./test-support/run-case.ts";
 
 test("ORDER BY a processing time and another column sorts the rows that come in the same millisecond", () => {
   const { error, results } = runCase(

@@ -1,7 +1,7 @@
 // Tests joins with FOR SYSTEM_TIME AS OF whose right side is a view with a filter.
 import { expect, test } from "vitest";
-import { finalRows } from "./testing/final-rows.ts";
-import type { InputItem } from "./testing/golden-case.ts";
+import { finalRows } from "./test-support/final-rows.ts";
+import type { InputItem } from "./test-support/golden-case.ts";
 
 const at = (second: number): string => `2020-01-01 00:00:0${second}.000`;
 const prices: InputItem[] = [

@@ -1,8 +1,8 @@
 // Tests joins that get updates without the old rows. The planner leaves the old rows out if the sink replaces rows by their key. The results must be right all
 // the same.
 import { describe, expect, test } from "vitest";
-import type { InputItem } from "./testing/golden-case.ts";
-import { runCase } from "./testing/run-case.ts";
+import type { InputItem } from "./test-support/golden-case.ts";
+import { runCase } from "./test-support/run-case.ts";
 
 const table = (columns: string, kinds = "'changelog' = 'I,UB,UA,D'"): string =>
   `(${columns}, PRIMARY KEY (a) NOT ENFORCED) WITH ('connector' = 'rows', ${kinds})`;

@@ -1,6 +1,6 @@
 // Tests which value a subquery such as `(SELECT COUNT(*) FROM …)` has if it finds no rows.
 import { expect, test } from "vitest";
-import { finalRows } from "./testing/final-rows.ts";
+import { finalRows } from "./test-support/final-rows.ts";
 
 const answers = (value: string): unknown =>
   finalRows(`SELECT a, (SELECT ${value} FROM i WHERE i.a = o.a) FROM o`, {

@@ -6,7 +6,7 @@ import type { Connector } from "../connectors/connector.ts";
 import { print } from "../connectors/print.ts";
 import { asyncScalarFunction, asyncTableFunction, sql } from "../functions/user/index.ts";
 import { rowKinds } from "../operators/index.ts";
-import type { GoldenCase, InputItem } from "../plan/testing/golden-case.ts";
+import type { GoldenCase, InputItem } from "../plan/test-support/golden-case.ts";
 import { fromPlainJson } from "../values/plain-json.ts";
 import { SqlEngine } from "./engine.ts";
 

@@ -14,10 +14,10 @@ import {
   TimeWindows,
 } from "../index.ts";
 import { TopologyTestDriver } from "../test-driver/index.ts";
-import type { GoldenCase } from "../testing/golden-case.ts";
-import { compareWays } from "../testing/other-runs.ts";
-import { runRandom } from "../testing/random-run.ts";
-import { runCase } from "../testing/run-case.ts";
+import type { GoldenCase } from "../test-support/golden-case.ts";
+import { compareWays } from "../test-support/other-runs.ts";
+import { runRandom } from "../test-support/random-run.ts";
+import { runCase } from "../test-support/run-case.ts";
 
 const text = { key: string(), value: string() };
 const changes = { key: string(), value: nullable(string()) };

@@ -5,8 +5,8 @@ import { seededRandom } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import { until, World } from "../../../testing/suites/streams/world.ts";
 import { StreamsBuilder } from "../index.ts";
-import { resultsOf } from "../testing/random-run.ts";
-import { text } from "../testing/random-tables.ts";
+import { resultsOf } from "../test-support/random-run.ts";
+import { text } from "../test-support/random-tables.ts";
 
 const world = new World();
 

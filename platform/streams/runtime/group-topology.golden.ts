@@ -1,8 +1,8 @@
 import type { InternalTopic } from "@blumfeld/client";
 import { describe, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { Language, type Operation } from "../testing/language/operations.ts";
-import { isBuilt } from "../testing/unbuilt.ts";
+import { Language, type Operation } from "../test-support/language/operations.ts";
+import { isBuilt } from "../test-support/unbuilt.ts";
 import { groupTopology, taskParts } from "./group-topology.ts";
 
 interface TopicsCase {

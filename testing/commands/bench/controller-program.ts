@@ -15,7 +15,7 @@ import {
 } from "@blumfeld/core/controller";
 import { readMetadataBatches, writeSnapshotNow } from "@blumfeld/core/quorum";
 import { FileDisk } from "@blumfeld/host/disk";
-import { startMetadata } from "../../../broker/fixture/metadata-fixture.ts";
+import { startMetadata } from "../../../broker/test-support/metadata-fixture.ts";
 
 const brokerCount = 100;
 const topicsPerRequest = 10;

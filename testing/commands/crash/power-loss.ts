@@ -6,7 +6,7 @@ import { type Disk, seededRandom } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { FaultyDisk } from "@blumfeld/host/simulated";
-import { BrokerFixture } from "../../../broker/fixture/broker-fixture.ts";
+import { BrokerFixture } from "../../../broker/test-support/broker-fixture.ts";
 import { servedRecords } from "../../support/log/crash-run.ts";
 
 export interface PowerLossReport {

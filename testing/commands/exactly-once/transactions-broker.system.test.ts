@@ -1,4 +1,4 @@
-// Transactions of this project's client with a broker on real sockets, for behaviour that the client's test double (client/test-double) does not have. Runs
+// Transactions of this project's client with a broker on real sockets, for behaviour that the client's test double (client/test-support) does not have. Runs
 // with both versions of the protocol, which the client chooses from the cluster's transaction.version as Kafka's client does.
 import { Admin, Consumer, Producer, type ProducerOptions } from "@blumfeld/client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

@@ -3,7 +3,7 @@ import Module from "node:module";
 import { Admin, Consumer, KafkaError, Producer } from "@blumfeld/client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ClusterClient } from "../../../client/connection/cluster-client.ts";
-import { ModelCluster } from "../../../client/test-double/model-cluster.ts";
+import { ModelCluster } from "../../../client/test-support/model-cluster.ts";
 import { ApiKey } from "../../../core/protocol/index.ts";
 import { type Subject, startMsMax, startSubject } from "./subject.ts";
 

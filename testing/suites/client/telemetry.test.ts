@@ -12,7 +12,7 @@ import {
 } from "@blumfeld/core/protocol";
 import { beforeEach, expect, test } from "vitest";
 import { ClientTelemetry } from "../../../broker/telemetry/index.ts";
-import { ModelCluster } from "../../../client/test-double/model-cluster.ts";
+import { ModelCluster } from "../../../client/test-support/model-cluster.ts";
 
 type Field = { readonly number: number; readonly value: Buffer | number };
 

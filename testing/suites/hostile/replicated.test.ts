@@ -3,7 +3,7 @@
 import { partitionIndexOf } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../../../broker/fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient } from "../../../broker/test-support/broker-fixture.ts";
 import { makeBatch } from "../../support/wire/index.ts";
 
 const topic = "followed";

@@ -14,7 +14,7 @@ import { type Credentials, LoginRefused, logIn } from "@blumfeld/host/security";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { brokerConfigDefaults } from "../../../broker/broker-config.ts";
-import { BrokerFixture, FixtureClient, silentLogger } from "../../../broker/fixture/broker-fixture.ts";
+import { BrokerFixture, FixtureClient, silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 import { authority, materialDefaults } from "./certificates.ts";
 
 const mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] as const;

@@ -7,7 +7,7 @@ import { parseBrokerSettings } from "@blumfeld/core/model/settings";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { credentialsFrom } from "@blumfeld/host/security";
 import { expect, test } from "vitest";
-import { silentLogger } from "../../../broker/fixture/broker-fixture.ts";
+import { silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 
 const setting = "listener.name.plaintext.gssapi.sasl.jaas.config";
 const module = "com.sun.security.auth.module.Krb5LoginModule";

@@ -9,7 +9,7 @@ import { systemClock } from "@blumfeld/host/process";
 import { credentialsFrom, TlsSource } from "@blumfeld/host/security";
 import { jwtVerify } from "jose";
 import { afterAll, describe, expect, test } from "vitest";
-import { silentLogger } from "../../../broker/fixture/broker-fixture.ts";
+import { silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 import { authority, type CertificateOptions } from "./certificates.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-renewal-"));

@@ -9,7 +9,7 @@ import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { plainToken, scramKeysOf } from "@blumfeld/core/security";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { BrokerFixture, type FixtureClient, silentLogger } from "../../../broker/fixture/broker-fixture.ts";
+import { BrokerFixture, type FixtureClient, silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 
 const jaas =
   'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="alice-secret" user_bob="bob-secret";';

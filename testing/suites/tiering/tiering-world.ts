@@ -24,10 +24,10 @@ import {
   remoteLogMetadataTopic,
 } from "@blumfeld/core/tiering";
 import { FaultyDisk } from "@blumfeld/host/simulated";
-import { noMeter } from "../../../broker/fixture/broker-fixture.ts";
 import type { Partition } from "../../../broker/partition/partition.ts";
 import { PartitionManager } from "../../../broker/partition/partition-manager.ts";
 import type { Peers } from "../../../broker/peers/peers.ts";
+import { noMeter } from "../../../broker/test-support/broker-fixture.ts";
 import { TieredStorage } from "../../../broker/tiering/tiered-storage.ts";
 import type { SimProcess, SimWorld } from "../../commands/sim/world.ts";
 

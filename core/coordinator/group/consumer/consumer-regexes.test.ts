@@ -1,7 +1,7 @@
 // Tests subscriptions by regular expression: an expression matches only topics that its member may see. When topics change it is resolved again, but not more
 // often than the minimum interval allows.
 import { expect, test } from "vitest";
-import { TestShard, TestTopics } from "../fixture/test-shard.ts";
+import { TestShard, TestTopics } from "../test-support/test-shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";
 
 function beat(test: TestShard, memberEpoch: number, mayFindTopic?: (topic: string) => boolean): number {

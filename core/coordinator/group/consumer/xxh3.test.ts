@@ -8,7 +8,7 @@ import { dataDirs, goldenPath, missingDataDirs } from "../../../../testing/golde
 import { unpack } from "../../../../testing/suites/data-dirs/untar.ts";
 import type { Uuid } from "../../../base/index.ts";
 import type { GroupTopic, GroupTopics } from "../base/group-topics.ts";
-import { TestShard } from "../fixture/test-shard.ts";
+import { TestShard } from "../test-support/test-shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";
 import { metadataHashOf } from "./metadata-hash.ts";
 import { xxh3 } from "./xxh3.ts";

@@ -1,8 +1,8 @@
 // Tests the check for expired offsets. It looks at the groups in many short steps, so that a million groups do not block the event loop. Every group must be
 // checked, even if groups are created and deleted in the meantime.
 import { expect, test } from "vitest";
-import { TestShard } from "../fixture/test-shard.ts";
 import { expiryWorkMax } from "../group-administration.ts";
+import { TestShard } from "../test-support/test-shard.ts";
 
 function commit(test: TestShard, groupId: string): void {
   const partition = { partitionIndex: 0, committedOffset: 1n, committedLeaderEpoch: -1, committedMetadata: "" };

@@ -5,7 +5,7 @@ import { randomUuid, seededRandom, uuidZero } from "../../../base/index.ts";
 import { RecordBatchBuilder, RecordCursor } from "../../../model/index.ts";
 import type { GroupRecord } from "../base/group.ts";
 import { groupMetadataTombstone, offsetCommitTombstone } from "../classic/group-records.ts";
-import { TestShard } from "../fixture/test-shard.ts";
+import { TestShard } from "../test-support/test-shard.ts";
 
 const id = randomUuid(seededRandom(7));
 const place = fc.record({

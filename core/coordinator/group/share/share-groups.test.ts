@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../base/index.ts";
 import { groupConfigDefaults } from "../base/group-config.ts";
-import { TestShard, TestTopics } from "../fixture/test-shard.ts";
+import { TestShard, TestTopics } from "../test-support/test-shard.ts";
 import { ShareGroup } from "./share-group.ts";
 import type { ShareHeartbeatAnswer } from "./share-groups.ts";
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../base/index.ts";
 import { ErrorCode, type StreamsGroupHeartbeatRequest } from "../../../protocol/index.ts";
 import type { StreamsConfig, StreamsGroupConfig } from "../base/streams-config.ts";
-import { TestShard, TestTopics } from "../fixture/test-shard.ts";
+import { TestShard, TestTopics } from "../test-support/test-shard.ts";
 import type { StreamsGroup } from "./streams-group.ts";
 import type { StreamsAnswer } from "./streams-heartbeat.ts";
 import { type TaskIds, taskIdsOf, taskKey } from "./tasks.ts";

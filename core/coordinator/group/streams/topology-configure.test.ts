@@ -2,7 +2,7 @@
 // topologies.
 import { describe, expect, it } from "vitest";
 import { subtopologyCountMax, topologyTopicCountMax } from "../base/streams-config.ts";
-import { TestTopics } from "../fixture/test-shard.ts";
+import { TestTopics } from "../test-support/test-shard.ts";
 import { type Subtopology, sameTopology, type Topology, topicNamesProblem, topologyProblem } from "./topology.ts";
 import { configureTopology, streamsStatuses } from "./topology-configure.ts";
 

@@ -3,8 +3,8 @@ import type { Serde } from "@blumfeld/client";
 import { parseAvro } from "@blumfeld/schemas";
 import { afterEach, expect, test, vi } from "vitest";
 import { avro, jsonSchema, protobuf } from "../../serdes/index.ts";
-import { RegistryFixture } from "../../testing/registry-fixture.ts";
-import { encrypting, taggedFormats } from "../../testing/tagged-schemas.ts";
+import { RegistryFixture } from "../../test-support/registry-fixture.ts";
+import { encrypting, taggedFormats } from "../../test-support/tagged-schemas.ts";
 import { type FieldKeys, type NewSchema, RegistryClient, rulesFor } from "../index.ts";
 import { AesSiv } from "./aes-siv.ts";
 

@@ -2,7 +2,7 @@
 // when rows are late.
 import { afterAll, expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../../testing/golden/index.ts";
-import type { GoldenCase } from "../../plan/testing/golden-case.ts";
+import type { GoldenCase } from "../../plan/test-support/golden-case.ts";
 import {
   type DataStream,
   EventTimeSessionWindows,

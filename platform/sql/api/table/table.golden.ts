@@ -2,15 +2,15 @@
 import { expect, test } from "vitest";
 import { goldenObjects, missingGolden } from "../../../../testing/golden/index.ts";
 import { describeQuery, planQuery } from "../../plan/index.ts";
-import { compare } from "../../plan/testing/compare.ts";
-import type { GoldenCase } from "../../plan/testing/golden-case.ts";
-import { ownAnswers } from "../../plan/testing/own-answers.ts";
-import { runCase } from "../../plan/testing/run-case.ts";
-import { TestSession } from "../../plan/testing/test-session.ts";
+import { compare } from "../../plan/test-support/compare.ts";
+import type { GoldenCase } from "../../plan/test-support/golden-case.ts";
+import { ownAnswers } from "../../plan/test-support/own-answers.ts";
+import { runCase } from "../../plan/test-support/run-case.ts";
+import { TestSession } from "../../plan/test-support/test-session.ts";
 import { parseQuery } from "../../syntax/index.ts";
 import { queryText } from "./query-text.ts";
 import type { TableScope } from "./scope.ts";
-import { transcribed } from "./testing/transcribe.ts";
+import { transcribed } from "./test-support/transcribe.ts";
 
 const file = "sql/tables.jsonl";
 const cases = goldenObjects<GoldenCase>(file).filter(

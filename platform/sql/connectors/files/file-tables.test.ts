@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { optionsTable } from "../../api/stream/sources.ts";
 import { endOfInput, rowKinds } from "../../operators/index.ts";
-import { withEngine } from "../testing/with-engine.ts";
+import { withEngine } from "../test-support/with-engine.ts";
 import { FileSink, type FileWriting } from "./file-sink.ts";
 import { fileTable } from "./file-table.ts";
 

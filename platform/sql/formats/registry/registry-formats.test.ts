@@ -1,8 +1,8 @@
 import { RegistryClient } from "@blumfeld/registry/client";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type JsonServer, startJsonServer } from "../../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../../registry/testing/registry-fixture.ts";
-import { encrypting } from "../../../registry/testing/tagged-schemas.ts";
+import { RegistryFixture } from "../../../registry/test-support/registry-fixture.ts";
+import { encrypting } from "../../../registry/test-support/tagged-schemas.ts";
 import {
   arrayType,
   bigintType,

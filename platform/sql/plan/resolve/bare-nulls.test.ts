@@ -1,6 +1,6 @@
 // A query refuses a NULL without CAST as a column; see the golden cases. INSERT takes it.
 import { expect, test } from "vitest";
-import { runCase } from "../testing/run-case.ts";
+import { runCase } from "../test-support/run-case.ts";
 
 test("a NULL in INSERT … SELECT gets the type of the sink's column", () => {
   const setup = ["t", "s"].map((name) => `CREATE TABLE ${name} (a INT, b STRING) WITH ('connector' = 'rows')`);

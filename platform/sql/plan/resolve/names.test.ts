@@ -1,6 +1,6 @@
 // Tests the short names that Flink takes for fields of rows and for the column of UNNEST.
 import { expect, test } from "vitest";
-import { finalRows } from "../testing/final-rows.ts";
+import { finalRows } from "../test-support/final-rows.ts";
 
 const columns = "(id INT, p ROW<id INT, k INT, deep ROW<k INT, z INT>>, q ROW<z2 INT>, r ROW<z2 INT>, tags ARRAY<INT>)";
 const tables = { t: [`${columns} WITH ('connector' = 'rows')`, ["+I", 1, [2, 3, [4, 5]], [6], null, [7, 8]]] } as const;

@@ -1,6 +1,6 @@
 // Tests which variances of a NOT NULL column are NOT NULL themselves.
 import { expect, test } from "vitest";
-import { runCase } from "../testing/run-case.ts";
+import { runCase } from "../test-support/run-case.ts";
 
 test("the variance of a group is NOT NULL, but not that of a sample, which is null for one row", () => {
   const setup = ["CREATE TABLE t (a INT NOT NULL, b INT) WITH ('connector' = 'rows')"];

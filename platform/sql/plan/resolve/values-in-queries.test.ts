@@ -1,6 +1,6 @@
 // Tests values in whole queries: constants, which the planner leaves to the job, and the cases in which Flink's own answer is wrong and cannot be recorded.
 import { expect, test } from "vitest";
-import { finalRows } from "../testing/final-rows.ts";
+import { finalRows } from "../test-support/final-rows.ts";
 
 const columns = "(i INT, t STRING, e DATE, p TIMESTAMP(3)) WITH ('connector' = 'rows')";
 const row = ["+I", 2_147_483_647, "ab", "9999-12-31", "1960-05-05 00:00:00.000"] as const;

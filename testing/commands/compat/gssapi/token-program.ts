@@ -6,7 +6,7 @@ import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { gssapiChoice } from "@blumfeld/core/security";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { kerberosInitiator } from "@blumfeld/host/security";
-import { silentLogger } from "../../../../broker/fixture/broker-fixture.ts";
+import { silentLogger } from "../../../../broker/test-support/broker-fixture.ts";
 import { WireConnection } from "../../../support/wire/index.ts";
 import { check, runProgram, same, specOfProgram } from "./spec.ts";
 

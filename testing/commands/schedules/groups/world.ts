@@ -7,7 +7,7 @@
 import { strict as assert } from "node:assert";
 import { seededRandom } from "@blumfeld/core/base";
 import type { Decision, GroupConfig, GroupRecord, GroupShard } from "@blumfeld/core/coordinator";
-import { TestShard, TestTopics } from "@blumfeld/core/coordinator/group/fixture";
+import { TestShard, TestTopics } from "@blumfeld/core/coordinator/group/test-support";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { lastingState } from "./lasting-state.ts";
 

@@ -5,7 +5,7 @@
 // again after the coordinator has moved to another broker. Late markers of an earlier coordinator arrive too.
 import { strict as assert } from "node:assert";
 import type { ProducerAnswer, Transaction } from "@blumfeld/core/coordinator";
-import { isEpochExhausted, TestTransactions } from "@blumfeld/core/coordinator/transaction/fixture";
+import { isEpochExhausted, TestTransactions } from "@blumfeld/core/coordinator/transaction/test-support";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { type BatchToWrite, type MarkerToWrite, WorldPartition } from "./partition.ts";
 import type { WorldProducer } from "./producer.ts";

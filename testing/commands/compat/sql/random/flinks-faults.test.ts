@@ -1,6 +1,6 @@
 // Tests that a fault of Flink excuses only the rows in which its cause occurs.
 import { expect, test } from "vitest";
-import { differencesIn } from "../../../../../platform/sql/expressions/testing/golden-expressions.ts";
+import { differencesIn } from "../../../../../platform/sql/expressions/test-support/golden-expressions.ts";
 import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
 import { isAllowed, withTrueSamples } from "./flinks-faults.ts";
 

@@ -2,10 +2,17 @@
 // docs/sql/language.md lists them for users. A rule names the cause of a difference, so that it does not hide a fault of Blumfeld in the same function.
 import { isDeepStrictEqual } from "node:util";
 import { dateOf, dayMs, utc } from "@blumfeld/core/java";
-import type { Difference, DifferingRow } from "../../../../../platform/sql/expressions/testing/golden-expressions.ts";
-import type { Step } from "../../../../../platform/sql/expressions/testing/steps.ts";
+import type {
+  Difference,
+  DifferingRow,
+} from "../../../../../platform/sql/expressions/test-support/golden-expressions.ts";
+import type { Step } from "../../../../../platform/sql/expressions/test-support/steps.ts";
 import { casterOf } from "../../../../../platform/sql/functions/cast/caster.ts";
-import type { ChangeItem, GoldenAnswer, GoldenCase } from "../../../../../platform/sql/plan/testing/golden-case.ts";
+import type {
+  ChangeItem,
+  GoldenAnswer,
+  GoldenCase,
+} from "../../../../../platform/sql/plan/test-support/golden-case.ts";
 import {
   isBinary,
   isCharacter,

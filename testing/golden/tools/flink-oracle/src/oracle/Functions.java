@@ -8,7 +8,7 @@ import org.apache.flink.table.annotation.*;
 import org.apache.flink.table.functions.*;
 import org.apache.flink.types.Row;
 
-/** The functions that cases create with CREATE FUNCTION. platform/sql/plan/testing has each of them in TypeScript. */
+/** The functions that cases create with CREATE FUNCTION. platform/sql/plan/test-support has each of them in TypeScript. */
 public final class Functions {
   /** The sum of price times count. */
   public static final class Turnover extends AggregateFunction<Long, Turnover.Sum> {
