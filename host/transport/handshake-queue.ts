@@ -24,7 +24,7 @@ export interface Place<Handshake> {
   readonly peer: Peer<Handshake>;
   older: Place<Handshake> | null;
   newer: Place<Handshake> | null;
-  state: "waiting" | "under way" | "stalled";
+  state: "waiting" | "running" | "stalled";
 }
 
 export class HandshakeQueue<Handshake> {
@@ -61,7 +61,7 @@ export class HandshakeQueue<Handshake> {
     if (peer === undefined) return undefined;
     const place = peer.newest!;
     unlink(place);
-    place.state = "under way";
+    place.state = "running";
     peer.underWayCount++;
     this.ready.delete(peer);
     this.update(peer);
@@ -82,7 +82,7 @@ export class HandshakeQueue<Handshake> {
     const { peer } = place;
     peer.count--;
     if (place.state === "waiting") unlink(place);
-    else if (place.state === "under way") peer.underWayCount--;
+    else if (place.state === "running") peer.underWayCount--;
     // A stalled handshake that succeeds after all was a slow client's, so its address also gets back what the stall has taken.
     if (outcome === "secured") peer.underWayMax += place.state === "stalled" ? 2 : 1;
     this.update(peer);

@@ -15,7 +15,7 @@ const groups: Readonly<Record<FunctionGroup, string>> = {
   comparison: "Comparison",
   logic: "Logic",
   arithmetic: "Arithmetic",
-  text: "Texts",
+  text: "Strings",
   time: "Dates and times",
   conditions: "Conditions",
   conversion: "Conversion",
