@@ -1,6 +1,6 @@
 // One client metrics subscription, from the settings `metrics`, `interval.ms` and `match` of a CLIENT_METRICS resource.
 import type { Uuid } from "@blumfeld/core/base";
-import { LinearRegex } from "@blumfeld/core/java";
+import { javaPattern, orPatternError, PatternError } from "@blumfeld/core/java";
 
 /** The client attributes that `match` can use. */
 export interface ClientAttributes {
@@ -16,7 +16,7 @@ export interface Subscription {
   readonly metrics: readonly string[];
   readonly intervalMs: number;
   /** The client attributes that the subscription asks for. Every pattern must match the whole attribute; a null pattern matches nothing. */
-  readonly match: readonly { readonly attribute: string; readonly pattern: LinearRegex | null }[];
+  readonly match: readonly { readonly attribute: string; readonly pattern: RegExp | null }[];
 }
 
 function listOf(text: string | undefined): string[] {
@@ -44,18 +44,15 @@ export function parseSubscription(settings: ReadonlyMap<string, string>, interva
   };
 }
 
-function patternOf(text: string): LinearRegex | null {
-  try {
-    return new LinearRegex(text);
-  } catch {
-    return null;
-  }
+function patternOf(text: string): RegExp | null {
+  const pattern = orPatternError(() => javaPattern(text, { isWhole: true, isForRemoteInput: true }));
+  return pattern instanceof PatternError ? null : pattern;
 }
 
 export function isMatch(subscription: Subscription, clientInstanceId: Uuid, client: ClientAttributes): boolean {
   return subscription.match.every(({ attribute, pattern }) => {
     const value = attributeOf(attribute, clientInstanceId, client);
-    return value !== null && pattern?.matches(value) === true;
+    return value !== null && pattern?.test(value) === true;
   });
 }
 

@@ -1,5 +1,5 @@
 // What Java's standard library does with patterns, numbers, dates and strings, for the settings and formats that follow it.
-export { MatchingTooSlow } from "./bounded-matching.ts";
+export * from "./bounded-matching.ts";
 export * from "./calendar.ts";
 export { dayNames, monthNames } from "./date-pattern.ts";
 export { Decimal } from "./decimal.ts";
@@ -9,7 +9,7 @@ export { LinearRegex, RegexProblem } from "./linear-regex.ts";
 export * from "./number-text.ts";
 export { dateParser } from "./parse-date.ts";
 export { parseInstant } from "./parse-instant.ts";
-export { javaRegExp, PatternError } from "./regular-expression.ts";
+export { PatternError } from "./regular-expression.ts";
 export * from "./replacement.ts";
 export * from "./time-zone.ts";
 export { offsetText, readZone } from "./zone-text.ts";

@@ -17,7 +17,7 @@ export class RegexProblem extends Error {
 
 /** Compiles a pattern with re2js. Returns the reason if re2js refuses it. */
 export function compileRe2(pattern: string): RE2JS | string {
-  const re2js = loadRe2js();
+  const re2js = loadRe2js() as typeof import("re2js");
   try {
     return re2js.RE2JS.compile(pattern);
   } catch (error) {

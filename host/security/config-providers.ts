@@ -2,8 +2,10 @@
 // parameters mean the same as in Kafka, and a placeholder that cannot be resolved stays in the setting as it is. Passwords are an exception: if a placeholder
 // stayed there, its text would be the password, and everybody who can read the configuration would know it. So an unresolved placeholder in a password prevents
 // the start.
+
 import { existsSync, statSync } from "node:fs";
 import { isAbsolute, join, normalize, relative, sep } from "node:path";
+import { javaRegExp, orPatternError, PatternError } from "@blumfeld/core/java";
 import {
   type Placeholder,
   parseProperties,
@@ -164,11 +166,11 @@ function environmentProvider(
 ): Provider {
   const setting = `config.providers.${name}.param.allowlist.pattern`;
   const pattern = parameterOf("allowlist.pattern");
-  const allowed = compiled(pattern ?? "[\\s\\S]*");
+  const allowed = orPatternError(() => javaRegExp(pattern ?? "(?s).*", { isWhole: true }));
   return ({ key, path }) => {
-    if (allowed === null)
+    if (allowed instanceof PatternError)
       return {
-        because: `${setting} is not a valid regular expression`,
+        because: `${setting} cannot be used: ${allowed.message}`,
         nextStep: "write it as KAFKA_.*",
         isFatal: true,
       };
@@ -180,14 +182,6 @@ function environmentProvider(
       environment[key] ?? { because: "this process has no environment variable with this name", nextStep: `set ${key}` }
     );
   };
-}
-
-function compiled(pattern: string): RegExp | null {
-  try {
-    return new RegExp(`^(?:${pattern})$`);
-  } catch {
-    return null;
-  }
 }
 
 /** Returns a function that checks a path: null if the path is inside `allowed.paths`. It compares only names, so links can lead outside. */

@@ -2,6 +2,7 @@
 // tools, so that existing scripts work. Errors are reported as by every `blum` command, without a stack trace.
 
 import { version } from "@blumfeld/core/base";
+import { javaRegExp, orPatternError, PatternError } from "@blumfeld/core/java";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { exitCode } from "@blumfeld/terminal/io";
@@ -134,11 +135,9 @@ export function topicPattern(text: string): RegExp {
     .replaceAll(",", "|")
     .replaceAll(" ", "")
     .replace(/^["']+|["']+$/g, "");
-  try {
-    return new RegExp(`^(?:${pattern})$`);
-  } catch {
-    throw usageFailure(`${text} is an invalid regex.`);
-  }
+  const compiled = orPatternError(() => javaRegExp(pattern, { isWhole: true }));
+  if (!(compiled instanceof PatternError)) return compiled;
+  throw usageFailure(compiled.isUnsupported ? compiled.message : `${text} is an invalid regex.`);
 }
 
 /** Formats a table as Kafka's newer tools print it: each column is as wide as its widest cell and is followed by a tab. */

@@ -15,7 +15,7 @@ import { type CommittedOffset, commitOffsets, fetchCommitted, type GroupMetadata
 import type { Partitions, RebalanceEvent } from "./membership.ts";
 import { NegotiatedMembership } from "./negotiated-membership.ts";
 import type { ResolvedGroupOptions } from "./options.ts";
-import { isBrokerPattern, isNames, matchingTopics, patternOf, type Subscription } from "./subscription.ts";
+import { isBrokerPattern, isNames, matchingTopics, type Subscription } from "./subscription.ts";
 
 /** Called when partitions are assigned or revoked. */
 export interface RebalanceListener {
@@ -352,7 +352,7 @@ export class GroupSession {
     if (subscription === null) throw clientError("CLIENT_INVALID_ARGUMENT", "subscribe first");
     this.#topics = isNames(subscription)
       ? subscription.map(topicNameOf)
-      : await matchingTopics(this.#cluster, patternOf(subscription));
+      : await matchingTopics(this.#cluster, subscription);
     for (const topic of this.#topics) this.#cluster.metadata.touch(topic);
     if (this.#topics.some((topic) => this.#cluster.metadata.topic(topic) === undefined)) {
       await this.#cluster.metadata.refresh();
@@ -392,7 +392,7 @@ export class GroupSession {
       this.#armTopics();
       const subscription = this.#subscription;
       if (subscription === null || isNames(subscription)) return;
-      matchingTopics(this.#cluster, patternOf(subscription)).then(
+      matchingTopics(this.#cluster, subscription).then(
         (names) => {
           if (names.join() !== [...this.#topics].sort().join())
             this.#membership.rejoin("the pattern matches other topics");

@@ -1,4 +1,5 @@
 // Validates the settings of a client metrics subscription (KIP-714): which metrics, how often, and from which clients.
+import { javaRegExp, orPatternError, PatternError } from "../../java/index.ts";
 
 export const clientMetricsDefaults: ReadonlyMap<string, string> = new Map([
   ["interval.ms", "300000"],
@@ -47,11 +48,8 @@ function matchProblems(match: string): { readonly message: string }[] {
         },
       ];
     }
-    try {
-      new RegExp(pattern.slice(equals + 1).trim());
-    } catch {
-      return [{ message: `match contains ${pattern}, whose pattern is not a regular expression` }];
-    }
+    const compiled = orPatternError(() => javaRegExp(pattern.slice(equals + 1).trim()));
+    if (compiled instanceof PatternError) return [{ message: `match cannot be used: ${compiled.message}` }];
   }
   return [];
 }

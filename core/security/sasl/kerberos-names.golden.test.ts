@@ -14,10 +14,7 @@ const [first, ...lines] = readFileSync(new URL("testdata/kafka-principal-names.j
 const { principals } = JSON.parse(first!) as { readonly principals: readonly string[] };
 const rows = lines.map((line) => JSON.parse(line) as Row);
 
-/**
- * With one of these rules, the node does not start. Kafka starts, and fails at the first login to which the rule applies. Only the last rule works there,
- * because its regular expression is valid in Java.
- */
+/** With one of these rules, the node does not start. Kafka starts, and fails at the first login to which it applies. */
 const refusedAtStart = [
   "RULE:[1:$2]",
   "RULE:[1:$3]",
@@ -25,7 +22,6 @@ const refusedAtStart = [
   "RULE:[2:$3]",
   "RULE:[0:$1]",
   "RULE:[1:$1](.*)s/l/$9/",
-  "RULE:[1:$1](a++lice)",
 ];
 
 test.each(rows)("$rules", ({ names, rules }) => {

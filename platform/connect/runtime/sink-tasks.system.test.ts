@@ -273,6 +273,6 @@ test("a pattern for topics that takes too long fails the task with the reason, a
   await producer.send({ topic, value: "1" });
   const sink = new ListSink();
   await using worker = await TestWorker.start(broker.bootstrap, [sink.connector]);
-  await worker.run("slow", { "connector.class": "ListSink", "topics.regex": "(a+)+b" });
+  await worker.run("slow", { "connector.class": "ListSink", "topics.regex": "(?=a)(a+)+b" });
   await vi.waitFor(() => expect(worker.stateOf("slow-0")?.trace).toContain("takes longer than 100 ms"), soon);
 });

@@ -1,4 +1,5 @@
 // The settings of the HTTP sink. Names, defaults and meanings are those of Confluent's HTTP sink connector.
+
 import {
   type ConfigProblem,
   definePluginSettings,
@@ -7,6 +8,7 @@ import {
   type SettingsOf,
   tlsOptions,
 } from "@blumfeld/connect";
+import { javaReplacer, orPatternError, PatternError } from "@blumfeld/core/java";
 import {
   atLeast,
   bool,
@@ -250,5 +252,19 @@ export function httpProblems(settings: HttpSettings): ConfigProblem[] {
       name: "regex.replacements",
       message: `regex.replacements has ${count("regex.replacements")} entries for ${count("regex.patterns")} patterns; write one for each`,
     });
+  const edit = orPatternError(() => editFor(settings));
+  if (edit instanceof PatternError)
+    problems.push({ name: "regex.patterns", message: `regex.patterns cannot be used: ${edit.message}` });
   return problems;
+}
+
+/** Returns a function that applies `regex.patterns` and `regex.replacements` to a record's string. */
+export function editFor(settings: HttpSettings): (text: string) => string {
+  const [patterns, replacements] = (["regex.patterns", "regex.replacements"] as const).map(
+    (name) => settings.get(name)?.split(settings.get("regex.separator")) ?? [],
+  );
+  const edits = patterns!.map((pattern, index) =>
+    javaReplacer(pattern, replacements![index] ?? "", { isGlobal: true, isForRemoteInput: true }),
+  );
+  return (text) => edits.reduce((edited, edit) => edit(edited), text);
 }

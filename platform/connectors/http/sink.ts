@@ -15,7 +15,7 @@ import { sameTasks } from "../base/same-tasks.ts";
 import { tlsFrom } from "../base/tls.ts";
 import { type Login, loginFor } from "./login.ts";
 import { type PlannedRequest, planRequests, type RequestRules } from "./requests.ts";
-import { type HttpSettings, httpProblems, httpSettings } from "./settings.ts";
+import { editFor, httpProblems, httpSettings } from "./settings.ts";
 import { hasStatus, parseStatusCodes, type StatusCodes } from "./status-codes.ts";
 import { parseHeaders } from "./template.ts";
 
@@ -29,10 +29,10 @@ export const httpSink = defineSink({
   settings: httpSettings,
   validate: httpProblems,
   start: () => sameTasks,
-  startTask: async (context) => new HttpSinkTask(context, await rulesFor(context)),
+  startTask: async (context) => new HttpSinkTask(context, rulesFor(context)),
 });
 
-async function rulesFor({ config, settings }: Context): Promise<RequestRules> {
+function rulesFor({ config, settings }: Context): RequestRules {
   const isJson = settings.get("request.body.format").toLowerCase() === "json";
   const isArray = isJson && settings.get("batch.json.as.array");
   const separator = settings.get("header.separator");
@@ -52,21 +52,8 @@ async function rulesFor({ config, settings }: Context): Promise<RequestRules> {
     suffix: isArray ? "]" : between("batch.suffix"),
     separator: isArray ? "," : between("batch.separator"),
     isJson,
-    edit: await editFor(settings),
+    edit: editFor(settings),
   };
-}
-
-/**
- * Returns a function that applies the user's replacements (`regex.patterns`) to a text. The patterns have Java's syntax. Whatever the records contain, the time
- * for a text grows only in proportion to its length.
- */
-async function editFor(settings: HttpSettings): Promise<(text: string) => string> {
-  const patterns = settings.get("regex.patterns")?.split(settings.get("regex.separator")) ?? [];
-  if (patterns.length === 0) return (text) => text;
-  const { RE2JS } = await import("re2js");
-  const replacements = settings.get("regex.replacements")?.split(settings.get("regex.separator")) ?? [];
-  const edits = patterns.map((pattern, index) => [RE2JS.compile(pattern), replacements[index] ?? ""] as const);
-  return (text) => edits.reduce((edited, [pattern, to]) => pattern.matcher(edited).replaceAll(to), text);
 }
 
 /** How much of an answer is read. Error messages show its beginning. */

@@ -5,6 +5,7 @@
 //   shop/orders=orders                                   shop/orders       ↔  topic orders, whatever key a record has
 //
 // The first rule that matches a name counts. Names without a rule belong to the default topic, with the name as the key.
+import { javaPattern, orPatternError, PatternError } from "@blumfeld/core/java";
 import { problem, type SettingProblem } from "@blumfeld/core/model/settings";
 import { parseFilter } from "./topic-name.ts";
 
@@ -207,11 +208,12 @@ function parseExpression(text: string): Rule | string {
   const middle = text.indexOf(":");
   const topic = text.slice(0, Math.max(0, middle)).trim();
   if (!kafkaName.test(topic)) return "does not begin with a Kafka topic and `:`";
-  try {
-    return namedByKey(topic, new RegExp(`^(?:${text.slice(middle + 1).trim()})$`, "u"), "#");
-  } catch (error) {
-    return `has no valid regular expression: ${(error as Error).message}`;
-  }
+  const name = orPatternError(() =>
+    javaPattern(text.slice(middle + 1).trim(), { isWhole: true, isForRemoteInput: true }),
+  );
+  return name instanceof PatternError
+    ? `has no valid regular expression: ${name.message}`
+    : namedByKey(topic, name, "#");
 }
 
 /** A rule for a Kafka topic whose records have the MQTT topic name as their key. */

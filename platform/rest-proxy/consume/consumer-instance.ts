@@ -1,9 +1,10 @@
 // A consumer instance of the v2 API: a consumer that lives between requests. Requests to one instance run one after another. Otherwise, two reads at the same
 // time would divide the records between them.
+
 import type { CommittedOffset, RebalanceListener, TopicPartitionInput } from "@blumfeld/client";
 import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { javaPattern } from "@blumfeld/core/java";
 import { HttpError, type User } from "@blumfeld/service";
-import { RE2JS } from "re2js";
 import { refusal, restCodes } from "../base/errors.ts";
 import { restLimits } from "../base/limits.ts";
 import type { DataFormat } from "../base/media-types.ts";
@@ -36,7 +37,7 @@ const revokeWaitMsMax = 2_000;
 /** The shortest time between two searches for topics that match a pattern. */
 const patternMs = 30_000;
 
-type Subscription = { readonly topics: readonly string[] } | { readonly pattern: RE2JS };
+type Subscription = { readonly topics: readonly string[] } | { readonly pattern: RegExp };
 
 export class ConsumerInstance {
   readonly parts: InstanceParts;
@@ -122,7 +123,9 @@ export class ConsumerInstance {
       if (this.#isAssigned || isOther)
         throw refusal(restCodes.illegalState, "Subscription to topics, partitions and pattern are mutually exclusive");
       if (pattern !== null) {
-        this.#subscription = { pattern: compiled(pattern) };
+        this.#subscription = {
+          pattern: refusingBadPattern(() => javaPattern(pattern, { isWhole: true, isForRemoteInput: true })),
+        };
         this.#matchedMs = Number.NEGATIVE_INFINITY;
         await this.follow();
       } else {
@@ -139,7 +142,7 @@ export class ConsumerInstance {
     if (subscription === null || !("pattern" in subscription) || nowMs - this.#matchedMs < patternMs) return;
     const listed = await (await this.user.admin()).listTopics();
     const topics = listed.flatMap(({ isInternal, name }) =>
-      !isInternal && subscription.pattern.matches(name) ? [name] : [],
+      !isInternal && refusingBadPattern(() => subscription.pattern.test(name)) ? [name] : [],
     );
     this.#matchedMs = nowMs;
     if (topics.join() === this.#matched.join()) return;
@@ -288,13 +291,11 @@ function checkAssigned({ consumer }: RecordFeed, places: readonly TopicPartition
     throw refusal(restCodes.illegalState, `No current assignment for partition ${missing.topic}-${missing.partition}`);
 }
 
-function compiled(pattern: string): RE2JS {
+/** Turns the error of a pattern that is invalid, or too slow on a topic's name, into the response. */
+function refusingBadPattern<Result>(use: () => Result): Result {
   try {
-    return RE2JS.compile(pattern);
+    return use();
   } catch (error) {
-    throw refusal(
-      restCodes.kafkaRefuses,
-      `topic_pattern is not a valid regular expression: ${(error as Error).message}`,
-    );
+    throw refusal(restCodes.kafkaRefuses, `topic_pattern cannot be used: ${(error as Error).message}`);
   }
 }

@@ -1,6 +1,7 @@
 // Reads the options of a table's WITH clause. All problems are collected, so that one error names every wrong option
 // with its value and what is allowed. Each option of Flink is read, refused with `refuse`, or declared with
 // `withoutEffect`; tools/surface/sql-options.test.ts checks that.
+import { javaRegExp, orPatternError, PatternError } from "@blumfeld/core/java";
 import { durationMs } from "../duration.ts";
 import { SqlError } from "../errors.ts";
 
@@ -84,6 +85,15 @@ export class TableOptions {
     const upper = most === Number.MAX_SAFE_INTEGER ? "" : ` to ${most}`;
     this.problem(`'${this.#prefix}${name}' = '${value}' is not an integer from ${least}${upper}`);
     return otherwise;
+  }
+
+  /** Reads a regular expression in Java's syntax, which must match a whole string. */
+  pattern(name: string): RegExp | null {
+    const value = this.text(name);
+    const pattern = value === null ? null : orPatternError(() => javaRegExp(value, { isWhole: true }));
+    if (!(pattern instanceof PatternError)) return pattern;
+    this.problem(`'${this.#prefix}${name}' cannot be used: ${pattern.message}`);
+    return null;
   }
 
   duration(name: string, otherwiseMs: number): number {

@@ -2,6 +2,7 @@
 // Topics and stores have their plain names here; the application's id comes before the names of internal topics when a task starts.
 
 import type { Serde } from "@blumfeld/client";
+import { wholeMatcher } from "@blumfeld/core/java";
 import { type Differences, differencesOf } from "../differences.ts";
 import { TopologyError } from "../errors.ts";
 import type { ChangelogMode, NodeOutput, Operator } from "../operators/index.ts";
@@ -154,5 +155,5 @@ function sharedTopic(one: SourceDefinition["topics"], other: SourceDefinition["t
 
 /** Whether the pattern matches the topic's whole name, as in a consumer's subscription. */
 export function matchesTopic(pattern: RegExp, topic: string): boolean {
-  return new RegExp(pattern.source, pattern.flags.replace(/[gy]/g, "")).exec(topic)?.[0] === topic;
+  return wholeMatcher(pattern)(topic);
 }

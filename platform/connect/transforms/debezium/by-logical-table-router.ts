@@ -11,21 +11,16 @@ import type { Schema } from "../../data/schema.ts";
 import { schemaOf } from "../../data/schema.ts";
 import { debeziumTransform } from "./envelope.ts";
 
-const optionalExpression = {
-  ...regularExpression,
-  check: (value: never) => (value === null ? null : regularExpression.check(value)),
-};
-
 const settings = definePluginSettings({
   "topic.regex": pluginSetting(
-    string(null, low, optionalExpression),
+    string(null, low, regularExpression),
     "The topics to change, as a regular expression for the whole name.",
   ),
   "topic.replacement": pluginSetting(string(null, low), "The new name. `$1` stands for the first group."),
   "key.enforce.uniqueness": pluginSetting(bool(true, low), "Whether the key gets a field that tells the tables apart."),
   "key.field.name": pluginSetting(string("__dbz__physicalTableIdentifier", low), "The name of that field."),
   "key.field.regex": pluginSetting(
-    string(null, low, optionalExpression),
+    string(null, low, regularExpression),
     "A regular expression for the old topic's name, from which the field's value is made. Default: the value is the name.",
   ),
   "key.field.replacement": pluginSetting(string(null, low), "The value, with the groups of key.field.regex."),

@@ -43,13 +43,7 @@ export function fileTable({ columns, table }: ConnectedTable): FileTable {
   const written = options.required("path");
   if (/^[a-z][a-z0-9+.-]+:/i.test(written) && !written.startsWith("file:"))
     options.problem(`'path' = '${written}' is not a path on this machine`);
-  const regex = options.text("source.path.regex-pattern");
-  let pattern: RegExp | null = null;
-  try {
-    if (regex !== null) pattern = new RegExp(`^(?:${regex})$`, "u");
-  } catch (error) {
-    options.problem(`'source.path.regex-pattern' is not a regular expression: ${(error as Error).message}`);
-  }
+  const pattern = options.pattern("source.path.regex-pattern");
   const isPartition = (column: string): boolean => table.partitionKeys.includes(column);
   const fileColumns = columns.filter((column) => !isPartition(column.name) && column.metadata === null);
   const formatOptions = options.below(`${name}.`);

@@ -103,17 +103,6 @@ function needed(options: TableOptions, what: "startup" | "bounded"): number {
   return 0;
 }
 
-function patternOf(options: TableOptions): RegExp | null {
-  const text = options.text("topic-pattern");
-  if (text === null) return null;
-  try {
-    return new RegExp(`^(?:${text})$`, "u");
-  } catch (error) {
-    options.problem(`'topic-pattern' = '${text}' is not a regular expression: ${(error as Error).message}`);
-    return null;
-  }
-}
-
 function keyFieldsOf(options: TableOptions, table: ConnectedTable, isUpsert: boolean, prefix: string): string[] {
   const physical = new Set(table.columns.filter(({ metadata }) => metadata === null).map(({ name }) => name));
   const fields = isUpsert ? table.primaryKey.map((at) => table.columns[at]!.name) : [...options.list("key.fields")];
@@ -142,7 +131,7 @@ function bufferOf(options: TableOptions): KafkaTableOptions["buffer"] {
 export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): KafkaTableOptions {
   const options = new TableOptions(isUpsert ? "upsert-kafka" : "kafka", table.table.options);
   const topics = options.list("topic");
-  const topicPattern = patternOf(options);
+  const topicPattern = options.pattern("topic-pattern");
   if ((topics.length === 0) === (topicPattern === null))
     options.problem("the table needs either 'topic' or 'topic-pattern'");
   const properties = options.below("properties.");

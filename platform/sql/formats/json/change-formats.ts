@@ -1,6 +1,5 @@
 // The formats of change data capture with JSON messages: `debezium-json`, `canal-json`, `maxwell-json` and `ogg-json` (Oracle GoldenGate).
 
-import { type Pattern, patternOf } from "../../functions/text/pattern.ts";
 import { rowKinds } from "../../operators/index.ts";
 import {
   arrayType,
@@ -107,10 +106,10 @@ const valueBefore = (old: Row, index: number, value: Value): Value => (old[index
  * Makes a reader for the field that names a message's database or table. The reader returns false if the name does not match the pattern; then the message is
  * left out.
  */
-function selected(read: ReadJson, pattern: Pattern): ReadJson {
+function selected(read: ReadJson, pattern: RegExp): ReadJson {
   return (scanner) => {
     const name = read(scanner);
-    return name !== null && pattern.matchesWhole(name as string) ? name : false;
+    return name !== null && pattern.test(name as string) ? name : false;
   };
 }
 
@@ -119,12 +118,8 @@ function selection(
   name: "database" | "table",
   read: ReadJson,
 ): Readonly<Record<string, ReadJson>> {
-  const text = options.text(`${name}.include`);
-  if (text === null) return {};
-  const pattern = patternOf(text);
-  if (pattern !== null) return { [name]: selected(read, pattern) };
-  options.problem(`'canal-json.${name}.include' = '${text}' is not a valid regular expression`);
-  return {};
+  const pattern = options.pattern(`${name}.include`);
+  return pattern === null ? {} : { [name]: selected(read, pattern) };
 }
 
 const list =

@@ -16,7 +16,7 @@ import type { Value } from "../../values/value.ts";
 import { type FunctionDefinition, type SimpleFunction, simpleFunction } from "../base/definition.ts";
 import { integer, number, takes, text, textOrBytes, textOrNull, varying } from "../base/parameters.ts";
 import { rememberLast } from "../base/strict.ts";
-import { matchesOf, patternOf } from "./pattern.ts";
+import { patternOf } from "./pattern.ts";
 import { trimmed } from "./trim.ts";
 
 type TextFunction = Omit<SimpleFunction, "group">;
@@ -106,11 +106,11 @@ function javaSplit(value: string, source: string, limit: number): readonly strin
   const pattern = splitter(source);
   const parts: string[] = [];
   let from = 0;
-  for (const match of pattern === null ? [] : matchesOf(pattern, value)) {
+  for (const match of pattern?.all(value) ?? []) {
     if (parts.length >= limit - 1) break;
-    if (match.end === 0) continue;
-    parts.push(value.slice(from, match.start));
-    from = match.end;
+    if (match.index === 0 && match[0] === "") continue;
+    parts.push(value.slice(from, match.index));
+    from = match.index + match[0].length;
   }
   parts.push(value.slice(from));
   if (limit === Number.POSITIVE_INFINITY) while (parts.length > 1 && parts.at(-1) === "") parts.pop();

@@ -103,7 +103,7 @@ export function similarPattern(pattern: string, escaping: string | null): string
       isInSet = character === "[";
       result += character;
     } else if (isInSet) result += character;
-    else result += character === "%" ? "(?:.|\\n)*" : character === "_" ? "." : character;
+    else result += character === "%" ? "(?s:.*)" : character === "_" ? "." : character;
   }
   return result;
 }

@@ -1,4 +1,5 @@
 // The SQL functions that match patterns: LIKE, SIMILAR TO and those with regular expressions.
+import { javaPattern, orPatternError, PatternError } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/typed.ts";
 import { arrayType, booleanType, intType, stringType } from "../../types/index.ts";
@@ -7,7 +8,7 @@ import { integer, integerOrNull, takes, text, textOrNull } from "../base/paramet
 import { rememberLast } from "../base/strict.ts";
 import { negated } from "../operators/logic.ts";
 import { likeMatcher, similarPattern } from "./like.ts";
-import { type Match, matchesOf, type Pattern, patternOf } from "./pattern.ts";
+import { type Pattern, patternOf } from "./pattern.ts";
 
 const define = (name: string, declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
   simpleFunction(name, { ...declared, group: "text" });
@@ -15,9 +16,11 @@ const define = (name: string, declared: Omit<SimpleFunction, "group">): Function
 type Test = (pattern: string, escaping: string | null) => (value: string) => boolean;
 
 function similarMatcher(source: string, escaping: string | null): (value: string) => boolean {
-  const pattern = patternOf(similarPattern(source, escaping));
-  if (pattern === null) throw new SqlError("run", `'${source}' is not a valid SIMILAR TO pattern`);
-  return (value) => pattern.matchesWhole(value);
+  const pattern = orPatternError(() =>
+    javaPattern(similarPattern(source, escaping), { isWhole: true, isForRemoteInput: true }),
+  );
+  if (pattern instanceof PatternError) throw new SqlError("run", `'${source}' is not a valid SIMILAR TO pattern`);
+  return (value) => pattern.test(value);
 }
 
 /**
@@ -70,13 +73,6 @@ function checked(typed: TypedExpression, { args, at }: Call, matcher: Test): Typ
 /** Prepares regular expressions, and keeps the last one for the next row. Null: the text is no valid regular expression. */
 const patterns = (): ((source: string) => Pattern | null) => rememberLast(patternOf);
 
-/** What a group of the regular expression matched. Null: it matched nothing. Undefined: there is no group with this number. */
-const groupOf = (match: Match, index: number): string | null | undefined => match.groups[index];
-
-function* allGroups(pattern: Pattern, value: string, index: number): Generator<string | null> {
-  for (const match of matchesOf(pattern, value)) yield groupOf(match, index) ?? null;
-}
-
 export const patternFunctions: readonly FunctionDefinition[] = [
   ...matching(
     "LIKE",
@@ -91,7 +87,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     gives: booleanType,
     make: () => {
       const pattern = patterns();
-      return (value: string, source: string) => source !== "" && (pattern(source)?.find(value, 0) ?? null) !== null;
+      return (value: string, source: string) => source !== "" && (pattern(source)?.first(value) ?? null) !== null;
     },
   }),
   define("REGEXP_REPLACE", {
@@ -116,10 +112,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     nullable: "always",
     make: () => {
       const pattern = patterns();
-      return (value: string, source: string, index = 0) => {
-        const match = pattern(source)?.find(value, 0) ?? null;
-        return match === null ? null : (groupOf(match, index) ?? null);
-      };
+      return (value: string, source: string, index = 0) => pattern(source)?.first(value)?.[index] ?? null;
     },
   }),
   define("REGEXP_EXTRACT_ALL", {
@@ -132,7 +125,8 @@ export const patternFunctions: readonly FunctionDefinition[] = [
       const pattern = patterns();
       return (value: string, source: string, index = 1) => {
         const found = pattern(source);
-        return found === null || index < 0 || index > found.groupCount ? null : [...allGroups(found, value, index)];
+        if (found === null || index < 0 || index > found.groupCount) return null;
+        return Array.from(found.all(value), (match) => match[index] ?? null);
       };
     },
   }),
@@ -146,7 +140,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
       const pattern = patterns();
       return (value: string, source: string) => {
         const found = pattern(source);
-        return found === null ? null : [...matchesOf(found, value)].length;
+        return found === null ? null : [...found.all(value)].length;
       };
     },
   }),
@@ -161,8 +155,8 @@ export const patternFunctions: readonly FunctionDefinition[] = [
       return (value: string, source: string) => {
         const found = pattern(source);
         if (found === null) return null;
-        const match = found.find(value, 0);
-        return match === null ? 0 : match.start + 1;
+        const match = found.first(value);
+        return match === null ? 0 : match.index + 1;
       };
     },
   }),
@@ -174,7 +168,7 @@ export const patternFunctions: readonly FunctionDefinition[] = [
     nullable: "always",
     make: () => {
       const pattern = patterns();
-      return (value: string, source: string) => pattern(source)?.find(value, 0)?.groups[0] ?? null;
+      return (value: string, source: string) => pattern(source)?.first(value)?.[0] ?? null;
     },
   }),
 ];
@@ -182,9 +176,9 @@ export const patternFunctions: readonly FunctionDefinition[] = [
 function replaced(value: string, pattern: Pattern, replacement: string): string {
   let result = "";
   let from = 0;
-  for (const match of matchesOf(pattern, value)) {
-    result += value.slice(from, match.start) + replacement;
-    from = match.end;
+  for (const match of pattern.all(value)) {
+    result += value.slice(from, match.index) + replacement;
+    from = match.index + match[0].length;
   }
   return result + value.slice(from);
 }

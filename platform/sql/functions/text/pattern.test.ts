@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
-import { matchesOf, patternOf } from "./pattern.ts";
+import { patternOf } from "./pattern.ts";
 
-const found = (source: string, text: string): number[] =>
-  [...matchesOf(patternOf(source)!, text)].map(({ start }) => start);
+const found = (source: string, text: string): number[] => [...patternOf(source)!.all(text)].map(({ index }) => index);
 
 test("a search that goes on after a match sees the text before it", () => {
   // RE2 knows neither (?=…) nor (?<!…), and the repeated groups may be slow, so these expressions run with a time limit.
