@@ -3,7 +3,7 @@
 // If the records of a `send` call cannot be put into a batch yet, the call waits. Calls that need a topic's metadata wait in a queue of that topic. Calls that
 // need buffer space wait in one queue for all topics. While a record of a topic waits, later records of that topic wait behind it. So a later record never
 // overtakes an earlier one of its partition.
-import { batchHeaderBytes, RecordBatchBuilder, recordBytesMax, recordInputBytes } from "@blumfeld/core/model";
+import { RecordBatchBuilder, recordBytesMax, recordInputBytes } from "@blumfeld/core/model";
 import { packingError } from "../base/compression.ts";
 import { produceChannel } from "../base/diagnostics.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
@@ -12,9 +12,8 @@ import type { ClientContext } from "../connection/context.ts";
 import { type Metadata, missingTopic, type TopicInfo } from "../connection/metadata.ts";
 import { ProducerBatch } from "./batch.ts";
 import { BatchBuffers } from "./batch-buffers.ts";
-import { type BatchOutcome, Failed, type Run, type SendCall } from "./calls.ts";
+import { type BatchOutcome, Failed, type SendCall } from "./calls.ts";
 import type { ResolvedProducerOptions } from "./options.ts";
-import type { PackedRecords } from "./packed-records.ts";
 import { PartitionQueue } from "./partition-queue.ts";
 import { hasKey, type PartitionLoad, partitionOf, StickyPartition } from "./partitioner.ts";
 import { badPartition, badTimestamp, malformed, tooLarge, topicless } from "./record-errors.ts";
@@ -128,31 +127,6 @@ export class Accumulator {
 
   addSingle(record: ProducerRecord, call: SendCall): void {
     this.#addFrom([record], 0, 1, call);
-  }
-
-  /**
-   * Puts packed records into a batch of their own. Returns false if that is not possible now, for example because the topic's metadata is missing or the buffer
-   * is full. The caller then has to add the records one by one.
-   */
-  addPacked({ bytes, count, partition: wanted, timestamp, topic: name }: PackedRecords, run: Run): boolean {
-    const { batchBytesBacklogged, partitioner } = this.#options;
-    const topic = this.#topicOf(name);
-    const { info } = topic;
-    const needed = batchHeaderBytes + bytes.length;
-    if (this.#closed !== null || info === null || topic.waiting.length > 0 || this.#forRoom.length > 0) return false;
-    if (partitioner !== "default" || !topic.mayGrow || needed > batchBytesBacklogged || needed > this.#bytesFree)
-      return false;
-    const partitionCount = info.partitions.length;
-    if (count < 1 || (wanted !== undefined && !(wanted >= 0 && wanted < partitionCount))) return false;
-    let partition = wanted ?? topic.sticky.current(partitionCount);
-    if (partition < 0) partition = topic.sticky.choose(partitionCount, (one) => this.#loadOf(topic, one));
-    const queue = this.#queueOf(topic, partition);
-    queue.topicId = info.id;
-    if (queue.open !== null) queue.open.isClosed = true;
-    this.#openBatch(queue, needed).appendPacked(timestamp, bytes, count, run);
-    if (wanted === undefined) topic.sticky.added(bytes.length, true);
-    this.#listener.onBatch(queue, true);
-    return true;
   }
 
   /** Resolves when no call waits for metadata or buffer space any more: all their records have been put into batches or refused. */

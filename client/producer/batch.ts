@@ -118,14 +118,6 @@ export class ProducerBatch {
     this.#last = delta + count === this.recordCount ? run : null;
   }
 
-  /** Adds the records of a call of `sendPacked`, which fill a batch of their own. */
-  appendPacked(timestamp: number, records: Uint8Array, count: number, run: Run): void {
-    this.#builder!.appendPacked(timestamp, records, count);
-    this.recordCount = count;
-    this.#runs.push(run);
-    this.isClosed = true;
-  }
-
   /** Whether the batch is so large that compressing it on the event loop would block the loop for too long. */
   shouldPack({ codec, compressedLaterBytesMin }: SealOptions): boolean {
     if (codec === null || this.#builder === null || this.#compressed !== undefined) return false;

@@ -1,8 +1,7 @@
-// Records that a program has already written in Kafka's format, such as the REST proxy. They become a batch as they are, so each record costs almost nothing.
-import { iterateRecords, RecordBatchBuilder, RecordBatchView } from "@blumfeld/core/model";
-import type { KafkaError } from "../base/errors.ts";
+// The arguments and results of `Producer.sendPacked`, which reads records in Kafka's format and sends them like any others.
+import { batchAt, batchHeaderBytes, iterateRecords, RecordBatchView } from "@blumfeld/core/model";
+import { KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata } from "../base/records.ts";
-import { type BatchOutcome, Delivered, type Run } from "./calls.ts";
 
 /** Records without keys, in the format of the records in a batch. */
 export interface PackedRecords {
@@ -22,34 +21,27 @@ export interface PackedResult {
   readonly first: RecordMetadata | KafkaError;
 }
 
-/** A call of `sendPacked` whose records are in a batch. */
-export class PackedRun implements Run {
-  readonly #records: PackedRecords;
-  readonly #resolve: (results: readonly PackedResult[]) => void;
-
-  constructor(records: PackedRecords, resolve: (results: readonly PackedResult[]) => void) {
-    this.#records = records;
-    this.#resolve = resolve;
-  }
-
-  settle(outcome: BatchOutcome): void {
-    const { count, timestamp } = this.#records;
-    const resultOf = (delta: number): RecordMetadata | KafkaError => outcome.resultOf(delta, timestamp);
-    // If the batch was split, or single records are refused, each record has a result of its own.
-    if (outcome instanceof Delivered) this.#resolve([{ count, first: resultOf(0) }]);
-    else this.#resolve(Array.from({ length: count }, (_, delta) => ({ count: 1, first: resultOf(delta) })));
-  }
-}
-
 /** Returns packed records as ordinary ones. They do not share memory with the packed ones. */
 export function unpacked({ bytes, count, partition, timestamp, topic }: PackedRecords): ProducerRecord[] {
-  const builder = new RecordBatchBuilder();
-  builder.appendPacked(timestamp, bytes, count);
-  const view = new RecordBatchView(builder.build());
-  return Array.from(iterateRecords(view, view.recordsBytes), ({ value }) => ({
-    topic,
-    value,
-    timestamp,
-    ...(partition === undefined ? {} : { partition }),
-  }));
+  const header = Buffer.alloc(batchHeaderBytes);
+  header.writeInt32BE(count, batchAt.recordCount);
+  const records = iterateRecords(new RecordBatchView(header), Buffer.from(bytes));
+  return Array.from(records, ({ headers, key, value }) => ({ topic, key, value, headers, timestamp, partition }));
 }
+
+/** Joins the results of records whose offsets follow each other in one partition. */
+export function packedResults(results: readonly (RecordMetadata | KafkaError)[]): PackedResult[] {
+  const runs: { count: number; readonly first: RecordMetadata | KafkaError }[] = [];
+  for (const result of results) {
+    const run = runs.at(-1);
+    if (run !== undefined && continues(run, result)) run.count++;
+    else runs.push({ count: 1, first: result });
+  }
+  return runs;
+}
+
+const continues = ({ count, first }: PackedResult, next: RecordMetadata | KafkaError): boolean =>
+  !(first instanceof KafkaError || next instanceof KafkaError) &&
+  first.offset >= 0 &&
+  next.partition === first.partition &&
+  next.offset === first.offset + count;

@@ -24,7 +24,7 @@ import { type TelemetryPush, telemetryOf } from "../telemetry/telemetry-push.ts"
 import { ListCall, type SendCall, SendListError, SingleCall } from "./calls.ts";
 import { Interceptors } from "./interceptors.ts";
 import { type ProducerOptions, resolveProducerOptions } from "./options.ts";
-import { type PackedRecords, type PackedResult, PackedRun, unpacked } from "./packed-records.ts";
+import { type PackedRecords, type PackedResult, packedResults, unpacked } from "./packed-records.ts";
 import { Sender } from "./sender.ts";
 import { type PreparedState, parsePreparedState, preparedStateText, Transaction } from "./transaction.ts";
 import { TransactionError } from "./transaction-error.ts";
@@ -154,26 +154,17 @@ export class Producer implements AsyncDisposable {
 
   /**
    * Sends records that are already in Kafka's format. Resolves when all are acknowledged or refused, with their results in the records' order; never rejects.
-   * The bytes are copied before the call returns. This is for programs that pass on very many records; others use `send`.
+   * The bytes are copied before the call returns. This is not faster than `send`.
    */
   async sendPacked(records: PackedRecords): Promise<readonly PackedResult[]> {
-    const { accumulator, transactions } = this.#sender;
-    const isPlain = this.#closing === null && transactions === null && this.#typed.isIdle && this.#interceptors.isEmpty;
-    if (isPlain) {
-      let isAdded = false;
-      const results = new Promise<readonly PackedResult[]>((resolve) => {
-        isAdded = accumulator.addPacked(records, new PackedRun(records, resolve));
-      });
-      if (isAdded) return results;
-    }
     const single = unpacked(records);
     const results = await this.send(single).catch((error: unknown) =>
       error instanceof SendListError ? error.results : single.map(() => error as KafkaError),
     );
-    return results.map((first) => ({ count: 1, first }));
+    return packedResults(results);
   }
 
-  /** The most bytes that `sendPacked` can put into one batch. More are sent as single records, which takes longer. */
+  /** The most bytes of records that fit into one batch. */
   get packedBytesMax(): number {
     return this.#sender.packedBytesMax;
   }

@@ -78,8 +78,6 @@ export const batchBytesMax = 0x7fff_ffff;
 export const recordOverheadBytesMax = 5 + 1 + 10 + 5 + 5 + 5 + 5;
 
 const bytesInitialDefault = 16 * 1024;
-/** The buffers for packed records have a power of two up to this size, and above it a multiple of it. */
-const packedStepBytes = 64 * 1024;
 /** The length -1 as a zigzag varint. */
 const nullLengthByte = 1;
 const noHeaders: readonly RecordHeaderInput[] = [];
@@ -116,8 +114,6 @@ export function recordBytesMax(
 
 export class RecordBatchBuilder {
   private buffer: Buffer;
-  /** The buffer to go on with after a batch of packed records, for which `buffer` is another one. Null if there is no such batch. */
-  private ownBuffer: Buffer | null = null;
   private at = batchHeaderBytes;
   private count = 0;
   private offsetDeltaNext = 0;
@@ -240,26 +236,6 @@ export class RecordBatchBuilder {
     return at;
   }
 
-  /**
-   * Adds `count` records that are already in the format of a batch's records, with offset deltas from 0 on and a timestamp delta of 0. Only for an empty
-   * builder.
-   */
-  appendPacked(timestampMs: number, records: Uint8Array, count: number): void {
-    assert(this.count === 0 && count > 0, "packed records go into an empty batch");
-    const needed = this.at + records.length;
-    // The batch gets a buffer of its own. Its size is rounded up, so that a later batch can use the same buffer.
-    this.ownBuffer = this.buffer;
-    const stepBytes = Math.min(2 ** Math.ceil(Math.log2(needed)), packedStepBytes);
-    this.buffer = this.allocate(Math.ceil(needed / stepBytes) * stepBytes);
-    this.buffer.set(records, this.at);
-    this.at = needed;
-    this.count = count;
-    this.offsetDeltaNext = count;
-    this.baseTimestamp = this.deleteHorizonMs ?? timestampMs;
-    this.maxTimestamp = timestampMs;
-    this.timestampDelta = 0;
-  }
-
   /** Writes the header and returns the batch. A batch may be without records if `lastOffsetDelta` gives its offset range. */
   build(options: BatchBuildOptions = {}): Buffer {
     const lastOffsetDelta = options.lastOffsetDelta ?? this.offsetDeltaNext - 1;
@@ -283,8 +259,6 @@ export class RecordBatchBuilder {
 
   /** Discards the records that were added since the last `build`. */
   reset(): void {
-    this.buffer = this.ownBuffer ?? this.buffer;
-    this.ownBuffer = null;
     this.at = batchHeaderBytes;
     this.count = 0;
     this.offsetDeltaNext = 0;
@@ -328,7 +302,7 @@ export class RecordBatchBuilder {
       copy.set(used);
       return copy;
     }
-    if (this.ownBuffer === null) this.buffer = this.allocate(this.buffer.length);
+    this.buffer = this.allocate(this.buffer.length);
     return used;
   }
 
