@@ -32,6 +32,7 @@ const reasons: Readonly<Record<Layer, string>> = {
 const corePackages = [
   "base",
   "java",
+  "json",
   "settings",
   "model",
   "compression",

@@ -2,8 +2,8 @@
 // pairs in order. `blum produce --input json` reads what `blum consume --json` and `kcat -J` write. A value that is JSON keeps its exact text.
 import { isUtf8 } from "node:buffer";
 import type { Message, ProducerRecord } from "@blumfeld/client";
+import { type JsonPart, jsonParts } from "@blumfeld/core/json";
 import { InputFailure, type InputPlace } from "@blumfeld/terminal/records/input-failure";
-import { type JsonPart, partsOf } from "./json-text.ts";
 
 type JsonBytes = string | null | { readonly base64: string };
 
@@ -71,7 +71,7 @@ export function recordFromJson(bytes: Buffer, topic: string, place: InputPlace):
   }
   if (Array.isArray(parsed)) refuse("a JSON list, not an object", listStep);
   if (typeof parsed !== "object" || parsed === null) refuse("not a JSON object", plainStep);
-  const { fields, isKcat } = fieldsOf(partsOf(text), refuse);
+  const { fields, isKcat } = fieldsOf(jsonParts(text), refuse);
   const timestamp = numberOf(fields.timestamp, "timestamp", -1, refuse);
   const record = {
     topic,
@@ -116,7 +116,7 @@ function fieldsOf(
 function bytesOf(text: string | undefined, name: string, refuse: Refuse): string | Buffer | null {
   if (text === undefined || text === "null") return null;
   if (text.startsWith('"')) return textOfString(text, name, refuse);
-  const [only, ...others] = text.startsWith("{") ? partsOf(text) : [];
+  const [only, ...others] = text.startsWith("{") ? jsonParts(text) : [];
   if (only?.name !== "base64" || others.length > 0) return text;
   const encoded = only.text.startsWith('"') ? (JSON.parse(only.text) as string) : "";
   const bytes = Buffer.from(encoded, "base64");
@@ -139,11 +139,11 @@ function headersOf(
 ): [string, string | Buffer | null][] | undefined {
   if (text === undefined || text === "null") return undefined;
   if (!/^[[{]/.test(text)) refuse("headers are not pairs");
-  const parts = partsOf(text);
+  const parts = jsonParts(text);
   if (text.startsWith("{")) return parts.map(({ name, text }) => [name!, bytesOf(text, `header ${name}`, refuse)]);
   const pairs = isKcat
     ? Array.from({ length: Math.ceil(parts.length / 2) }, (_, at) => parts.slice(at * 2, at * 2 + 2))
-    : parts.map(({ text }) => (text.startsWith("[") ? partsOf(text) : []));
+    : parts.map(({ text }) => (text.startsWith("[") ? jsonParts(text) : []));
   return pairs.map(([name, value, ...others]) => {
     if (name === undefined || !name.text.startsWith('"') || value === undefined || others.length > 0)
       return refuse("headers are not pairs");

@@ -1,5 +1,6 @@
 // Writes messages as kcat does: with a format string, or as a line of JSON. Keys and values are written as unchanged bytes.
 import type { Message, MessageBatch } from "@blumfeld/client";
+import { jsonString } from "@blumfeld/core/json";
 import type { OutputSink } from "@blumfeld/terminal/records/streams";
 import { delimiterOf, type KcatFlags, usage } from "./flags.ts";
 import { type Unpack, unpackerOf } from "./unpack.ts";
@@ -126,26 +127,10 @@ function messageJson(message: Message, { view }: MessageBatch, broker: number): 
   return Buffer.from(`{"topic":${jsonBytes(Buffer.from(topic))}${head}${list}${fields}}`, "latin1");
 }
 
-const named: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-};
-
 /**
  * Converts the bytes to a JSON string with one character for each byte. The caller writes each character as one byte again, so bytes that are not UTF-8 stay
  * unchanged, as in kcat's JSON.
  */
 function jsonBytes(bytes: Buffer | null): string {
-  if (bytes === null) return "null";
-  let text = "";
-  for (const character of bytes.toString("latin1")) {
-    const code = character.charCodeAt(0);
-    text += named[character] ?? (code < 32 ? `\\u${code.toString(16).toUpperCase().padStart(4, "0")}` : character);
-  }
-  return `"${text}"`;
+  return bytes === null ? "null" : jsonString(bytes.toString("latin1"));
 }

@@ -1,7 +1,8 @@
 // The values of a group coordinator's records as JSON, as `kafka-dump-log` prints them.
 import { MalformedMessage } from "@blumfeld/core/base";
+import { jsonString } from "@blumfeld/core/json";
 import { type GroupMetadataValue, readConsumerAssignment, readConsumerSubscription } from "@blumfeld/core/protocol";
-import { protocolJson, textJson } from "./protocol-json.ts";
+import { protocolJson } from "./protocol-json.ts";
 
 /**
  * Returns the value of a group coordinator's record as JSON. For consumer groups, decodes the members' subscriptions and assignments instead of printing their
@@ -25,7 +26,7 @@ export function groupValueJson(type: string, value: object, version: number): st
       } catch (error) {
         if (!(error instanceof MalformedMessage || error instanceof RangeError)) throw error;
       }
-      return textJson((bytes as Buffer).toString("base64"));
+      return jsonString((bytes as Buffer).toString("base64"));
     },
   });
 }

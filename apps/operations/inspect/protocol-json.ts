@@ -1,6 +1,7 @@
 // Converts a decoded message to the JSON of Kafka's tools and request logs. Fields are in the order of their declaration. Fields that the version lacks and
 // tagged fields with their default are omitted. An int64 is a number, bytes are base64, and records are replaced by their size.
 import { uuidZero } from "@blumfeld/core/base";
+import { jsonString } from "@blumfeld/core/json";
 import { type MessageField, messageFields } from "@blumfeld/core/protocol/fields";
 import { javaDoubleText } from "@blumfeld/core/settings";
 
@@ -42,7 +43,7 @@ function valueJson(type: string, value: unknown, version: number, options: JsonO
       return javaDoubleText(value as number);
     case "string":
     case "uuid":
-      return textJson(String(value));
+      return jsonString(String(value));
     default:
       return typeof value === "object" ? protocolJson(type, value, version, options) : String(value);
   }
@@ -63,11 +64,4 @@ function isDefault([, type, , , declared]: MessageField, value: unknown): boolea
   if (type === "uuid") return value === uuidZero;
   if (type === "bool") return value === (declared === "true");
   return Number(value) === Number(declared ?? 0);
-}
-
-/** Escapes control characters with capital hexadecimal digits, as Jackson does. */
-export function textJson(text: string): string {
-  return JSON.stringify(text).replace(/\\(u00[01][0-9a-f]|.)/g, (mark) =>
-    mark.length === 2 ? mark : `\\u${mark.slice(2).toUpperCase()}`,
-  );
 }

@@ -17,12 +17,7 @@ export function fieldReader(name: string): (value: Readonly<Fields>) => unknown 
   return inherited.has(name) ? (value) => fieldOf(value, name) : (value) => value[name] ?? null;
 }
 
-/** Sets a field of an object that was just made. A plain assignment to `__proto__` would change the object's prototype instead. */
-export function setField(target: Fields, name: string, value: unknown): void {
-  if (name === "__proto__")
-    Object.defineProperty(target, name, { value, configurable: true, enumerable: true, writable: true });
-  else target[name] = value;
-}
+export { setMember as setField } from "@blumfeld/core/json";
 
 /** Whether the value is data of type struct, or of type map without a schema. */
 export function isFields(value: unknown): value is Readonly<Fields> {

@@ -1,10 +1,10 @@
 // The error codes of Confluent's REST Proxy, and the conversion of errors of Kafka, schemas and the registry to them. The first three digits are the HTTP
 // status.
 import { KafkaError } from "@blumfeld/client";
+import { JsonProblem } from "@blumfeld/core/json";
 import { RegistryCallError, RuleError } from "@blumfeld/registry/client";
 import { SchemaError, ValueError } from "@blumfeld/schemas";
 import { HttpError } from "@blumfeld/service";
-import { JsonProblem } from "./json-problem.ts";
 
 export const restCodes = {
   kafkaAuthentication: 40101,

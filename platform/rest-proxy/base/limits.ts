@@ -16,8 +16,6 @@ export const restLimits = {
   headerCountMax: 100_000,
   /** How large one record of a v3 produce stream may be, as JSON. */
   streamedRecordBytesMax: 16 * mebibyte,
-  /** How deeply the JSON of a body may be nested. */
-  jsonDepthMax: 1_000,
   /**
    * How many bytes (`streamedBytesOpenMax`) and records (`streamedRecordsOpenMax`) of one produce stream may be open. A record is open until Kafka has
    * acknowledged it and the client has read its answer. While more are open, no further record is produced, and the client has to wait.

@@ -1,7 +1,7 @@
 // Compares the proxy's JSON reader with `JSON.parse`. Also tests that a stream of JSON objects is split correctly, wherever its chunks end.
 import { seededRandom } from "@blumfeld/core/base";
+import { JsonProblem } from "@blumfeld/core/json";
 import { expect, test } from "vitest";
-import { JsonProblem } from "../base/json-problem.ts";
 import { JsonReader } from "./json-reader.ts";
 import { ObjectSplitter } from "./object-splitter.ts";
 
@@ -31,8 +31,8 @@ test("what is valid JSON for JavaScript is valid here, and means the same withou
     let found: string | null = null;
     try {
       const reader = new JsonReader(Buffer.from(text));
-      const compact = reader.compact(reader.skip()).toString();
-      if (reader.isAtEnd()) found = JSON.stringify(JSON.parse(compact));
+      const compact = reader.compact(reader.place()).toString();
+      if (reader.peek() < 0) found = JSON.stringify(JSON.parse(compact));
     } catch (error) {
       expect(error).toBeInstanceOf(JsonProblem);
     }

@@ -1,9 +1,8 @@
 // Finds the objects in a stream of JSON objects, one after another with or without white space between them. It only looks for where an object
 // ends; JsonReader finds out whether it is valid.
-
 import { ByteCollector } from "@blumfeld/service";
-import { JsonProblem } from "../base/json-problem.ts";
 import { restLimits } from "../base/limits.ts";
+import { problemAtByte } from "./json-reader.ts";
 
 const [quote, backslash] = [0x22, 0x5c];
 /** Some programs write this mark at the beginning of a text in UTF-8. It is skipped there. */
@@ -62,7 +61,7 @@ export class ObjectSplitter {
             start = at - 1;
             this.#depth = 1;
           } else if (byte > 0x20 && byte !== byteOrderMark[this.#before + at - 1])
-            throw new JsonProblem("an object is expected", this.#before + at - 1);
+            throw problemAtByte("an object is expected", this.#before + at - 1);
         } else if (byte === quote) this.#isText = true;
         else if (byte === 0x7b || byte === 0x5b) this.#depth++;
         else if ((byte === 0x7d || byte === 0x5d) && --this.#depth === 0) {
@@ -85,14 +84,14 @@ export class ObjectSplitter {
 
   /** Call this at the end of the stream. Throws a JsonProblem if an object is incomplete. */
   end(): void {
-    if (this.#depth > 0) throw new JsonProblem("the last object is incomplete", this.#before);
+    if (this.#depth > 0) throw problemAtByte("the last object is incomplete", this.#before);
   }
 
   /** Keeps the beginning of an object until the rest of it arrives. */
   #hold(bytes: Buffer, position: number): void {
     this.#held.push(bytes);
     if (this.#held.length > restLimits.streamedRecordBytesMax)
-      throw new JsonProblem(`a record is larger than ${restLimits.streamedRecordBytesMax} bytes`, position);
+      throw problemAtByte(`a record is larger than ${restLimits.streamedRecordBytesMax} bytes`, position);
   }
 
   /**

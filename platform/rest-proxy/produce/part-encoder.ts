@@ -61,7 +61,7 @@ export class PartEncoder {
     refuseSchema(request);
     const { data } = request;
     if (data === null) return { bytes: null, report: report("BINARY", 0) };
-    const bytes = reader.bytes[data.start] === 0x22 ? decodeBase64(reader, data) : null;
+    const bytes = decodeBase64(reader, data);
     if (bytes === null) throw refusal(restCodes.dataConversion, "Data of the type BINARY is a base64 string");
     return { bytes, report: report("BINARY", bytes.length) };
   }
@@ -72,7 +72,7 @@ export class PartEncoder {
     if (data === null) return { bytes: null, report: report("STRING", 0) };
     if (reader.bytes[data.start] !== 0x22)
       throw refusal(restCodes.dataConversion, "Data of the type STRING is a string");
-    const bytes = Buffer.from(reader.textAt(data));
+    const bytes = Buffer.from(reader.stringAt(data.start, data.end));
     return { bytes, report: report("STRING", bytes.length) };
   }
 

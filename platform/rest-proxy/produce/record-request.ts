@@ -33,7 +33,7 @@ export function readRecordRequest(reader: JsonReader): RecordRequest {
   reader.members((name) => {
     switch (name) {
       case "id":
-        record.id = reader.takeNull() ? null : reader.text();
+        record.id = reader.takeNull() ? null : reader.string();
         break;
       case "partition_id":
         record.partition = reader.takeNull() ? undefined : reader.integer();
@@ -41,7 +41,7 @@ export function readRecordRequest(reader: JsonReader): RecordRequest {
       case "timestamp":
         record.timestamp = reader.takeNull()
           ? undefined
-          : timeOf(reader.text("the timestamp is a string such as 2026-01-01T00:00:00Z"));
+          : timeOf(reader.string("the timestamp is a string such as 2026-01-01T00:00:00Z"));
         break;
       case "headers":
         record.headers = reader.takeNull() ? undefined : readHeaders(reader);
@@ -78,13 +78,13 @@ function readPart(reader: JsonReader): PartRequest {
         part.data = reader.takeNull() ? null : reader.place();
         break;
       case "type":
-        part.type = reader.takeNull() ? null : reader.text();
+        part.type = reader.takeNull() ? null : reader.string();
         break;
       case "subject":
-        part.subject = reader.takeNull() ? null : reader.text();
+        part.subject = reader.takeNull() ? null : reader.string();
         break;
       case "subject_name_strategy":
-        part.strategy = reader.takeNull() ? null : reader.text();
+        part.strategy = reader.takeNull() ? null : reader.string();
         break;
       case "schema_id":
         part.schemaId = reader.takeNull() ? null : reader.integer();
@@ -93,7 +93,7 @@ function readPart(reader: JsonReader): PartRequest {
         part.schemaVersion = reader.takeNull() ? null : reader.integer();
         break;
       case "schema":
-        part.schema = reader.takeNull() ? null : reader.text();
+        part.schema = reader.takeNull() ? null : reader.string();
         break;
       default:
         throw unknownField(name);
@@ -110,11 +110,11 @@ function readHeaders(reader: JsonReader): (readonly [string, Buffer | null])[] {
     let headerName: string | null = null;
     let value: Buffer | null = null;
     reader.members((name) => {
-      if (name === "name") headerName = reader.text();
+      if (name === "name") headerName = reader.string();
       else if (name !== "value") throw unknownField(name);
       else if (reader.takeNull()) value = null;
       else {
-        value = reader.peek() === 0x22 ? decodeBase64(reader, reader.place()) : null;
+        value = decodeBase64(reader, reader.place());
         if (value === null) throw new HttpError(400, "The value of a header is a base64 string");
       }
     });

@@ -3,9 +3,9 @@
 import { isUtf8 } from "node:buffer";
 import type { KafkaError, Producer, ProducerRecord, RecordMetadata } from "@blumfeld/client";
 import type { Counter } from "@blumfeld/core/base";
+import { JsonProblem } from "@blumfeld/core/json";
 import { HttpError } from "@blumfeld/service";
 import { unprocessable } from "../base/errors.ts";
-import { JsonProblem } from "../base/json-problem.ts";
 import { restLimits } from "../base/limits.ts";
 import type { MemoryBudget } from "../clients/memory-budget.ts";
 import { JsonReader } from "../json/json-reader.ts";

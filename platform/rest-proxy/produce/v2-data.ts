@@ -1,7 +1,7 @@
 // Encodes the keys and values of a v2 produce request in the format that its media type names: binary, json, avro, jsonschema or protobuf.
 import { refusal, restCodes } from "../base/errors.ts";
 import type { DataFormat } from "../base/media-types.ts";
-import { type JsonPlace, JsonReader } from "../json/json-reader.ts";
+import type { JsonPlace, JsonReader } from "../json/json-reader.ts";
 import type { SchemaStore } from "../schemas/schema-store.ts";
 import { schemaTypes } from "../schemas/wanted-schema.ts";
 import { decodeBase64 } from "./base64.ts";
@@ -15,8 +15,6 @@ export interface V2Encoder {
 
 export interface V2EncoderParts {
   readonly reader: JsonReader;
-  /** Whether the body is read again after its data was encoded. Otherwise encoding may overwrite it. */
-  readonly isReadAgain: boolean;
   readonly format: DataFormat;
   readonly topic: string;
   readonly schemas: SchemaStore;
@@ -28,10 +26,9 @@ export async function v2EncoderFor(
   part: "key" | "value",
   { id, text }: V2Schema,
   isUsed: boolean,
-  { format, isReadAgain, mayWrite, reader, schemas, topic }: V2EncoderParts,
+  { format, mayWrite, reader, schemas, topic }: V2EncoderParts,
 ): Promise<V2Encoder> {
-  if (format === "binary")
-    return { schemaId: null, encode: (place) => (isReadAgain ? binaryCopyAt : binaryAt)(reader, place) };
+  if (format === "binary") return { schemaId: null, encode: (place) => binaryAt(reader, place) };
   if (format === "json") return { schemaId: null, encode: (place) => reader.compact(place) };
   if (text === null && id === null) {
     const code = part === "key" ? restCodes.keySchemaMissing : restCodes.valueSchemaMissing;
@@ -50,13 +47,8 @@ export async function v2EncoderFor(
   return { schemaId: writer.id, encode: (place) => writer.encode(reader.compact(place).toString("utf8")) };
 }
 
-function binaryCopyAt({ bytes }: JsonReader, { end, hasSpace, start }: JsonPlace): Buffer {
-  const copy = new JsonReader(Buffer.from(bytes.subarray(start, end)), start);
-  return binaryAt(copy, hasSpace === undefined ? { start: 0, end: end - start } : copy.place());
-}
-
 function binaryAt(reader: JsonReader, place: JsonPlace): Buffer {
-  const bytes = reader.bytes[place.start] === 0x22 ? decodeBase64(reader, place) : null;
+  const bytes = decodeBase64(reader, place);
   if (bytes === null)
     throw refusal(
       restCodes.dataConversion,

@@ -37,16 +37,17 @@ export async function readV2ProduceRequest(reader: JsonReader, pause: () => Prom
   const keySchema: V2Schema = { text: null, id: null };
   const valueSchema: V2Schema = { text: null, id: null };
   let count = 0;
-  for (let name = reader.firstKey(); name !== null; name = reader.nextKey()) {
+  for (let hasMember = reader.firstMember(); hasMember; hasMember = reader.nextMember()) {
+    const name = reader.key();
     if (name === "records") list = reader.takeNull() ? null : await readRecords(reader, pause);
-    else if (name === "key_schema") keySchema.text = reader.takeNull() ? null : reader.text();
+    else if (name === "key_schema") keySchema.text = reader.takeNull() ? null : reader.string();
     else if (name === "key_schema_id") keySchema.id = reader.takeNull() ? null : reader.integer();
-    else if (name === "value_schema") valueSchema.text = reader.takeNull() ? null : reader.text();
+    else if (name === "value_schema") valueSchema.text = reader.takeNull() ? null : reader.string();
     else if (name === "value_schema_id") valueSchema.id = reader.takeNull() ? null : reader.integer();
     else throw unknownV2Field(name);
     if (++count % restLimits.sliceRecordsMax === 0) await pause();
   }
-  if (!reader.isAtEnd()) reader.fail("text follows the end of the JSON");
+  reader.end();
   if (list === null) throw unprocessable("records may not be empty");
   const { hasKeys, hasPartitions, hasValues, records } = list;
   return { records, hasKeys, hasValues, hasPartitions, keySchema, valueSchema };

@@ -40,14 +40,12 @@ async function produce(call: RestCall, partition: number | undefined): Promise<u
   const format = formatOfContent(headers);
   const results = new V2Results();
   const reader = new JsonReader(call.body as Buffer);
-  if (reader.isAtEnd()) throw unprocessable("The body is empty: records are expected");
+  if (reader.peek() < 0) throw unprocessable("The body is empty: records are expected");
   const pause = () => new Promise<void>((resolve) => proxy.ports.timers.after(0, resolve));
   const request = await readV2ProduceRequest(reader, pause);
   if (partition !== undefined && request.hasPartitions) throw unprocessable("Unrecognized field: partition");
-  const isReadAgain = !Array.isArray(request.records);
   const parts = {
     reader,
-    isReadAgain,
     format,
     topic,
     schemas: proxy.schemas.of(user),

@@ -120,14 +120,14 @@ function readEntries(reader: JsonReader, batchEntriesMax: number): readonly Reco
   const { batchIdLengthMax } = restLimits;
   const entries: RecordRequest[] = [];
   let count = 0;
-  if (reader.isAtEnd()) throw refusal(restCodes.invalidPayload, "The body is empty: entries are expected");
+  if (reader.peek() < 0) throw refusal(restCodes.invalidPayload, "The body is empty: entries are expected");
   reader.members((name) => {
     if (name !== "entries") throw unknownField(name);
     entries.length = 0;
     count = 0;
     reader.items(() => (++count > batchEntriesMax ? reader.skip() : entries.push(readRecordRequest(reader))));
   });
-  if (!reader.isAtEnd()) reader.fail("text follows the end of the JSON");
+  reader.end();
   if (count === 0 || count > batchEntriesMax)
     throw refusal(restCodes.invalidBatch, `A batch has 1 to ${batchEntriesMax} entries, and this one has ${count}`);
   const ids = new Set<string>();

@@ -1,8 +1,9 @@
 // Generates the function that decodes messages by a plan (see plan.ts). It is faster than decode.ts, which interprets the plan for each message.
+import { setMember } from "@blumfeld/core/json";
 import { BadBytes, BytesIn } from "./bytes-in.ts";
 import { blocks, SkipperSource } from "./compiled-skipper.ts";
 import { key, SourceBuilder } from "./compiled-source.ts";
-import { convertedOf, defaultOf, logicalOf, makeSparseFor, setMember } from "./decode.ts";
+import { convertedOf, defaultOf, logicalOf, makeSparseFor } from "./decode.ts";
 import { type DefaultValue, fieldCountOf, type RecordStep, type Step } from "./plan.ts";
 
 export type Decoder = (source: BytesIn) => unknown;

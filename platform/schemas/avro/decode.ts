@@ -1,5 +1,6 @@
 // Decodes messages by following a plan (see plan.ts) step by step. This is the slower of two ways to the same values. It is used for messages that the
 // generated decoder refuses, so that the error gets the path of the field, and for all messages where a program forbids generated code.
+import { setMember } from "@blumfeld/core/json";
 import { ValueError } from "../schema.ts";
 import { BadBytes, BytesIn, TooLarge } from "./bytes-in.ts";
 import { avroLimits, isStackOverflow } from "./limits.ts";
@@ -134,13 +135,6 @@ export function defaultOf({ bytes, value }: DefaultValue, reader: BytesIn): unkn
   const created = new StepReader(source, []).read(value);
   reader.wordsLeft = source.wordsLeft;
   return created;
-}
-
-/** Sets a property of any name. In Avro, `__proto__` is a name like any other, but an assignment to it would change the object's prototype. */
-export function setMember(target: Record<string, unknown>, key: string, value: unknown): void {
-  if (key === "__proto__")
-    Object.defineProperty(target, key, { value, enumerable: true, configurable: true, writable: true });
-  else target[key] = value;
 }
 
 /** An index so high that V8 moves an object's indexes into a hash table for good, and roughly the words of memory that this table takes at first. */

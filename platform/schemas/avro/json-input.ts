@@ -2,8 +2,9 @@
 // and plain JSON wherever that cannot be mistaken for it: a union's value without the object that names its branch,
 // a time as an ISO 8601 string, a decimal as a number. It refuses what would be dropped or changed, such as a field
 // that the record does not have.
+import { setMember } from "@blumfeld/core/json";
 import { ValueError } from "../schema.ts";
-import { pathText, setMember } from "./decode.ts";
+import { pathText } from "./decode.ts";
 import { unknownField } from "./encode.ts";
 import { isJsonArray, isJsonObject, type Json, type JsonObject, parseJson, writeJson } from "./json.ts";
 import { isStackOverflow } from "./limits.ts";

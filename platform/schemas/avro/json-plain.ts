@@ -1,6 +1,7 @@
 // Writes an Avro value as plain JSON, which json-input.ts reads back: a union's value without the object that names its
 // branch, a time in ISO 8601, and a decimal as a number.
-import { quoted, writeJson } from "./json.ts";
+import { jsonString } from "@blumfeld/core/json";
+import { writeJson } from "./json.ts";
 import { valueToJson } from "./json-values.ts";
 import { fromStored, type Stored } from "./logical-values.ts";
 import { type AvroType, branchName } from "./types.ts";
@@ -9,7 +10,7 @@ import { branchOf, unionForm } from "./value-forms.ts";
 /** The value must come from `codec({ logicalTypes: false })`. */
 export function plainJson(type: AvroType, value: unknown): string {
   const object = (members: readonly (readonly [string, AvroType, unknown])[]): string =>
-    `{${members.map(([name, own, member]) => `${quoted(name)}:${plainJson(own, member)}`).join(",")}}`;
+    `{${members.map(([name, own, member]) => `${jsonString(name)}:${plainJson(own, member)}`).join(",")}}`;
   switch (type.kind) {
     case "array":
       return `[${(value as readonly unknown[]).map((item) => plainJson(type.items, item)).join(",")}]`;

@@ -5,8 +5,6 @@ export const avroLimits = {
   textLengthMax: 16 * 1024 * 1024,
   /** How deeply brackets may be nested in a schema's text. Java's JSON reader has the same limit. */
   jsonDepthMax: 1000,
-  /** How many digits a number in a schema's text may have. Java's JSON reader has the same limit. */
-  numberLengthMax: 1000,
   /** How many types one schema may have, references included. Each mention of a primitive type counts. */
   typeCountMax: 500_000,
   /** How many pairs of a reader's and a writer's type one comparison may look at. */

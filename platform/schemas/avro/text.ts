@@ -1,6 +1,7 @@
 // Writes a schema as Apache Avro's Java library does, which is the text that registries store and return. Registries compare this text to find a schema, so it
 // must be exactly the same.
-import { quoted, writeJson } from "./json.ts";
+import { jsonString } from "@blumfeld/core/json";
+import { writeJson } from "./json.ts";
 import {
   type Attributes,
   type AvroType,
@@ -18,7 +19,7 @@ export function writeSchema(type: AvroType, known: Iterable<string> = []): strin
 
 function write(type: AvroType, namespace: string | null, written: Set<string>): string {
   if (isNamed(type)) {
-    if (written.has(type.name)) return quoted(nameInside(type.name, namespace));
+    if (written.has(type.name)) return jsonString(nameInside(type.name, namespace));
     written.add(type.name);
     return writeNamed(type, namespace, written);
   }
@@ -37,30 +38,30 @@ function write(type: AvroType, namespace: string | null, written: Set<string>): 
 function writeNamed(type: NamedType, outer: string | null, written: Set<string>): string {
   const namespace = namespaceOf(type.name);
   const kind = type.kind === "record" && type.isError ? "error" : type.kind;
-  let text = `{"type":"${kind}","name":${quoted(simpleName(type.name))}`;
-  if (namespace !== outer) text += `,"namespace":${quoted(namespace ?? "")}`;
-  if (type.doc !== null) text += `,"doc":${quoted(type.doc)}`;
+  let text = `{"type":"${kind}","name":${jsonString(simpleName(type.name))}`;
+  if (namespace !== outer) text += `,"namespace":${jsonString(namespace ?? "")}`;
+  if (type.doc !== null) text += `,"doc":${jsonString(type.doc)}`;
   if (type.kind === "record")
     text += `,"fields":[${type.fields.map((field) => writeField(field, namespace, written)).join(",")}]`;
   else if (type.kind === "fixed") text += `,"size":${type.size}`;
   else {
-    text += `,"symbols":[${type.symbols.map(quoted).join(",")}]`;
-    if (type.defaultSymbol !== null) text += `,"default":${quoted(type.defaultSymbol)}`;
+    text += `,"symbols":[${type.symbols.map(jsonString).join(",")}]`;
+    if (type.defaultSymbol !== null) text += `,"default":${jsonString(type.defaultSymbol)}`;
   }
   const aliases = type.aliases.map((alias) => nameInside(alias, namespace));
   return `${text}${more(type.attributes)}${list("aliases", aliases)}}`;
 }
 
 function writeField(field: Field, namespace: string | null, written: Set<string>): string {
-  let text = `{"name":${quoted(field.name)},"type":${write(field.type, namespace, written)}`;
-  if (field.doc !== null) text += `,"doc":${quoted(field.doc)}`;
+  let text = `{"name":${jsonString(field.name)},"type":${write(field.type, namespace, written)}`;
+  if (field.doc !== null) text += `,"doc":${jsonString(field.doc)}`;
   if (field.defaultValue !== undefined) text += `,"default":${writeJson(field.defaultValue)}`;
   if (field.order !== "ascending") text += `,"order":"${field.order}"`;
   return `${text}${list("aliases", field.aliases)}${more(field.attributes)}}`;
 }
 
 const list = (key: string, names: readonly string[]): string =>
-  names.length === 0 ? "" : `,"${key}":[${names.map(quoted).join(",")}]`;
+  names.length === 0 ? "" : `,"${key}":[${names.map(jsonString).join(",")}]`;
 
 const more = (attributes: Attributes): string =>
   attributes.size === 0 ? "" : `,${writeJson(attributes).slice(1, -1)}`;

@@ -1,8 +1,8 @@
 // Checks of arrays: their items, the number of items, and whether all items differ.
+import { isJsonArray } from "@blumfeld/core/json";
 import { type Check, Failure, type Run, type Seen } from "./check-run.ts";
 import { countOf } from "./check-values.ts";
 import { hasDuplicates } from "./equality.ts";
-import { isJsonArray } from "./json-text.ts";
 import type { Source } from "./validator.ts";
 
 type ArrayCheck = (items: readonly unknown[], run: Run, seen: Seen | null) => Failure | null;

@@ -1,8 +1,8 @@
 // Checks of objects: their properties, the number of properties, and what is required of an object that has a certain property (`dependentRequired` and
 // `dependentSchemas`).
+import { isJsonArray, isJsonObject, type Json } from "@blumfeld/core/json";
 import { type Check, Failure, type Run, type Seen } from "./check-run.ts";
 import { countOf, isObject } from "./check-values.ts";
-import { isJsonArray, isJsonObject, type Json } from "./json-text.ts";
 import type { Pattern } from "./pattern.ts";
 import type { Source } from "./validator.ts";
 import { plainValue } from "./values.ts";

@@ -1,9 +1,9 @@
 // Checks of `type`, `enum` and `const`, and of numbers and texts.
+import { isJsonArray, type Json, JsonNumber } from "@blumfeld/core/json";
 import { type Check, Failure } from "./check-run.ts";
 import { decimalOf, isMultipleOf } from "./decimal.ts";
 import { equalityKey } from "./equality.ts";
 import { formatChecks } from "./formats.ts";
-import { isJsonArray, type Json, JsonNumber } from "./json-text.ts";
 import type { Source } from "./validator.ts";
 import { excerpt } from "./value-path.ts";
 import { plainValue } from "./values.ts";

@@ -1,6 +1,6 @@
 // Checks a new schema: every keyword must have a valid value, and every reference must lead to a schema. Stored schemas are read without these checks.
+import { isJsonObject, type Json } from "@blumfeld/core/json";
 import { SchemaError } from "../schema.ts";
-import { isJsonObject, type Json } from "./json-text.ts";
 import { checkKeywords, draftOf, eachSubschema } from "./keywords.ts";
 import type { Resource, Resources } from "./resources.ts";
 

@@ -1,10 +1,9 @@
 // Compares what two schemas say about arrays: the schema of all items, or the schemas of the first items (a tuple) and of the rest.
-
+import { isJsonArray, type Json, type JsonObject } from "@blumfeld/core/json";
 import type { Steps } from "../steps.ts";
 import type { Comparison, Report } from "./compare.ts";
 import { compareRest } from "./compare-objects.ts";
 import { compareBound } from "./compare-values.ts";
-import { isJsonArray, type Json, type JsonObject } from "./json-text.ts";
 import type { Shape } from "./shapes.ts";
 
 export function* compareArrays(comparison: Comparison, report: Report, old: Shape, updated: Shape): Steps<void> {

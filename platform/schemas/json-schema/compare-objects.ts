@@ -1,10 +1,9 @@
 // Compares what two schemas say about objects. If only one of them names a property, the result depends on the other: it may allow further properties (open),
 // forbid them (closed) or allow only some (partly open).
-
+import { isJsonArray, isJsonObject, type Json, type JsonObject } from "@blumfeld/core/json";
 import type { Steps } from "../steps.ts";
 import type { Comparison, Report } from "./compare.ts";
 import { compareBound } from "./compare-values.ts";
-import { isJsonArray, isJsonObject, type Json, type JsonObject } from "./json-text.ts";
 import type { Shape } from "./shapes.ts";
 
 const none: JsonObject = new Map();

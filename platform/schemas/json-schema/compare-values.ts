@@ -1,9 +1,9 @@
 // Compares what two schemas say about texts, numbers and lists of values.
+import { isJsonArray, JsonNumber, type JsonObject } from "@blumfeld/core/json";
 import type { Report } from "./compare.ts";
 import { compareDecimals, type Decimal, decimalOf, isMultipleOf } from "./decimal.ts";
 import type { DifferenceType } from "./differences.ts";
 import type { Identities } from "./identities.ts";
-import { isJsonArray, JsonNumber, type JsonObject } from "./json-text.ts";
 import type { Shape } from "./shapes.ts";
 
 export function compareStrings(report: Report, old: JsonObject, updated: JsonObject): void {

@@ -3,6 +3,7 @@
 //
 // A pair of places is compared once. In recursive schemas, a comparison may come back to a pair that is still being compared. It then assumes that this pair is
 // compatible, and is corrected if that turns out to be wrong.
+import type { Json } from "@blumfeld/core/json";
 import { type CompatibilityOptions, type Incompatibility, SchemaError } from "../schema.ts";
 import type { Steps } from "../steps.ts";
 import { compareArrays } from "./compare-arrays.ts";
@@ -10,7 +11,6 @@ import { compareObjects } from "./compare-objects.ts";
 import { compareEnums, compareNumbers, compareStrings } from "./compare-values.ts";
 import { type DifferenceType, explain, isAllowed, type Policy } from "./differences.ts";
 import { Identities } from "./identities.ts";
-import type { Json } from "./json-text.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
 import { maximumMatching } from "./matching.ts";
 import { Patterns } from "./patterns.ts";

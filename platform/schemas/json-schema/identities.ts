@@ -1,7 +1,7 @@
 // Gives each JSON value a number that is the same for equal values, so that even large values can be compared quickly. 1 equals 1.0, and the order of keys does
 // not count. The time to compute these numbers grows with the length of the JSON text.
+import { isJsonArray, isJsonObject, type Json, JsonNumber } from "@blumfeld/core/json";
 import { decimalOf } from "./decimal.ts";
-import { isJsonArray, isJsonObject, type Json, JsonNumber } from "./json-text.ts";
 
 export class Identities {
   readonly #numbers = new Map<string, number>();

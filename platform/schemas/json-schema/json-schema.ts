@@ -1,4 +1,5 @@
 // JSON Schema, drafts 4, 6, 7, 2019-09 and 2020-12, as a format of the registry.
+import { isJsonObject, type Json, JsonProblem, parseJson, writeJson } from "@blumfeld/core/json";
 import {
   type CodecOptions,
   type CompatibilityOptions,
@@ -14,7 +15,6 @@ import { finish, type Steps } from "../steps.ts";
 import { checkSchema } from "./check.ts";
 import { jsonCodec } from "./codec.ts";
 import { incompatibilitiesOf } from "./compare.ts";
-import { isJsonObject, type Json, JsonProblem, parseJson, writeJson } from "./json-text.ts";
 import type { Draft } from "./keywords.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
 import { Resources } from "./resources.ts";
@@ -49,7 +49,7 @@ export class JsonSchema implements Schema {
   }
 
   normalizedText(): string {
-    return writeJson(this.json, true);
+    return writeJson(this.json, { isSorted: true });
   }
 
   /**
@@ -92,10 +92,10 @@ function read(text: string, name: string): Json {
     throw new SchemaError(`${name} has ${text.length} characters, ${limits.textLengthMax} are allowed`);
   let json: Json;
   try {
-    json = parseJson(text);
+    json = parseJson(text, { depthMax: limits.depthMax });
   } catch (error) {
     if (!(error instanceof JsonProblem)) throw error;
-    throw new SchemaError(`${name} is not valid JSON: ${error.message}`, `${error.line}:${error.column}`);
+    throw new SchemaError(`${name} is not valid JSON: ${error.message}`, error.position);
   }
   if (typeof json === "boolean" || isJsonObject(json)) return json;
   throw new SchemaError(`${name} is neither an object nor true or false`);

@@ -1,7 +1,7 @@
 // The keywords of JSON Schema: which values each may have, and where it contains further schemas.
+import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "@blumfeld/core/json";
 import { SchemaError } from "../schema.ts";
 import { decimalOf, isWhole } from "./decimal.ts";
-import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "./json-text.ts";
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
 

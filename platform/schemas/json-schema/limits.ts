@@ -5,8 +5,6 @@ export const jsonSchemaLimits = {
   textLengthMax: 16 * 1024 * 1024,
   /** How deeply brackets may be nested in the text of a schema or a value. */
   depthMax: 500,
-  /** How many characters one number may have. */
-  numberLengthMax: 1000,
   /** How many schemas may be inside one schema and its references. */
   subschemaCountMax: 250_000,
   /** How many `$ref`s may lead from one to the next until a schema without a `$ref` is reached. */

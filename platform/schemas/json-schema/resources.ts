@@ -1,7 +1,7 @@
 // Finds the schema that a `$ref` means: a place in the same text, a schema with an `$id` or an anchor, a registered
 // reference, or a meta-schema. Nothing is fetched from the network.
+import { isJsonArray, isJsonObject, type Json, type JsonObject, parseJson } from "@blumfeld/core/json";
 import { type ResolvedReference, SchemaError } from "../schema.ts";
-import { isJsonArray, isJsonObject, type Json, type JsonObject, parseJson } from "./json-text.ts";
 import { type Draft, defaultDraft, draftOf, eachSubschema } from "./keywords.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
 import { metaSchemaAt } from "./meta-schemas.ts";

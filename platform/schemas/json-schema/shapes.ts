@@ -1,8 +1,8 @@
 // What a schema counts as in comparisons. Registries distinguish schemas by their kind: a type, a list of values, or a sum (oneOf, anyOf) or product (allOf) of
 // other schemas. Several keywords in one place, such as a type beside an enum, count as a product.
+import { isJsonArray, isJsonObject, type Json, type JsonObject } from "@blumfeld/core/json";
 import { SchemaError } from "../schema.ts";
 import type { Identities } from "./identities.ts";
-import { isJsonArray, isJsonObject, type Json, type JsonObject } from "./json-text.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
 import type { Place, Resource, Resources } from "./resources.ts";
 

@@ -1,7 +1,7 @@
 // Finds the tags in a JSON schema: the keyword `confluent:tags` of objects and their properties. The path of a tagged part also contains the types around it,
 // as in Confluent's registry: `object.items.array.object.price`.
+import { isJsonArray, isJsonObject, type Json } from "@blumfeld/core/json";
 import type { TaggedPart } from "../schema.ts";
-import { isJsonArray, isJsonObject, type Json } from "./json-text.ts";
 
 const unions = ["allOf", "anyOf", "oneOf"];
 

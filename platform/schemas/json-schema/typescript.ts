@@ -1,9 +1,9 @@
 // Writes TypeScript types for the values of a schema, so that a wrong field fails at compile time. An object gets an index signature only if its schema says
 // something about further properties: if every open object had one, any misspelt name would be accepted. Integers are numbers, and also bigints where the
 // schema shows that they have 64 bits. What types cannot express (`pattern`, `not`, `if`) is checked by the codec.
+import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "@blumfeld/core/json";
 import { SchemaError } from "../schema.ts";
 import type { JsonSchema } from "./json-schema.ts";
-import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "./json-text.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
 import type { Place, Resource } from "./resources.ts";
 import { plainValue } from "./values.ts";

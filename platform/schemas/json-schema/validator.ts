@@ -1,11 +1,11 @@
 // Compiles a schema into functions that check values. It does not generate code from text. So it works where that is forbidden, and compiling a large schema
 // takes no longer than reading it. The target of a `$ref` is compiled once.
+import { isJsonArray, isJsonObject, type Json, type JsonObject } from "@blumfeld/core/json";
 import { arrayChecks } from "./check-arrays.ts";
 import { combinationChecks, withUnevaluated } from "./check-combinations.ts";
 import { objectChecks } from "./check-objects.ts";
 import { type Check, Failure } from "./check-run.ts";
 import { valueChecks } from "./check-values.ts";
-import { isJsonArray, isJsonObject, type Json, type JsonObject } from "./json-text.ts";
 import type { Draft } from "./keywords.ts";
 import type { Pattern } from "./pattern.ts";
 import { Patterns } from "./patterns.ts";

@@ -1,19 +1,23 @@
 // Converts JSON to JavaScript's values and back. Integers beyond 2^53 are bigints, so that 64-bit integers keep their digits.
+import {
+  exactNumber,
+  isJsonArray,
+  type Json,
+  JsonNumber,
+  type JsonObject,
+  parseExact,
+  setMember,
+} from "@blumfeld/core/json";
 import { ValueError } from "../schema.ts";
-import { isJsonArray, type Json, JsonNumber, type JsonObject, JsonProblem, parseJson } from "./json-text.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
 import { type PathStep, pathText } from "./value-path.ts";
-
-const isLongNumber = /\d{16}|\d[eE]\+?\d{3}/;
 
 /** Parses the JSON text of a value. Throws a `ValueError` if it is not valid JSON. */
 export function parseValue(text: string): unknown {
   try {
-    // JSON.parse is faster, and exact if no number is long.
-    return isLongNumber.test(text) ? plainValue(parseJson(text)) : JSON.parse(text);
+    return parseExact(text, { number: numberOf, depthMax: limits.depthMax });
   } catch (error) {
-    if (error instanceof JsonProblem || error instanceof SyntaxError)
-      throw new ValueError(`the bytes are not valid JSON: ${error.message}`);
+    if (error instanceof SyntaxError) throw new ValueError(`the bytes are not valid JSON: ${error.message}`);
     throw error;
   }
 }
@@ -23,19 +27,14 @@ export function plainValue(json: Json): unknown {
   if (json instanceof JsonNumber) return numberOf(json.text);
   if (isJsonArray(json)) return json.map(plainValue);
   const object: Record<string, unknown> = {};
-  for (const [key, member] of json as JsonObject) {
-    if (key !== "__proto__") object[key] = plainValue(member);
-    else Object.defineProperty(object, key, { value: plainValue(member), ...ownMember });
-  }
+  for (const [key, member] of json as JsonObject) setMember(object, key, plainValue(member));
   return object;
 }
 
-const ownMember = { configurable: true, enumerable: true, writable: true };
-
 export function numberOf(text: string): number | bigint {
-  const number = Number(text);
-  if (!Number.isFinite(number)) throw new ValueError(`${text} is beyond what a 64-bit floating-point number holds`);
-  return Number.isSafeInteger(number) || !/^-?\d+$/.test(text) ? number : BigInt(text);
+  if (!Number.isFinite(Number(text)))
+    throw new ValueError(`${text} is beyond what a 64-bit floating-point number holds`);
+  return exactNumber(text);
 }
 
 /** Writes a value as JSON.stringify does, but with bigints. Throws a `ValueError` for what JSON does not have, such as NaN. */

@@ -8,8 +8,9 @@ import {
   JsonProblem,
   parseJson,
   writeJson,
-} from "../json-schema/json-text.ts";
+} from "@blumfeld/core/json";
 import { eachSubschema } from "../json-schema/keywords.ts";
+import { jsonSchemaLimits } from "../json-schema/limits.ts";
 import type { Place, Resource, Resources } from "../json-schema/resources.ts";
 import { SchemaError, ValueError } from "../schema.ts";
 import {
@@ -44,7 +45,8 @@ export function jsonRewriter(resources: Resources, choice: FieldChoice): FieldRe
     fields: walk.fieldsOf(root),
     rewrite(payload, change) {
       try {
-        return Buffer.from(writeJson(walk.rewrite(root, parseJson(payload.toString("utf8")), "$", false, change)));
+        const json = parseJson(payload.toString("utf8"), { depthMax: jsonSchemaLimits.depthMax });
+        return Buffer.from(writeJson(walk.rewrite(root, json, "$", false, change)));
       } catch (error) {
         throw error instanceof JsonProblem ? new ValueError(`the data is not JSON: ${error.message}`) : error;
       }

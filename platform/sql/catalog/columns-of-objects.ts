@@ -1,4 +1,5 @@
 // Finds the columns of a table in JSON objects, for records that have no schema.
+import { JsonNumber, parseJsonAs } from "@blumfeld/core/json";
 import { readTimestamp } from "../formats/base/times.ts";
 import { isSameType } from "../types/index.ts";
 import {
@@ -18,10 +19,7 @@ import type { Field, SqlType } from "../types/type.ts";
 const depthMax = 10;
 const digitsMax = 38;
 
-/** JSON.parse rounds long numbers, so they are turned into strings that begin with this mark first. */
-const numberMark = "\uFDD0";
-const longNumber = /\d[\d.]{15}/;
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+/** A number that a DOUBLE may not hold exactly. */
 const plainLongNumber = /^-?(?=[\d.]{16})(0|[1-9]\d*)(\.\d+)?$/;
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d+))?(.*)$/;
 const [localMs, zonedMs] = [timestampType(3), timestampLtzType(3)];
@@ -59,6 +57,7 @@ class Shape {
     if (value === null || depth > depthMax || this.kind === "text") return;
     if (typeof value === "boolean") this.#note("boolean");
     else if (typeof value === "number") this.#addNumber(value);
+    else if (value instanceof JsonNumber) this.#addLongNumber(value.text);
     else if (typeof value === "string") this.#addString(value, sequence);
     else if (Array.isArray(value)) {
       this.#note("array");
@@ -112,10 +111,6 @@ class Shape {
   }
 
   #addString(text: string, sequence: number): void {
-    if (text.startsWith(numberMark) && plainLongNumber.test(text.slice(1))) {
-      this.#addLongNumber(text.slice(1));
-      return;
-    }
     const [, fraction = "", zone] = isoTime.exec(text) ?? [];
     const ms = zone === undefined ? undefined : readTimestamp(text, zone === "" ? localMs : zonedMs, "ISO-8601");
     this.#note(ms === undefined ? "text" : zone === "" ? "localTime" : "zonedTime");
@@ -175,10 +170,11 @@ export class ObjectColumns {
    */
   add(text: string, sequence = 0, fieldsMax = Number.POSITIVE_INFINITY): boolean {
     if (!/^\s*\{/.test(text)) return false;
-    const marked = (token: string): string => (plainLongNumber.test(token) ? `"${numberMark}${token}"` : token);
+    const number = (digits: string): unknown =>
+      plainLongNumber.test(digits) ? new JsonNumber(digits) : Number(digits);
     let value: unknown;
     try {
-      value = JSON.parse(longNumber.test(text) ? text.replace(stringOrNumber, marked) : text);
+      value = parseJsonAs(text, { number, hasPlainObjects: true });
     } catch {
       return false;
     }

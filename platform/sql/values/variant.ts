@@ -1,7 +1,6 @@
 // VARIANT values, which hold any JSON data. Numbers keep all their digits, and the fields of an object are sorted by name.
-
 import { doubleText } from "@blumfeld/core/java";
-import { isJsonArray, isJsonObject, type Json, JsonNumber, parseJson, writeJson } from "@blumfeld/schemas/json";
+import { isJsonArray, isJsonObject, type Json, JsonNumber, parseJson, writeJson } from "@blumfeld/core/json";
 import type { OpaqueValue } from "./value.ts";
 
 export class Variant implements OpaqueValue {
@@ -24,7 +23,7 @@ export class Variant implements OpaqueValue {
 
 /** Parses JSON text as a VARIANT. Throws a JsonProblem if the text is no valid JSON, or if an object has a key twice and `allowsRepeatedKeys` is false. */
 export const parseVariant = (text: string, allowsRepeatedKeys = false): Variant =>
-  new Variant(normalized(parseJson(text, !allowsRepeatedKeys)));
+  new Variant(normalized(parseJson(text, { hasUniqueKeys: !allowsRepeatedKeys })));
 
 function normalized(json: Json): Json {
   if (json instanceof JsonNumber) return numberOf(json);

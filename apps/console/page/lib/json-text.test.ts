@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { jsonMembers, jsonPieces, laidOut, onOneLine } from "./json-text.ts";
+import { jsonPieces, laidOut, onOneLine } from "./json-text.ts";
 
 test("layout changes white space and nothing else", () => {
   expect(laidOut('{"id":9007199254740993,"a":[],"b":[1.10,{"c":null}],"d":{}}')).toBe(
@@ -23,16 +23,6 @@ test("JSON that was laid out goes back on one line, and other text stays as it i
   const text = '{"id":9007199254740993,"a b":["x  y",{}],"n":-1.50}';
   expect(onOneLine(laidOut(text))).toBe(text);
   expect(onOneLine("no  JSON\n at all")).toBe("no  JSON\n at all");
-});
-
-test("the members of JSON are cut out as they are written", () => {
-  expect(jsonMembers('{"a": 9007199254740993, "b,}": {"c": [1, 2]}, "d":"x:y" }')).toEqual([
-    { name: "a", json: "9007199254740993" },
-    { name: "b,}", json: '{"c": [1, 2]}' },
-    { name: "d", json: '"x:y"' },
-  ]);
-  expect(jsonMembers('[1.0,[],"a"]').map(({ json }) => json)).toEqual(["1.0", "[]", '"a"']);
-  for (const text of ["{}", "[]", "5", '"[1]"']) expect(jsonMembers(text)).toEqual([]);
 });
 
 test("names, texts, numbers and words are told apart", () => {

@@ -68,26 +68,3 @@ export function onOneLine(text: string): string {
   }
   return [...text.matchAll(token)].map(([piece]) => (/^\s/.test(piece) ? "" : piece)).join("");
 }
-
-export interface JsonMember {
-  /** The member's name; null for an item of a list. */
-  readonly name: string | null;
-  /** The value of this object member or list item as it stands in the JSON text. So numbers keep all of their digits. */
-  readonly json: string;
-}
-
-/** Divides the text of a JSON object or list into its members. Returns none for any other JSON. */
-export function jsonMembers(text: string): JsonMember[] {
-  const members: JsonMember[] = [];
-  let [depth, start] = [0, 0];
-  let name: string | null = null;
-  for (const { 0: piece, index } of text.matchAll(token)) {
-    if (depth === 1 && piece === ":") name = JSON.parse(text.slice(start, index)) as string;
-    const json = depth === 1 && /^[,\]}]$/.test(piece) ? text.slice(start, index).trim() : "";
-    if (json !== "") members.push({ name, json });
-    if (piece === "{" || piece === "[") depth += 1;
-    else if (piece === "}" || piece === "]") depth -= 1;
-    if (depth === 1 && /^[{[,:]$/.test(piece)) start = index + 1;
-  }
-  return members;
-}

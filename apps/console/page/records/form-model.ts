@@ -1,6 +1,6 @@
 // What a user fills in for a record with a schema, and the JSON that is made of it. Numbers keep exactly the digits that were typed.
+import { jsonParts } from "@blumfeld/core/json";
 import type { FormField } from "../../contract/index.ts";
-import { jsonMembers } from "../lib/json-text.ts";
 
 /** What a user has filled in for one field. Which of these properties are used depends on the field's kind. */
 export interface Draft {
@@ -29,10 +29,10 @@ export function initialDraft(field: FormField, json: string | null = field.initi
   // A schema may contain itself. So fields that lie more than 8 levels deep are made only when the user opens them.
   if (depth > 8) return blank;
   const fields = field.fields ?? [];
-  const members = json === null ? [] : jsonMembers(json);
+  const members = json === null ? [] : jsonParts(json);
   switch (field.kind) {
     case "record": {
-      const own = new Map(members.map((member) => [member.name, member.json]));
+      const own = new Map(members.map((member) => [member.name, member.text]));
       return {
         ...blank,
         parts: fields.map((part) => initialDraft(part, own.get(part.name) ?? part.initial, depth + 1)),
@@ -47,7 +47,7 @@ export function initialDraft(field: FormField, json: string | null = field.initi
     case "map":
       return {
         ...blank,
-        parts: members.map((member) => initialDraft(fields[0]!, member.json, depth + 1)),
+        parts: members.map((member) => initialDraft(fields[0]!, member.text, depth + 1)),
         names: members.map(({ name }) => name ?? ""),
       };
     case "boolean":
@@ -71,9 +71,9 @@ const beginnings: Partial<Readonly<Record<FormField["kind"], RegExp>>> = {
 
 /** Finds the branch of a union to which a value belongs. `inner` is the value without the branch's name. */
 function branchOf(branches: readonly FormField[], json: string): { at: number; inner: string } {
-  const [only, ...others] = jsonMembers(json);
+  const [only, ...others] = jsonParts(json);
   const named = branches.findIndex(({ tag }) => tag != null && tag === only?.name);
-  if (named >= 0 && others.length === 0) return { at: named, inner: only!.json };
+  if (named >= 0 && others.length === 0) return { at: named, inner: only!.text };
   const at = branches.findIndex(({ kind, tag }) => tag == null && (beginnings[kind] ?? /^"/).test(json));
   return { at: Math.max(0, at), inner: json };
 }

@@ -1,7 +1,7 @@
 // Tests the expressions of filters, and the search for text in bytes.
+import { parseExact } from "@blumfeld/core/json";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { parseExact } from "../decoding/exact-json.ts";
 import { compileExpression } from "./expression.ts";
 import { textSearch } from "./text-search.ts";
 

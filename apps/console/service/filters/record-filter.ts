@@ -1,10 +1,10 @@
 // Decides which records a search returns. Text is looked for in the bytes of whole batches; records are decoded only where that cannot be avoided.
 import type { LogBatch } from "@blumfeld/client";
+import { parseExact } from "@blumfeld/core/json";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import type { Filter, Hit } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import type { Choices, DecodedPart, Decoder } from "../decoding/decoder.ts";
-import { parseExact } from "../decoding/exact-json.ts";
 import { type RawRecord, rawRecord } from "../decoding/raw-record.ts";
 import { compileExpression, type Expression, type Scope } from "./expression.ts";
 import { searchedCharsMax, type TextSearch, textSearch } from "./text-search.ts";

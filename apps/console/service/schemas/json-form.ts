@@ -1,6 +1,6 @@
 // Makes the form for a JSON Schema. Parts that a form cannot express, such as patterns of names, are filled in as text.
+import { parseExact } from "@blumfeld/core/json";
 import type { FormField } from "../../contract/index.ts";
-import { parseExact } from "../decoding/exact-json.ts";
 import { valueText } from "../decoding/value-text.ts";
 
 interface Schema {

@@ -1,9 +1,9 @@
 // Encodes the key or value of a new record with a schema of the registry, from JSON in which integers keep their digits.
+import { parseExact } from "@blumfeld/core/json";
 import { rulesFor } from "@blumfeld/registry/client";
 import { payloadPrefix, prefixBytes, writeIndexes } from "@blumfeld/registry/framing";
 import { AvroSchema, ProtobufSchema, type Schema, schemaFormats } from "@blumfeld/schemas";
 import { badRequest } from "../base/console-error.ts";
-import { parseExact } from "../decoding/exact-json.ts";
 import { withBytes } from "../decoding/value-text.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
 import { neededService } from "../requests/router.ts";

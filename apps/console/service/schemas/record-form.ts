@@ -1,8 +1,8 @@
 // `api/form`: the fields to fill in for a new record, from the newest schema of its topic.
+import { parseExact } from "@blumfeld/core/json";
 import type { RegistryClient } from "@blumfeld/registry/client";
 import { AvroSchema, JsonSchema, type ProtobufSchema, schemaFormats } from "@blumfeld/schemas";
 import type { FormField, RecordForm } from "../../contract/index.ts";
-import { parseExact } from "../decoding/exact-json.ts";
 import { valueText } from "../decoding/value-text.ts";
 import { avroField } from "./avro-form.ts";
 import { jsonForm } from "./json-form.ts";

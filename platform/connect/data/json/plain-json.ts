@@ -1,34 +1,11 @@
 // Converts data without a schema to JSON and back.
-
 import { Decimal } from "@blumfeld/core/java";
+import { jsonDepthMax, utf8JsonString } from "@blumfeld/core/json";
 import { javaDoubleText } from "@blumfeld/core/model/settings";
 import { DataError, typeOfValue } from "../data-error.ts";
 import { type Fields, isFields, setField } from "../fields.ts";
 import { javaFloatText } from "../java-text.ts";
-import { type Json, jsonDepthMax, parseJson } from "./parse-json.ts";
-
-/** Finds characters that JSON cannot contain unescaped, and those beyond U+FFFF, which Java's JSON library escapes too. */
-const special = /[^ !#-[\]-\ud7ff\ue000-\uffff]/;
-const allSpecial = new RegExp(special, "g");
-const escapes: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "\b": "\\b",
-  "\t": "\\t",
-  "\n": "\\n",
-  "\f": "\\f",
-  "\r": "\\r",
-};
-
-/** A string as JSON, with the escapes of Java's JSON library. */
-export function jsonString(text: string): string {
-  if (!special.test(text)) return `"${text}"`;
-  const escaped = text.replace(
-    allSpecial,
-    (unit) => escapes[unit] ?? `\\u${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`,
-  );
-  return `"${escaped}"`;
-}
+import { type Json, parseJson } from "./parse-json.ts";
 
 /** A number as Java's JSON library writes it: `1.0`, or `"NaN"` in quotes. */
 export function jsonDouble(value: number): string {
@@ -45,7 +22,7 @@ export function plainToJson(value: unknown, depth = 0): string {
   if (value === null || value === undefined) return "null";
   switch (typeof value) {
     case "string":
-      return jsonString(value);
+      return utf8JsonString(value);
     case "number":
       return jsonDouble(value);
     case "bigint":
@@ -60,7 +37,7 @@ export function plainToJson(value: unknown, depth = 0): string {
     throw new DataError(`without a schema, JSON cannot hold ${typeOfValue(value)}; give the value a schema`);
   let text = "";
   for (const name of Object.keys(value))
-    text += `${text === "" ? "" : ","}${jsonString(name)}:${plainToJson(value[name], depth + 1)}`;
+    text += `${text === "" ? "" : ","}${utf8JsonString(name)}:${plainToJson(value[name], depth + 1)}`;
   return `{${text}}`;
 }
 
@@ -68,7 +45,7 @@ export function plainToJson(value: unknown, depth = 0): string {
 function mapToJson(map: ReadonlyMap<unknown, unknown>, depth: number): string {
   const entries = [...map];
   if (entries.every(([key]) => typeof key === "string"))
-    return `{${entries.map(([key, value]) => `${jsonString(key as string)}:${plainToJson(value, depth + 1)}`).join(",")}}`;
+    return `{${entries.map(([key, value]) => `${utf8JsonString(key as string)}:${plainToJson(value, depth + 1)}`).join(",")}}`;
   return `[${entries.map((pair) => plainToJson(pair, depth + 1)).join(",")}]`;
 }
 

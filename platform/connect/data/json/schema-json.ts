@@ -1,11 +1,10 @@
 // Schemas in the JSON form of Connect's JsonConverter: {"type":"int32","optional":false}.
-
 import { Decimal } from "@blumfeld/core/java";
+import { utf8JsonString } from "@blumfeld/core/json";
 import { DataError } from "../data-error.ts";
 import type { Field, Schema, SchemaType } from "../schema.ts";
 import { defaultJsonOptions, type JsonOptions, schemaDepthMax } from "./options.ts";
 import { type Json, parseExactly } from "./parse-json.ts";
-import { jsonString } from "./plain-json.ts";
 import { jsonReader } from "./read-plan.ts";
 import { jsonWriter } from "./write-plan.ts";
 
@@ -46,16 +45,18 @@ function written(schema: Schema, options: JsonOptions, field: string | null, dep
       `"fields":[${schema.fields!.map((each) => written(each.schema, options, each.name, depth + 1)).join(",")}]`,
     );
   parts.push(`"optional":${schema.isOptional}`);
-  if (schema.name !== undefined) parts.push(`"name":${jsonString(schema.name)}`);
+  if (schema.name !== undefined) parts.push(`"name":${utf8JsonString(schema.name)}`);
   if (schema.version !== undefined) parts.push(`"version":${schema.version}`);
-  if (schema.doc !== undefined) parts.push(`"doc":${jsonString(schema.doc)}`);
+  if (schema.doc !== undefined) parts.push(`"doc":${utf8JsonString(schema.doc)}`);
   if (schema.parameters !== undefined && Object.keys(schema.parameters).length > 0) {
-    const entries = Object.entries(schema.parameters).map(([name, text]) => `${jsonString(name)}:${jsonString(text)}`);
+    const entries = Object.entries(schema.parameters).map(
+      ([name, text]) => `${utf8JsonString(name)}:${utf8JsonString(text)}`,
+    );
     parts.push(`"parameters":{${entries.join(",")}}`);
   }
   if (schema.defaultValue !== undefined && schema.defaultValue !== null)
     parts.push(`"default":${jsonWriter(schema, options)(schema.defaultValue)}`);
-  if (field !== null) parts.push(`"field":${jsonString(field)}`);
+  if (field !== null) parts.push(`"field":${utf8JsonString(field)}`);
   return `{${parts.join(",")}}`;
 }
 

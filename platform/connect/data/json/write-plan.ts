@@ -1,14 +1,14 @@
 // Converts data with a schema to JSON. `jsonWriter` walks through the schema once and returns a function that writes values. So the schema need not be examined
 // again for each record.
-
 import { Decimal, dayMs } from "@blumfeld/core/java";
+import { utf8JsonString } from "@blumfeld/core/json";
 import { keepingCapturedNulls } from "../changed-schema.ts";
 import { formOf, isLogical } from "../check-value.ts";
 import { DataError, typeOfValue } from "../data-error.ts";
 import { fieldReader, isFields } from "../fields.ts";
 import { logicalNames, type Schema } from "../schema.ts";
 import { type JsonOptions, schemaDepthMax } from "./options.ts";
-import { jsonDouble, jsonFloat, jsonString } from "./plain-json.ts";
+import { jsonDouble, jsonFloat } from "./plain-json.ts";
 
 export type JsonWriter = (value: unknown) => string;
 
@@ -52,7 +52,7 @@ function writerOf(schema: Schema, options: JsonOptions, depth: number): JsonWrit
     case "boolean":
       return (value) => (typeof value === "boolean" ? `${value}` : misfit(schema, value));
     case "string":
-      return (value) => (typeof value === "string" ? jsonString(value) : misfit(schema, value));
+      return (value) => (typeof value === "string" ? utf8JsonString(value) : misfit(schema, value));
     case "bytes":
       return (value) => (value instanceof Uint8Array ? base64(value) : misfit(schema, value));
     case "array": {
@@ -127,7 +127,7 @@ function mapWriter(schema: Schema, options: JsonOptions, depth: number): JsonWri
 
 function structWriter(schema: Schema, options: JsonOptions, depth: number): JsonWriter {
   const fields = (schema.fields ?? []).map((field, index) => ({
-    start: `${index === 0 ? "{" : ","}${jsonString(field.name)}:`,
+    start: `${index === 0 ? "{" : ","}${utf8JsonString(field.name)}:`,
     read: fieldReader(field.name),
     write: nullable(field.schema, options, depth + 1),
   }));

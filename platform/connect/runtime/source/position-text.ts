@@ -1,9 +1,7 @@
 // Source partitions and offsets as JSON, the way Kafka Connect stores them. Integers beyond 2^53, such as positions in a database's log, stay exact: they
 // are bigints.
-
-import { Decimal } from "@blumfeld/core/java";
+import { parseExact } from "@blumfeld/core/json";
 import type { Position } from "../../api/record.ts";
-import { type Json, parseExactly } from "../../data/json/parse-json.ts";
 
 /**
  * Converts a source partition or a source offset to JSON text. The fields keep the order in which the connector gave them, because Kafka Connect finds a stored
@@ -41,7 +39,7 @@ export function offsetRecordKey(connector: string, partition: Position): string 
 
 /** Reads the key of a record in the offsets topic. Returns null if Kafka Connect cannot have written it. */
 export function readOffsetRecordKey(text: string): { readonly connector: string; readonly partition: Position } | null {
-  const parsed = parsePosition(text);
+  const parsed = parseExact(text);
   if (!Array.isArray(parsed) || parsed.length !== 2) return null;
   const [connector, partition] = parsed as [unknown, unknown];
   return typeof connector === "string" && isPosition(partition) ? { connector, partition } : null;
@@ -49,27 +47,9 @@ export function readOffsetRecordKey(text: string): { readonly connector: string;
 
 /** Reads a record's value. Throws a TypeError or SyntaxError if it is not an object in JSON. */
 export function readPosition(text: string): Position {
-  const parsed = parsePosition(text);
+  const parsed = parseExact(text);
   if (isPosition(parsed)) return parsed;
   throw new TypeError("an offset has to be an object");
-}
-
-/**
- * Finds 16 digits in a row. A JavaScript number might not hold such a number exactly, so the text is then parsed with `parseExactly`, which is slower than
- * JSON.parse. If the digits are only part of a string, this costs time but does no harm.
- */
-const longNumber = /\d{16}/;
-
-function parsePosition(text: string): unknown {
-  return longNumber.test(text) ? plainValue(parseExactly(text)) : JSON.parse(text);
-}
-
-function plainValue(json: Json): unknown {
-  if (typeof json === "bigint") return Number.isSafeInteger(Number(json)) ? Number(json) : json;
-  if (json === null || typeof json !== "object") return json;
-  if (json instanceof Decimal) return json.toNumber();
-  if (Array.isArray(json)) return json.map(plainValue);
-  return Object.fromEntries(Object.entries(json).map(([name, value]) => [name, plainValue(value)]));
 }
 
 function isPosition(value: unknown): value is Position {

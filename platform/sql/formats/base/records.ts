@@ -1,5 +1,6 @@
 // What formats do with records that they cannot read.
 import { isUtf8 } from "node:buffer";
+import { JsonProblem } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import type { FormatTable } from "../format.ts";
 
@@ -34,7 +35,8 @@ export function refuseRecord(
   error: unknown,
 ): void {
   if (error instanceof SqlError) throw error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const message = error instanceof Error ? error.message : String(error);
+  const reason = error instanceof JsonProblem ? `invalid JSON: ${message}` : message;
   if (!ignoresErrors)
     throw new SqlError("run", `a record cannot be read as ${format}: ${reason}. The record is: ${sampleOf(bytes)}`);
   dropped(reason, sampleOf(bytes));

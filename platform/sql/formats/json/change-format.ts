@@ -1,5 +1,6 @@
 // What the formats of change data capture such as `debezium-json` have in common. Each record is a JSON object, the message, that says whether a row was
 // inserted, updated or deleted, and has the row in one of its fields.
+import { JsonCursor, JsonProblem } from "@blumfeld/core/json";
 import { type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Field, SqlType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
@@ -8,7 +9,6 @@ import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
 import { type JsonOptions, jsonOptions } from "./options.ts";
 import { BadValue, jsonReader, type ReadJson, rowReader } from "./read-values.ts";
-import { BadJson, JsonScanner } from "./scanner.ts";
 import { rowWriter } from "./write-values.ts";
 
 /** The values of a message's fields, by name. Fields that are not needed are left out. */
@@ -70,24 +70,24 @@ export const newRow = (row: Value | undefined): Row => {
 /** Reads those fields of a message for which `readers` has a reader, and skips the others. */
 const messageReader =
   (readers: ReadonlyMap<string, ReadJson>) =>
-  (scanner: JsonScanner): Message => {
+  (cursor: JsonCursor): Message => {
     const message = new Map<string, Value>();
-    scanner.eachField((name) => {
+    cursor.members((name) => {
       const read = readers.get(name);
-      if (read === undefined) scanner.skip();
-      else message.set(name, read(scanner));
+      if (read === undefined) cursor.skip();
+      else message.set(name, read(cursor));
     });
     return message;
   };
 
 /** Makes a function that reads the message in the record's field `inside`. The function returns null if that field is null. */
 const insideReader =
-  (inside: string, read: (scanner: JsonScanner) => Message) =>
-  (scanner: JsonScanner): Message | null => {
+  (inside: string, read: (cursor: JsonCursor) => Message) =>
+  (cursor: JsonCursor): Message | null => {
     let message: Message | null | undefined;
-    scanner.eachField((name) => {
-      if (name === inside) message = scanner.isNull() ? null : read(scanner);
-      else scanner.skip();
+    cursor.members((name) => {
+      if (name === inside) message = cursor.takeNull() ? null : read(cursor);
+      else cursor.skip();
     });
     if (message === undefined)
       throw new BadValue(`the field "${inside}" is missing; is there a schema in the records?`);
@@ -116,8 +116,8 @@ function opened(format: ChangeFormat, table: FormatTable, columns: readonly Fiel
 
 const orNull =
   (read: ReadJson): ReadJson =>
-  (scanner) =>
-    scanner.isNull() ? null : read(scanner);
+  (cursor) =>
+    cursor.takeNull() ? null : read(cursor);
 
 /** Where a column's value comes from: the index of a column in the row, or a metadata field of the message. */
 type Source = number | MessageMetadata;
@@ -142,19 +142,19 @@ function readerFor(format: ChangeFormat, table: FormatTable, wanted: readonly nu
       const value = message.get(source.field) ?? null;
       return value === null || source.convert === undefined ? value : source.convert(value);
     });
-  const scanner = new JsonScanner();
+  const cursor = new JsonCursor();
   return {
     read(bytes, take) {
       // A record without a value is a tombstone. It follows the record of a deleted row, so that Kafka can remove the key, and stands for no change itself.
       if (bytes === null || bytes.length === 0) return;
       try {
-        scanner.load(utf8Text(bytes, table));
-        const message = read(scanner);
-        countLeftOver(scanner.text, scanner.at, table);
+        cursor.load(utf8Text(bytes, table));
+        const message = read(cursor);
+        countLeftOver(cursor.text, cursor.at, table);
         if (message === null) return;
         format.changes(message, isPlain ? take : (kind, row) => take(kind, complete(message, row)), table);
       } catch (error) {
-        if (!(error instanceof BadJson || error instanceof BadValue)) throw error;
+        if (!(error instanceof JsonProblem || error instanceof BadValue)) throw error;
         refuseRecord(table, { format: format.name, ignoresErrors: shared.read.ignoresErrors }, bytes, error);
       }
     },

@@ -107,8 +107,8 @@ const valueBefore = (old: Row, index: number, value: Value): Value => (old[index
  * left out.
  */
 function selected(read: ReadJson, pattern: RegExp): ReadJson {
-  return (scanner) => {
-    const name = read(scanner);
+  return (cursor) => {
+    const name = read(cursor);
     return name !== null && pattern.test(name as string) ? name : false;
   };
 }
@@ -124,10 +124,10 @@ function selection(
 
 const list =
   (read: ReadJson): ReadJson =>
-  (scanner) => {
-    if (scanner.isNull()) return null;
+  (cursor) => {
+    if (cursor.takeNull()) return null;
     const rows: Value[] = [];
-    scanner.eachElement(() => rows.push(read(scanner)));
+    cursor.items(() => rows.push(read(cursor)));
     return rows;
   };
 

@@ -1,11 +1,11 @@
 // The format `json`: each record is a JSON object with a field for each column, or an array of such objects.
+import { JsonCursor, JsonProblem } from "@blumfeld/core/json";
 import { rowKinds } from "../../operators/index.ts";
 import { FormatOptions } from "../base/options.ts";
 import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker, RowWriter } from "../format.ts";
 import { type JsonOptions, jsonOptions } from "./options.ts";
 import { BadValue, type JsonReadOptions, rowReader } from "./read-values.ts";
-import { BadJson, JsonScanner } from "./scanner.ts";
 import { usualRecordReader } from "./usual-records.ts";
 import { rowWriter } from "./write-values.ts";
 
@@ -40,12 +40,12 @@ export function jsonRowReader(
     null,
   );
   const readUsual = usualRecordReader(table.columns, wanted, options);
-  const scanner = new JsonScanner();
+  const cursor = new JsonCursor();
   const readAll = (take: RowTaker): void => {
-    const first = scanner.peek();
-    if (first === 0x7b) take(rowKinds.insert, read(scanner));
-    else if (first === 0x5b) scanner.eachElement(() => take(rowKinds.insert, read(scanner)));
-    else scanner.fail("an object, or an array of objects,");
+    const first = cursor.peek();
+    if (first === 0x7b) take(rowKinds.insert, read(cursor));
+    else if (first === 0x5b) cursor.items(() => take(rowKinds.insert, read(cursor)));
+    else cursor.fail("an object, or an array of objects, is expected");
   };
   return {
     read(bytes, take) {
@@ -54,11 +54,11 @@ export function jsonRowReader(
         const text = utf8Text(bytes, table);
         const usual = readUsual(text);
         if (usual !== undefined) return take(rowKinds.insert, usual);
-        scanner.load(text);
+        cursor.load(text);
         readAll(take);
-        countLeftOver(text, scanner.at, table);
+        countLeftOver(text, cursor.at, table);
       } catch (error) {
-        if (!(error instanceof BadJson || error instanceof BadValue)) throw error;
+        if (!(error instanceof JsonProblem || error instanceof BadValue)) throw error;
         refuseRecord(table, { format, ignoresErrors: options.ignoresErrors }, bytes, error);
       }
     },

@@ -1,5 +1,6 @@
 // Makes functions that read values of SQL types from JSON text, as Flink's format `json` does.
-import { parseJson, writeJson } from "@blumfeld/schemas/json";
+import type { JsonCursor } from "@blumfeld/core/json";
+import { type Json, readJson, writeJson } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import { parseFloating } from "../../values/parse-number.ts";
@@ -10,7 +11,6 @@ import { booleanParser, changeCounter, decimalParser } from "../base/changed-val
 import { ownText } from "../base/own-text.ts";
 import { readDate, readTime, readTimestamp, type TimestampStyle } from "../base/times.ts";
 import type { FormatTable } from "../format.ts";
-import type { JsonScanner } from "./scanner.ts";
 
 export interface JsonReadOptions {
   /** The scales of the DECIMAL columns whose strings are the unscaled number in Base64, by their paths. */
@@ -23,8 +23,8 @@ export interface JsonReadOptions {
   readonly table: Pick<FormatTable, "changed">;
 }
 
-/** Reads the value that begins at the scanner's position, and moves the scanner behind it. */
-export type ReadJson = (scanner: JsonScanner) => Value;
+/** Reads the value that begins at the cursor's position, and moves the cursor behind it. */
+export type ReadJson = (cursor: JsonCursor) => Value;
 
 /** Thrown if a record is valid JSON, but one of its values does not fit the type of its column. */
 export class BadValue extends Error {
@@ -34,33 +34,25 @@ export class BadValue extends Error {
 /** Reads a value from the text of a JSON string, number or boolean. Undefined: the text does not fit the type. */
 type ReadText = (text: string) => Value | undefined;
 
-const shown = (scanner: JsonScanner, from: number): string => {
-  const text = scanner.text.slice(from, from + 60).trim();
+const shown = (cursor: JsonCursor, from: number): string => {
+  const text = cursor.text.slice(from, from + 60).trim();
   return text.length < 60 ? text : `${text}…`;
 };
 
 /** Reads a string without its quotes, or the text of a number or boolean. Null: the next value is an array or an object, which is not read. */
-function scalar(scanner: JsonScanner): string | null {
-  const code = scanner.peek();
-  if (code === 0x22) return scanner.string();
+function scalar(cursor: JsonCursor): string | null {
+  const code = cursor.peek();
+  if (code === 0x22) return cursor.string();
   if (code === 0x7b || code === 0x5b) return null;
-  return scanner.plain();
-}
-
-/** Moves past the next value, of whatever kind, and returns its JSON text. */
-function skipped(scanner: JsonScanner): string {
-  scanner.peek();
-  const start = scanner.at;
-  scanner.skip();
-  return scanner.text.slice(start, scanner.at);
+  return cursor.raw();
 }
 
 function fromScalar(type: SqlType, read: ReadText): ReadJson {
-  return (scanner) => {
-    const start = scanner.at;
-    const text = scalar(scanner);
+  return (cursor) => {
+    const start = cursor.at;
+    const text = scalar(cursor);
     const value = text === null ? undefined : read(text);
-    if (value === undefined) throw new BadValue(`${shown(scanner, start)} is not a valid ${typeText(type)}`);
+    if (value === undefined) throw new BadValue(`${shown(cursor, start)} is not a valid ${typeText(type)}`);
     return value;
   };
 }
@@ -89,32 +81,29 @@ function integerReader(type: SqlType, options: JsonReadOptions, column: string):
     return value;
   };
   const readNumber = fromScalar(type, (text) => slow(text) ?? cut(text));
-  return (scanner) => {
-    const start = scanner.at;
-    const value = scanner.smallInteger();
+  return (cursor) => {
+    const start = cursor.at;
+    const value = cursor.smallInteger();
     if (value >= min && value <= max) return value;
-    scanner.at = start;
-    const code = scanner.peek();
-    return isCut && (code === 0x2d || (code >= 0x30 && code <= 0x39)) ? readNumber(scanner) : readText(scanner);
+    cursor.at = start;
+    const code = cursor.peek();
+    return isCut && (code === 0x2d || (code >= 0x30 && code <= 0x39)) ? readNumber(cursor) : readText(cursor);
   };
 }
 
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /** Reads the value of a text column. An array or object becomes its JSON text. */
-const readString: ReadJson = (scanner) => {
-  const start = scanner.at;
-  const text = scalar(scanner);
-  if (text !== null) return ownText(text);
-  scanner.skip();
-  return writeJson(parseJson(scanner.text.slice(start, scanner.at)));
+const readString: ReadJson = (cursor) => {
+  const text = scalar(cursor);
+  return text !== null ? ownText(text) : writeJson(readJson(cursor) as Json);
 };
 
 function readerOf(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   switch (type.kind) {
     case "BOOLEAN": {
       const parse = booleanParser(options.table, column, type);
-      return (scanner) => parse(scalar(scanner) ?? skipped(scanner));
+      return (cursor) => parse(scalar(cursor) ?? cursor.raw());
     }
     case "TINYINT":
     case "SMALLINT":
@@ -140,7 +129,7 @@ function readerOf(type: SqlType, options: JsonReadOptions, column: string): Read
         const digits = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString("hex")}`));
         return base64.test(text) ? parse(`${digits}E${-scale}`) : undefined;
       });
-      return (scanner) => (scanner.peek() === 0x22 ? readBytes : readNumber)(scanner);
+      return (cursor) => (cursor.peek() === 0x22 ? readBytes : readNumber)(cursor);
     }
     case "CHAR":
     case "VARCHAR":
@@ -160,7 +149,7 @@ function readerOf(type: SqlType, options: JsonReadOptions, column: string): Read
     case "TIMESTAMP_LTZ":
       return fromScalar(type, (text) => readTimestamp(text, type, options.timestamps));
     case "VARIANT":
-      return (scanner) => parseVariant(skipped(scanner), true);
+      return (cursor) => parseVariant(cursor.raw(), true);
     default:
       return constructedReader(type, options, column);
   }
@@ -169,9 +158,9 @@ function readerOf(type: SqlType, options: JsonReadOptions, column: string): Read
 function constructedReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   if (type.kind === "ARRAY") {
     const read = jsonReader(type.element, options, `${column}[]`);
-    return typed(type, 0x5b, (scanner) => {
+    return typed(type, 0x5b, (cursor) => {
       const values: Value[] = [];
-      scanner.eachElement(() => values.push(read(scanner)));
+      cursor.items(() => values.push(read(cursor)));
       return values;
     });
   }
@@ -184,17 +173,17 @@ function constructedReader(type: SqlType, options: JsonReadOptions, column: stri
 
 /** Makes a reader that refuses a value if its first character is not `first`: `[` for an array, `{` for an object, `"` for a string. */
 function typed(type: SqlType, first: number, read: ReadJson): ReadJson {
-  return (scanner) => {
-    if (scanner.peek() === first) return read(scanner);
-    throw new BadValue(`${shown(scanner, scanner.at)} is not a valid ${typeText(type)}`);
+  return (cursor) => {
+    if (cursor.peek() === first) return read(cursor);
+    throw new BadValue(`${shown(cursor, cursor.at)} is not a valid ${typeText(type)}`);
   };
 }
 
 function mapReader(type: SqlType, valueType: SqlType, options: JsonReadOptions, column: string): ReadJson {
   const read = jsonReader(valueType, options, `${column}[]`);
-  return typed(type, 0x7b, (scanner) => {
+  return typed(type, 0x7b, (cursor) => {
     const entries = new Map<string, Value>();
-    scanner.eachField((name) => entries.set(ownText(name), read(scanner)));
+    cursor.members((name) => entries.set(ownText(name), read(cursor)));
     return { keys: [...entries.keys()], values: [...entries.values()] };
   });
 }
@@ -202,17 +191,17 @@ function mapReader(type: SqlType, valueType: SqlType, options: JsonReadOptions, 
 /** Makes the function that reads values of this type. It also reads null. `column` is the name under which values that do not fit are counted. */
 export function jsonReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   const read = readerOf(type, options, column);
-  if (!options.ignoresErrors) return (scanner) => (scanner.isNull() ? null : read(scanner));
+  if (!options.ignoresErrors) return (cursor) => (cursor.takeNull() ? null : read(cursor));
   const countNull = changeCounter(options.table, column, type, "null");
-  return (scanner) => {
-    if (scanner.isNull()) return null;
-    const start = scanner.at;
+  return (cursor) => {
+    if (cursor.takeNull()) return null;
+    const start = cursor.at;
     try {
-      return read(scanner);
+      return read(cursor);
     } catch (error) {
       if (!(error instanceof BadValue)) throw error;
-      scanner.at = start;
-      countNull(skipped(scanner));
+      cursor.at = start;
+      countNull(cursor.raw());
       return null;
     }
   };
@@ -228,33 +217,24 @@ export function rowReader(
   options: JsonReadOptions,
   absent: Value | undefined,
   prefix = "",
-): (scanner: JsonScanner) => Row {
+): (cursor: JsonCursor) => Row {
   const readers = fields.map(({ name, type }) => jsonReader(type, options, prefix + name));
   const quoted = fields.map(({ name }) => JSON.stringify(name));
   const places = new Map(fields.map(({ name }, index) => [name, index]));
   const count = fields.length;
   const blank = fields.map(() => absent as Value);
-  return (scanner) => {
+  return (cursor) => {
     const row = blank.slice();
     let seen = 0;
     let next = 0;
-    if (!scanner.takes(0x7b)) scanner.fail("an object");
-    if (!scanner.takes(0x7d)) {
-      do {
-        let place: number | undefined = next;
-        if (scanner.peek() !== 0x22) scanner.fail("a field's name in double quotes");
-        if (next >= count || !scanner.isField(quoted[next]!)) {
-          place = places.get(scanner.string());
-          if (!scanner.takes(0x3a)) scanner.fail("':'");
-        }
-        if (place === undefined) scanner.skip();
-        else {
-          row[place] = valueAt(fields[place]!, readers[place]!, scanner);
-          next = place + 1;
-          seen++;
-        }
-      } while (scanner.takes(0x2c));
-      if (!scanner.takes(0x7d)) scanner.fail("',' or '}'");
+    for (let hasNext = cursor.firstMember(); hasNext; hasNext = cursor.nextMember()) {
+      const place = next < count && cursor.takesKey(quoted[next]!) ? next : places.get(cursor.key());
+      if (place === undefined) cursor.skip();
+      else {
+        row[place] = valueAt(fields[place]!, readers[place]!, cursor);
+        next = place + 1;
+        seen++;
+      }
     }
     if (options.failsOnMissingField && seen < count)
       throw new BadValue(`one of the fields ${quoted.join(", ")} is missing`);
@@ -262,9 +242,9 @@ export function rowReader(
   };
 }
 
-function valueAt(field: Field, read: ReadJson, scanner: JsonScanner): Value {
+function valueAt(field: Field, read: ReadJson, cursor: JsonCursor): Value {
   try {
-    return read(scanner);
+    return read(cursor);
   } catch (error) {
     if (error instanceof BadValue) error.message = `${field.name}: ${error.message}`;
     throw error;

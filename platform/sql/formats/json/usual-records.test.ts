@@ -1,8 +1,8 @@
 import { seededRandom } from "@blumfeld/core/base";
+import { JsonCursor } from "@blumfeld/core/json";
 import { expect, test } from "vitest";
 import { type Field, rowType, type SqlType, stringType } from "../../types/index.ts";
 import { type JsonReadOptions, rowReader } from "./read-values.ts";
-import { JsonScanner } from "./scanner.ts";
 import { usualRecordReader } from "./usual-records.ts";
 
 const plain = (kind: string, more: object = {}): SqlType => ({ kind, nullable: true, ...more }) as SqlType;
@@ -34,7 +34,7 @@ const otherValues =
     " ",
   );
 
-test("a usual record gives the row that the scanner gives, and no record that it would refuse or count is usual", () => {
+test("a usual record gives the row that the cursor gives, and no record that it would refuse or count is usual", () => {
   const random = seededRandom(1);
   const isRare = (): boolean => random.below(60) === 0;
   const valueFor = ({ name, type }: Field): string => {
@@ -59,7 +59,7 @@ test("a usual record gives the row that the scanner gives, and no record that it
     ignoresErrors: false,
     table: { changed },
   };
-  const scanner = new JsonScanner();
+  const cursor = new JsonCursor();
   for (const wanted of [[...columns.keys()], [9, 0], [6], []]) {
     const readUsual = usualRecordReader(columns, wanted, options);
     const read = rowReader(
@@ -73,8 +73,8 @@ test("a usual record gives the row that the scanner gives, and no record that it
       const row = readUsual(text);
       if (row === undefined) continue;
       usualCount++;
-      scanner.load(text);
-      expect(row, text).toEqual(read(scanner));
+      cursor.load(text);
+      expect(row, text).toEqual(read(cursor));
     }
     expect(usualCount).toBeGreaterThan(300);
   }

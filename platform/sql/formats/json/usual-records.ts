@@ -1,5 +1,5 @@
-// Reads the usual JSON record with one regular expression, which V8 runs much faster than a scanner in JavaScript. A record is usual if it has only fields of
-// the table, in the table's order, with plain values that fit their columns. Every other record is left to the scanner, so nothing is refused or counted here.
+// Reads the usual JSON record with one regular expression, which V8 runs much faster than a cursor in JavaScript. A record is usual if it has only fields of
+// the table, in the table's order, with plain values that fit their columns. Every other record is left to the cursor, so nothing is refused or counted here.
 import type { Field, SqlType } from "../../types/index.ts";
 import { parseFloating } from "../../values/parse-number.ts";
 import type { Row, Value } from "../../values/value.ts";
@@ -24,7 +24,7 @@ interface Place {
 const characters = String.raw`[^"\\\0-\x1f]*`;
 const number = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?`;
 const anyScalar = `"${characters}"|${number}|true|false`;
-/** A wider table is left to the scanner: the time to compile an expression, and to find that a record does not match it, grows faster than its length. */
+/** A wider table is left to the cursor: the time to compile an expression, and to find that a record does not match it, grows faster than its length. */
 const patternLengthMax = 20_000;
 /** After this many unusual records in a row, the expression is only tried on one record of this many. */
 const missesMax = 32;
@@ -128,7 +128,7 @@ function rowOf(places: readonly Place[], match: RegExpExecArray): Row | undefine
   return row;
 }
 
-/** Makes the function that reads the `wanted` columns from the text of a record. Undefined: the scanner has to read the record. */
+/** Makes the function that reads the `wanted` columns from the text of a record. Undefined: the cursor has to read the record. */
 export function usualRecordReader(
   columns: readonly Field[],
   wanted: readonly number[],

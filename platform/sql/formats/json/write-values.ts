@@ -1,5 +1,6 @@
 // Makes functions that write values of SQL types as JSON text, as Flink's format `json` does.
 import { Decimal, doubleText, floatText } from "@blumfeld/core/java";
+import { utf8JsonString } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import { decimalText } from "../../values/decimal.ts";
@@ -19,26 +20,6 @@ export interface JsonWriteOptions {
 
 export type WriteJson = (value: Value) => string;
 
-const escapes: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-};
-// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON does not allow them in a string
-const special = /["\\\0-\x1f\ud800-\udfff]/;
-const allSpecial = new RegExp(special, "g");
-
-/** Writes a JSON string. A character beyond U+FFFF becomes two escapes: `\uD83D\uDE00`. */
-function quoted(text: string): string {
-  if (!special.test(text)) return `"${text}"`;
-  const code = (each: string): string => each.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
-  return `"${text.replace(allSpecial, (each) => escapes[each] ?? `\\u${code(each)}`)}"`;
-}
-
 const real = (text: string): string => (/\d/.test(text) ? text : `"${text}"`);
 
 /** A DECIMAL without zeros at its end, and with an exponent where Java's BigDecimal writes one: 300 is `3E+2`. */
@@ -53,7 +34,7 @@ function writerOf(type: SqlType, options: JsonWriteOptions): WriteJson {
   switch (type.kind) {
     case "CHAR":
     case "VARCHAR":
-      return (value) => quoted(value as string);
+      return (value) => utf8JsonString(value as string);
     case "BOOLEAN":
     case "TINYINT":
     case "SMALLINT":
@@ -103,7 +84,7 @@ function mapWriter(write: WriteJson, { nullKey, nullKeys }: JsonWriteOptions): W
       if (key === null && nullKeys === "DROP") continue;
       if (key === null && nullKeys === "FAIL")
         throw new SqlError("run", "JSON has no null keys; the option 'map-null-key.mode' can be DROP or LITERAL");
-      members.push(`${quoted((key as string | null) ?? nullKey)}:${write(values[index]!)}`);
+      members.push(`${utf8JsonString((key as string | null) ?? nullKey)}:${write(values[index]!)}`);
     }
     return `{${members.join(",")}}`;
   };
@@ -117,7 +98,7 @@ export function jsonWriter(type: SqlType, options: JsonWriteOptions): WriteJson 
 
 export function rowWriter(fields: readonly Field[], options: JsonWriteOptions): (row: Row) => string {
   const writers = fields.map(({ type }) => jsonWriter(type, options));
-  const names = fields.map(({ name }) => `${quoted(name)}:`);
+  const names = fields.map(({ name }) => `${utf8JsonString(name)}:`);
   return (row) => {
     let text = "";
     for (const [index, write] of writers.entries()) {

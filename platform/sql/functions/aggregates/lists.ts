@@ -1,6 +1,6 @@
 // Aggregate functions whose result depends on the order of the rows: ARRAY_AGG, LISTAGG, FIRST_VALUE and the like. If rows can be taken back, all values are
 // kept in their order.
-import type { Json } from "@blumfeld/schemas/json";
+import type { Json } from "@blumfeld/core/json";
 import { type Place, SqlError } from "../../errors.ts";
 import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import {

@@ -1,5 +1,5 @@
 // Reads elements and fields of VARIANT values: `v['name']`, `v[1]`.
-import { isJsonArray, isJsonObject, type Json, type JsonObject } from "@blumfeld/schemas/json";
+import { isJsonArray, isJsonObject, type Json, type JsonObject } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { Variant } from "../../values/variant.ts";

@@ -1,5 +1,5 @@
 // Functions that make JSON text: JSON_OBJECT, JSON_ARRAY and JSON_STRING, and the functions JSON_QUOTE and JSON_UNQUOTE.
-import { type Json, JsonProblem } from "@blumfeld/schemas/json";
+import { asciiJsonString, type Json, JsonProblem } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import type { Compute, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import { isCharacter, notNull, stringType, typeText, variantType } from "../../types/index.ts";
@@ -70,20 +70,6 @@ function arrayOf(call: Call): TypedExpression {
   });
   return { kind: "call", fn, args, type: notNull(stringType), at };
 }
-
-const quotes: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "/": "\\/",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-};
-
-const quoted = (value: string): string =>
-  `"${value.replace(/["\\/\b\f\n\r\t]|[^\0-\x7f]/g, (each) => quotes[each] ?? `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`)}"`;
 
 const unescaped: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
 
@@ -191,7 +177,7 @@ export const jsonMakersAndQuotes: readonly FunctionDefinition[] = [
     about: "The string as a quoted JSON string.",
     takes: [takes([textOrNull])],
     gives: stringType,
-    make: () => quoted,
+    make: () => asciiJsonString,
   }),
   simpleFunction("JSON_UNQUOTE", {
     group: "json",

@@ -1,5 +1,5 @@
 // Parses and follows JSON paths: `$.a['b'][0]`, `[-1]`, `[0,2]`, `[1:3]`, `*`, `..name` and filters such as `[?(@.price > 10)]`.
-import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "@blumfeld/schemas/json";
+import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "@blumfeld/core/json";
 
 /** Thrown if a text is no valid JSON path. */
 export class PathProblem extends Error {

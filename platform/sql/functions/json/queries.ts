@@ -1,7 +1,6 @@
 // Functions that read JSON text: JSON_VALUE, JSON_QUERY, JSON_EXISTS and IS JSON.
-
 import { utc } from "@blumfeld/core/java";
-import { isJsonArray, isJsonObject, type Json, JsonNumber } from "@blumfeld/schemas/json";
+import { isJsonArray, isJsonObject, type Json, JsonNumber } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import type { Compute, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import { booleanType, isCharacter, notNull, orNull, type SqlType, stringType, typeText } from "../../types/index.ts";

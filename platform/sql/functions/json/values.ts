@@ -5,11 +5,12 @@ import {
   isJsonArray,
   isJsonObject,
   type Json,
+  JsonCursor,
   JsonNumber,
   JsonProblem,
-  parseJson,
+  readJson,
   writeJson,
-} from "@blumfeld/schemas/json";
+} from "@blumfeld/core/json";
 import { isCharacter, type SqlType } from "../../types/index.ts";
 import { momentOf } from "../../values/calendar.ts";
 import { timestampText } from "../../values/date-time-text.ts";
@@ -21,30 +22,25 @@ import { rememberLast } from "../base/strict.ts";
 /** A parsed JSON text, or what is wrong with it. */
 type Parsed = { readonly json: Json } | { readonly problem: JsonProblem };
 
-/** Parses the first JSON value in a text. Several functions of a query often read the same text, so the last result is kept. */
+/**
+ * Parses the first JSON value in a text, and ignores what follows it, as Flink does. Several functions of a query often
+ * read the same text, so the last result is kept.
+ */
 export const parsedJson: (text: string) => Parsed = rememberLast((text) => {
   try {
-    return { json: parseJson(text) };
+    return { json: readJson(new JsonCursor(text)) as Json };
   } catch (error) {
     if (!(error instanceof JsonProblem)) throw error;
-    return firstValue(text, error);
+    return { problem: error };
   }
 });
-
-/** Called for a text that is no valid JSON. Flink ignores what follows the first complete value, so that value is the result if there is one. */
-function firstValue(text: string, problem: JsonProblem): Parsed {
-  if (!problem.message.startsWith("text follows")) return { problem };
-  const lines = text.split("\n").slice(0, problem.line);
-  lines[problem.line - 1] = lines[problem.line - 1]!.slice(0, problem.column - 1);
-  return { json: parseJson(lines.join("\n")) };
-}
 
 /** A number as Java's BigDecimal prints it. Integers stay as they are written. */
 export const numberText = ({ text }: JsonNumber): string =>
   /^-?\d+$/.test(text) ? text : Decimal.parse(text).toJavaString();
 
 /** Writes JSON text with the fields of all objects in the order of their names. */
-export const jsonText = (json: Json): string => writeJson(printable(json), true);
+export const jsonText = (json: Json): string => writeJson(printable(json), { isSorted: true });
 
 function printable(json: Json): Json {
   if (json instanceof JsonNumber) return new JsonNumber(numberText(json));

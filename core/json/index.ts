@@ -1,0 +1,3 @@
+export * from "./cursor.ts";
+export * from "./tree.ts";
+export * from "./write.ts";
