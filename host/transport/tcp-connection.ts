@@ -11,7 +11,6 @@
 import type { Socket } from "node:net";
 import type { Connection, ConnectionHandler, SentBytes, TlsPeer } from "@blumfeld/core/base";
 import { WheelTimer } from "../process/timer-wheel.ts";
-import type { ConnectionSocket, SocketOwner } from "./connection-socket.ts";
 import { descriptorOf, type FileTurns } from "./file-sender.ts";
 import type { ReceiveMemory } from "./receive-memory.ts";
 import { SendQueue, type SendQueueOwner } from "./send-queue.ts";
@@ -48,15 +47,15 @@ export interface ConnectionContext {
 
 const frameSizeBytes = 4;
 
-export class TcpConnection extends WheelTimer implements Connection, SendQueueOwner, SocketOwner {
+export class TcpConnection extends WheelTimer implements Connection, SendQueueOwner {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly localAddress: string;
   readonly localPort: number;
   readonly tls: TlsPeer | null;
+  readonly socket: Socket;
   private readonly host: ConnectionContext;
   private readonly ownFrames: boolean;
-  private readonly source: ConnectionSocket;
   private handler!: ConnectionHandler;
   private readonly queue: SendQueue;
 
@@ -85,24 +84,20 @@ export class TcpConnection extends WheelTimer implements Connection, SendQueueOw
   private progressAt = -1;
   private receivedBytes = 0;
 
-  constructor(source: ConnectionSocket, host: ConnectionContext, ownFrames: boolean, tls: TlsPeer | null) {
+  constructor(socket: Socket, host: ConnectionContext, ownFrames: boolean, tls: TlsPeer | null) {
     super();
-    this.source = source;
+    this.socket = socket;
     this.host = host;
     this.ownFrames = ownFrames;
     this.tls = tls;
-    const { addresses } = source;
-    this.remoteAddress = plainAddress(addresses.remoteAddress ?? "");
-    this.remotePort = addresses.remotePort ?? 0;
-    this.localAddress = plainAddress(addresses.localAddress ?? "");
-    this.localPort = addresses.localPort ?? 0;
+    this.remoteAddress = plainAddress(socket.remoteAddress ?? "");
+    this.remotePort = socket.remotePort ?? 0;
+    this.localAddress = plainAddress(socket.localAddress ?? "");
+    this.localPort = socket.localPort ?? 0;
     this.queue = new SendQueue(host.limits.unsentHighWaterBytes, host.fileTurns, this);
-    source.begin(this);
-  }
-
-  /** Makes the socket if the connection has none yet. So this must not be used after the connection has ended. */
-  get socket(): Socket {
-    return this.source.get();
+    socket.on("error", (error: NodeJS.ErrnoException) => this.fail(error.code ?? error.message));
+    socket.on("end", () => this.fail("peer closed"));
+    socket.on("close", () => this.fail("closed"));
   }
 
   begin(handler: ConnectionHandler): void {
@@ -388,7 +383,7 @@ export class TcpConnection extends WheelTimer implements Connection, SendQueueOw
   fail(reason: string): void {
     if (this.isEnded) return;
     this.isEnded = true;
-    this.source.destroy();
+    this.socket.destroy();
     this.dropOwn();
     this.host.unwatch(this);
     this.host.unsentBytes -= this.queue.drop();

@@ -76,14 +76,16 @@ describe("TCP network", () => {
     await arrived(() => closed.length === 3);
   });
 
-  it("reads Node's own sockets where Node does not give their handles", async () => {
+  it.each([
+    ["sockets made from handles", (server: net.Server) => server],
+    ["Node's own sockets", (server: net.Server) => Object.create(server, { _handle: { value: null } }) as net.Server],
+  ])("reads the same address and bytes into the given memory with %s", async (_, viewOf) => {
     const server = net.createServer({ pauseOnConnect: true });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const landing = Buffer.alloc(3);
     const received: string[] = [];
-    const withoutHandle = Object.create(server, { _handle: { value: null } }) as net.Server;
-    onAccepted(withoutHandle, (accepted) => {
-      expect(accepted.remoteAddress).toBe("127.0.0.1");
+    onAccepted(viewOf(server), (accepted) => {
+      expect([accepted.remoteAddress, accepted.isGone()]).toEqual(["127.0.0.1", false]);
       const callback = (length: number): boolean => received.push(landing.toString("latin1", 0, length)) > 0;
       sockets.push(accepted.toSocket({ buffer: () => landing, callback }).resume());
     });
@@ -92,17 +94,14 @@ describe("TCP network", () => {
     server.close();
   });
 
-  it("makes no socket for a peer that leaves without having sent anything", async () => {
+  it("forgets a peer that leaves without having sent anything", async () => {
     const { port, closed } = await serve({});
     const [closing, resetting] = [await open(port), await open(port)];
     await until(() => network!.connectionCount === 2);
-    const destroy = vi.spyOn(net.Socket.prototype, "destroy");
-    onTestFinished(() => destroy.mockRestore());
     closing.destroy();
     resetting.resetAndDestroy();
     await until(() => closed.length === 2);
-    expect(new Set(destroy.mock.contexts).size).toBe(2);
-    expect(closed).toEqual(["peer closed", "peer closed"]);
+    expect(closed.sort()).toEqual(["ECONNRESET", "peer closed"]);
     expect(network!.connectionCount).toBe(0);
   });
 

@@ -18,7 +18,6 @@ import { systemClock } from "../process/system-clock.ts";
 import { systemTimers } from "../process/system-timers.ts";
 import { TimerWheel } from "../process/timer-wheel.ts";
 import { type Accepted, onAccepted, readInto } from "./accepted.ts";
-import { type ConnectionSocket, LateSocket, readySocket } from "./connection-socket.ts";
 import { FileTurns } from "./file-sender.ts";
 import { listenOn, systemLookup } from "./listening.ts";
 import { ReceiveMemory } from "./receive-memory.ts";
@@ -75,7 +74,7 @@ export class TcpNetwork implements Network, ConnectionContext {
           if (delayMs < 0) return accepted.close();
           if (delayMs === 0) return begin(accepted, address);
           setTimeout(() => {
-            if (server.listening && !accepted.isGone) return begin(accepted, address);
+            if (server.listening && !accepted.isGone()) return begin(accepted, address);
             accepted.close();
             options.dismissed?.(address);
           }, delayMs);
@@ -92,11 +91,7 @@ export class TcpNetwork implements Network, ConnectionContext {
     options: ListenOptions,
     accept: (connection: Connection) => ConnectionHandler,
   ): (accepted: Accepted, address: string) => void {
-    if (options.tls === undefined)
-      return (accepted) => {
-        if (accepted.bare === null) this.open((onread) => accepted.toSocket(onread), null, accept);
-        else this.add(new LateSocket(accepted.bare), false, accept, null);
-      };
+    if (options.tls === undefined) return (accepted) => this.open((onread) => accepted.toSocket(onread), null, accept);
     const acceptor = new TlsAcceptor(options.tls, this.limits.handshakeMsMax);
     return (accepted, address) =>
       acceptor.accept(
@@ -120,7 +115,7 @@ export class TcpNetwork implements Network, ConnectionContext {
   ): void {
     let connection: TcpConnection | null = null;
     const socket = socketOf(this.onReadOf(() => connection));
-    connection = this.add(readySocket(socket), false, handlerOf, peer);
+    connection = this.add(socket, false, handlerOf, peer);
     socket.resume();
   }
 
@@ -132,7 +127,7 @@ export class TcpNetwork implements Network, ConnectionContext {
   }
 
   private add(
-    socket: ConnectionSocket,
+    socket: Socket,
     ownFrames: boolean,
     handlerOf: (connection: Connection) => ConnectionHandler,
     peer: TlsPeer | null,
@@ -162,7 +157,7 @@ export class TcpNetwork implements Network, ConnectionContext {
         clearTimeout(timeout);
         socket.off("error", refuse);
         const peer = secured === null ? null : peerOf(secured);
-        connection = this.add(readySocket(socket), options.frames !== "turn", handlerOf, peer);
+        connection = this.add(socket, options.frames !== "turn", handlerOf, peer);
         resolve(connection);
       });
       const { lookup } = this;
