@@ -1,5 +1,5 @@
 // Loads `blum sql` together with the code that V8 has compiled from it during the build (tools/build/store-compiled.ts).
-import { collectGarbageEarly, loadCompiled, pathBesideBundle } from "@blumfeld/host/process";
+import { limitHeapGrowth, loadCompiled, pathBesideBundle } from "@blumfeld/host/process";
 import { sqlHeapGrowthPercent } from "./services/sql-row.ts";
 
 export type CompiledSql = typeof import("./sql-entry.ts");
@@ -12,6 +12,6 @@ export function loadCompiledSql(): CompiledSql | undefined {
   const path = pathBesideBundle("sql.cjs");
   const compiled = path === null ? undefined : (loadCompiled(path) as CompiledSql | undefined);
   // V8 refuses stored code after one of its flags has changed, so the heap's flag is set only after the code is loaded.
-  collectGarbageEarly(sqlHeapGrowthPercent);
+  limitHeapGrowth(sqlHeapGrowthPercent);
   return compiled;
 }

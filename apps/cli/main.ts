@@ -4,7 +4,6 @@ import type { CommandRow } from "@blumfeld/terminal/command-row";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, processIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { loadUnoptimized } from "./base/load-unoptimized.ts";
 import { commandTable } from "./command-table.ts";
 import { kafkaToolTable, toolsWithoutCounterpart } from "./kafka-scripts/tool-table.ts";
 import { inherit, programWithoutCommands, runProgram } from "./program.ts";
@@ -56,7 +55,7 @@ export async function createProgram(io: CliIo, loaded: CommandRow | undefined): 
       program.addCommand(new Command(row.name).description(row.summary));
       continue;
     }
-    const command = (await loadUnoptimized(() => row.load(io))).name(row.name);
+    const command = (await row.load(io)).name(row.name);
     if (command.description() === "") command.description(row.summary);
     inherit(command, program);
     program.addCommand(command);

@@ -1,4 +1,5 @@
-// How full the heap of this thread is. V8 ends the whole process if the heap overflows.
+// How full the heap of this thread is, and how fast it may grow. V8 ends the whole process if the heap overflows.
+// This is the only file that sets flags of V8: see docs/decisions/0033-v8-flags-and-private-handles.md.
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { mebibyte } from "@blumfeld/core/base";
@@ -49,3 +50,11 @@ export const systemHeap: Heap = {
     collect();
   },
 };
+
+/**
+ * Collects garbage whenever the old generation of the heap has grown by `percent`. By default, V8 chooses up to 300 %.
+ * Each collection costs CPU time. Call this once, when the process starts.
+ */
+export function limitHeapGrowth(percent: number): void {
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
+}

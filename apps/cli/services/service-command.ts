@@ -2,7 +2,7 @@
 
 import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { collectGarbageEarly, giveBackIdleMemory, keepHeapSmall, optimizeLate } from "@blumfeld/host/process";
+import { limitHeapGrowth } from "@blumfeld/host/process";
 import type { BesideBroker } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import {
@@ -89,9 +89,7 @@ async function run(
   // may come at once: it must not find this process still working beside its own.
   onParentGone(io, () => io.exit(exitCode.ok));
   const beside = io.environment[besideVariable];
-  if (row.heap === "small") keepHeapSmall();
-  else if (row.heap !== undefined) collectGarbageEarly(row.heap.growthPercent);
-  const stopWatching = row.isOftenIdle === true ? optimizeLate() : () => {};
+  if (row.heapGrowthPercent !== undefined) limitHeapGrowth(row.heapGrowthPercent);
   const [service, { startService }, { MetricRegistry, measureProcess }] = await Promise.all([
     row.load(),
     import("@blumfeld/service"),
@@ -99,7 +97,6 @@ async function run(
   ]);
   const metrics = new MetricRegistry();
   const stopMeasuring = measureProcess(metrics);
-  const keepMemory = giveBackIdleMemory();
   const logger = createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
   try {
     await runUntilStopped(io, {
@@ -136,8 +133,6 @@ async function run(
     });
   } finally {
     stopMeasuring();
-    keepMemory();
-    stopWatching();
   }
 }
 

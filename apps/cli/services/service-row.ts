@@ -31,13 +31,8 @@ export interface ServiceRow {
    * first.
    */
   readonly neighbours?: Readonly<Record<string, string>>;
-  /**
-   * How the service's process treats its heap. `small`: it mostly waits, so it keeps its heap as small as possible. `growthPercent`: it processes many
-   * records, and collects garbage whenever its heap has grown by this much.
-   */
-  readonly heap?: "small" | { readonly growthPercent: number };
-  /** Whether the service often has little to do. Its code is then optimized only after it has worked for some seconds, which saves memory until then. */
-  readonly isOftenIdle?: boolean;
+  /** The service's process collects garbage whenever its heap has grown by this much. Default: V8 decides. */
+  readonly heapGrowthPercent?: number;
   load(): Promise<Service>;
 }
 

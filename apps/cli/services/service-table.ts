@@ -19,8 +19,7 @@ export const serviceTable: readonly ServiceRow[] = [
     variable: "BLUM_CONNECT",
     secured: registryLoginIn,
     neighbours: { registry: "schema.registry.url" },
-    heap: { growthPercent: 100 },
-    isOftenIdle: true,
+    heapGrowthPercent: 100,
     listenerPrefix: "listeners.https.",
     load: async () => {
       const [{ connectServiceOf }, { connectors }] = await Promise.all([
@@ -34,7 +33,7 @@ export const serviceTable: readonly ServiceRow[] = [
     name: "rest",
     title: "REST Proxy",
     // Without a fixed growth, V8 collects the whole heap so often while the proxy fetches that reading takes up to twice the CPU time.
-    heap: { growthPercent: 300 },
+    heapGrowthPercent: 300,
     secured: (folder) => ({ "schema.registry.url": "https://localhost:8081", ...registryLoginIn(folder) }),
     neighbours: { registry: "schema.registry.url" },
     load: async () => (await import("@blumfeld/rest-proxy")).restProxyService as unknown as Service,
@@ -42,7 +41,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "mqtt",
     title: "MQTT gateway",
-    heap: { growthPercent: 40 },
+    heapGrowthPercent: 40,
     listenerPrefix: "listeners.mqtts.",
     load: async () => (await import("@blumfeld/mqtt")).mqttService,
   },
@@ -50,7 +49,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "console",
     title: "Web console",
-    heap: "small",
+    heapGrowthPercent: 20,
     listenerPrefix: "listeners.https.",
     secured: (folder) => ({
       ...registryLoginIn(folder),

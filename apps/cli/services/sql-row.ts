@@ -8,7 +8,7 @@ export const sqlHeapGrowthPercent = 60;
 export const sqlRow: ServiceRow = {
   name: "sql",
   title: "SQL gateway",
-  heap: { growthPercent: sqlHeapGrowthPercent },
+  heapGrowthPercent: sqlHeapGrowthPercent,
   variable: "BLUM_GATEWAY",
   secured: registryLoginIn,
   stored: (folder) => ({ "state.dir": `${folder}/sql` }),
