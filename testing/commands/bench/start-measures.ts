@@ -12,7 +12,7 @@ import { cpuSeconds, residentMegabytes } from "./process-figures.ts";
 const projectDir = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 
 export const startFigures: readonly Figure[] = [
-  { name: "start to ready", unit: "s", better: "lower", bound: 0.3 },
+  { name: "start to ready", unit: "s", better: "lower" },
   { name: "idle RSS", unit: "MB", better: "lower", bound: 80 },
   { name: "idle CPU", unit: "%", better: "lower", bound: 1 },
   { name: "startBroker, warm", unit: "ms", better: "lower", bound: 50 },

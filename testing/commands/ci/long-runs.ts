@@ -137,8 +137,8 @@ export const longRuns: readonly LongRun[] = [
   {
     name: "flood",
     folders: ["host/transport", "broker/listener", "broker/session"],
-    full: check("flood --untimed"),
-    slice: check("flood --untimed --seconds 3"),
+    full: check("flood --same-priority"),
+    slice: check("flood --same-priority --seconds 3"),
     seconds: 90,
     isAlone: true,
   },

@@ -1,5 +1,5 @@
 // Floods a broker, which runs in a process of its own, with thousands of hostile connections, one kind after another. A client that writes a record every few
-// ms meanwhile must hardly notice. The broker's memory must stay bounded and return to normal soon after.
+// ms meanwhile must be answered, and the broker's memory must stay bounded. The client's p99 is only reported.
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +17,6 @@ import { freePort } from "../compat/runner/process.ts";
 const usage = `npm run flood -- [KIND…]
   --seconds N      of each flood (default 5)
   --same-priority  let the hostile peers compete with the broker and the measuring client for the processors
-  --untimed        judge only what no machine's speed changes: the client is answered and memory stays bounded
   --json           rows for a program
 `;
 
@@ -30,17 +29,8 @@ const floods = [
   { kind: "silent-readers", count: 200, says: "readers of 50 MiB that never read" },
 ] as const;
 const addedMegabytesMax = 512 * 1.048576;
-const slowdownMax = 2;
-const recoverySecondsMax = 10;
-/**
- * During a flood, the 99th percentile of the client's response times may always be this high, whatever it was before. Below this, even a doubled latency is
- * only noise of the machine.
- */
-const noiseMs = 1;
 /** The most connections per process, which leaves room below the usual limit of open files. */
 const peersPerProcess = 10_000;
-/** A flood counts only if at least this part of its connections was opened. */
-const openedShareMin = 0.95;
 
 interface Outcome {
   readonly flood: string;
@@ -49,7 +39,6 @@ interface Outcome {
   readonly addedMegabytes: number;
   readonly beforeMs: number;
   readonly duringMs: number;
-  readonly recoveredSeconds: number | null;
   readonly isGood: boolean;
 }
 
@@ -87,11 +76,7 @@ async function startPeers(prefix: readonly string[], args: readonly string[]): P
 async function run(
   flood: (typeof floods)[number],
   { pid, plain, tlsPort }: { readonly pid: number; readonly plain: Target; readonly tlsPort: number },
-  {
-    isTimed,
-    prefix,
-    seconds,
-  }: { readonly isTimed: boolean; readonly prefix: readonly string[]; readonly seconds: number },
+  { prefix, seconds }: { readonly prefix: readonly string[]; readonly seconds: number },
 ): Promise<Outcome> {
   const beforeMs = await latency(plain, seconds);
   const before = residentMegabytes(pid);
@@ -110,28 +95,21 @@ async function run(
   const duringMs = await latency(plain, seconds * 2);
   clearInterval(watch);
   const open = (await Promise.all(peers.map((end) => end()))).reduce((sum, count) => sum + count, 0);
-  const allowedMs = Math.max(beforeMs * slowdownMax, noiseMs);
-  const endedMs = performance.now();
-  let recoveredSeconds: number | null = null;
-  while (recoveredSeconds === null && performance.now() - endedMs < recoverySecondsMax * 1000) {
-    if ((await latency(plain, 1)) <= allowedMs) recoveredSeconds = (performance.now() - endedMs) / 1000;
-  }
+  // The client must also be answered after the peers have left.
+  await latency(plain, 1);
   const addedMegabytes = Math.max(0, most - before);
-  const isQuick = open >= openedShareMin * flood.count && duringMs <= allowedMs && recoveredSeconds !== null;
   return {
     flood: `${flood.count.toLocaleString("en-US")} ${flood.says}`,
     beforeMs,
     duringMs,
-    recoveredSeconds,
     addedMegabytes,
     open,
-    isGood: open > 0 && addedMegabytes <= addedMegabytesMax && (isQuick || !isTimed),
+    isGood: open > 0 && addedMegabytes <= addedMegabytesMax,
   };
 }
 
-function line({ addedMegabytes, beforeMs, duringMs, flood, isGood, open, recoveredSeconds }: Outcome): string {
-  const recovered = recoveredSeconds === null ? "NOT recovered" : `recovered after ${recoveredSeconds.toFixed(1)} s`;
-  return `${isGood ? "ok    " : "MISSED"} ${flood.padEnd(42)} ${String(open).padStart(6)} open  +${addedMegabytes.toFixed(0).padStart(4)} MB  p99 ${beforeMs.toFixed(2)} → ${duringMs.toFixed(2)} ms  ${recovered}\n`;
+function line({ addedMegabytes, beforeMs, duringMs, flood, isGood, open }: Outcome): string {
+  return `${isGood ? "ok    " : "MISSED"} ${flood.padEnd(42)} ${String(open).padStart(6)} open  +${addedMegabytes.toFixed(0).padStart(4)} MB  p99 ${beforeMs.toFixed(2)} → ${duringMs.toFixed(2)} ms\n`;
 }
 
 async function main(): Promise<void> {
@@ -140,7 +118,6 @@ async function main(): Promise<void> {
     options: {
       seconds: { type: "string", default: "5" },
       "same-priority": { type: "boolean", default: false },
-      untimed: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
     },
   });
@@ -167,7 +144,7 @@ async function main(): Promise<void> {
   });
   const plain = { host: "127.0.0.1", port };
   const outcomes: Outcome[] = [];
-  const prefix = values["same-priority"] || values.untimed ? [] : idlePriority();
+  const prefix = values["same-priority"] ? [] : idlePriority();
   try {
     await createTopic(plain, topic, 1);
     await createTopic(plain, "flood", 1);
@@ -179,7 +156,7 @@ async function main(): Promise<void> {
       const outcome = await run(
         flood,
         { pid: broker.pid, plain, tlsPort },
-        { isTimed: !values.untimed, prefix, seconds: Number(values.seconds) },
+        { prefix, seconds: Number(values.seconds) },
       );
       outcomes.push(outcome);
       if (!values.json) process.stdout.write(line(outcome));

@@ -1,5 +1,6 @@
 // Measures how many records a Connect worker copies for each second of CPU time that it uses. The records go from a file to a topic, and from there to
 // another file.
+
 import { appendFileSync, existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { Admin } from "@blumfeld/client";
@@ -9,12 +10,13 @@ import type { Figure } from "../measure.ts";
 import { cpuSeconds } from "../process-figures.ts";
 import type { ConnectMeasure, ConnectMeasureOptions } from "./connect-measures.ts";
 import { createConnectors } from "./create-connectors.ts";
+import { orderJson } from "./filled-topic.ts";
 
 const converters = {
   StringConverter: "org.apache.kafka.connect.storage.StringConverter",
   JsonConverter: "org.apache.kafka.connect.json.JsonConverter",
 };
-const lineBytes = 100;
+const lineBytes = 120;
 const copyMsMax = 300_000;
 
 export class FileCopyMeasure implements ConnectMeasure {
@@ -34,7 +36,7 @@ export class FileCopyMeasure implements ConnectMeasure {
   constructor(options: ConnectMeasureOptions) {
     this.#options = options;
     this.#lineCount = options.isQuick ? 20_000 : 500_000;
-    const lines = Array.from({ length: this.#lineCount }, (_, index) => `${`${index} `.padEnd(lineBytes - 1, "x")}\n`);
+    const lines = Array.from({ length: this.#lineCount }, (_, index) => `${orderJson(index, lineBytes - 1)}\n`);
     this.#lines = Buffer.from(lines.join(""));
   }
 

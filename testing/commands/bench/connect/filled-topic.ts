@@ -5,12 +5,18 @@ import { Admin, Producer } from "@blumfeld/client";
 const silentMsMax = 300_000;
 const sentAtOnce = 5_000;
 
-/** Creates a topic with one partition and writes `count` records to it. */
+/** An order as JSON of exactly `bytes` bytes, which must be at least 100. */
+export function orderJson(id: number, bytes: number): string {
+  const start = JSON.stringify({ id, name: `customer ${id % 1000}`, price: id / 4, text: "" }).slice(0, -2);
+  return `${start.padEnd(bytes - 2, "some words about the order ")}"}`;
+}
+
+/** Creates a topic with one partition and writes `count` orders to it, each with a key and a header. */
 export async function createFilledTopic(
   bootstrapServers: string,
   name: string,
   count: number,
-  textOf: (index: number) => string,
+  valueBytes: number,
 ): Promise<void> {
   await using admin = new Admin({ bootstrapServers });
   await admin.createTopic({ name, partitions: 1 });
@@ -18,7 +24,11 @@ export async function createFilledTopic(
   for (let from = 0; from < count; from += sentAtOnce) {
     const size = Math.min(sentAtOnce, count - from);
     await Promise.all(
-      Array.from({ length: size }, (_, index) => producer.send({ topic: name, value: textOf(from + index) })),
+      Array.from({ length: size }, (_, index) => {
+        const id = from + index;
+        const headers = { "trace-id": id.toString(16).padStart(16, "0") };
+        return producer.send({ topic: name, key: `order-${id}`, value: orderJson(id, valueBytes), headers });
+      }),
     );
   }
 }

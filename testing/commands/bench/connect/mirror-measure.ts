@@ -28,8 +28,7 @@ export class MirrorMeasure implements ConnectMeasure {
 
   async run(kind: WorkerKind): Promise<number[]> {
     const { bootstrap, command, folder } = this.#options;
-    if (!this.#isFilled)
-      await createFilledTopic(bootstrap, topic, this.#count, (index) => `${index} `.padEnd(valueBytes, "mirror "));
+    if (!this.#isFilled) await createFilledTopic(bootstrap, topic, this.#count, valueBytes);
     this.#isFilled = true;
     // Each run copies to a new cluster, because a mirror continues where an earlier one has stopped.
     const target = await startSubject("blumfeld", { command });

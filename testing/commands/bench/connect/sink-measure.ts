@@ -66,15 +66,9 @@ export class SinkMeasure implements ConnectMeasure {
   async #start() {
     const { bootstrap, folder } = this.#options;
     const { topic } = this.#plan;
-    const orderOf = (id: number): string =>
-      JSON.stringify({
-        id,
-        name: `customer ${id % 1000}`,
-        price: id / 4,
-        text: "some words about the order ".repeat(5),
-      });
-    await createFilledTopic(bootstrap, topic, this.#count, orderOf);
+    await createFilledTopic(bootstrap, topic, this.#count, 200);
     const properties = {
+      "key.converter": "org.apache.kafka.connect.storage.StringConverter",
       "value.converter": "org.apache.kafka.connect.json.JsonConverter",
       "value.converter.schemas.enable": "false",
     };

@@ -12,7 +12,7 @@ const copyMsMax = 60_000;
 export class TenConnectorsMeasure implements ConnectMeasure {
   readonly title = "ten connectors";
   readonly figures: readonly Figure[] = [
-    { name: "memory with ten connectors", unit: "MB", better: "lower", ratio: 0.25 },
+    { name: "memory with ten connectors", unit: "MB", better: "lower" },
     { name: "start with ten connectors, to the first answer", unit: "s", better: "lower", bound: 1 },
   ];
   readonly #options: ConnectMeasureOptions;

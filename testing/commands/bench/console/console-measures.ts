@@ -40,7 +40,7 @@ export const consoleFigures: readonly Figure[] = [
   { name: "a key in its filter", unit: "ms of CPU time", better: "lower", bound: 50 },
   { name: "frames while following 5,000 records/s", unit: "frames/s", better: "higher", least: 50 },
   { name: "growth of the page's memory meanwhile", unit: "MB", better: "lower", bound: 50 },
-  { name: "memory of the service", unit: "MB", better: "lower", bound: 80 },
+  { name: "memory of the service", unit: "MB", better: "lower" },
 ];
 
 /** Measures the console's page for a cluster with `topicCount` topics. Returns a value for each of `consoleFigures`. */

@@ -4,7 +4,18 @@ import { once } from "node:events";
 import { connect as connectSocket, type Socket } from "node:net";
 import { connect, publish, subscribe } from "../../../support/mqtt/client-packets.ts";
 
-const payload = "x".repeat(100);
+/** A sensor's reading, about 100 bytes of JSON. All readings have the same length. */
+const payloadOf = (index: number): string =>
+  JSON.stringify({
+    sensor: `hall-${10 + (index % 64)}`,
+    at: 1_760_000_000_000 + index * 250,
+    celsius: 10.5 + (index % 30),
+    humidity: 20 + (index % 70),
+    status: "ok",
+    firmware: "2.4.1",
+  });
+/** The topic name of one of 64 sensors. The gateway makes it the record's key. */
+const topicOf = (index: number): string => `bench/hall-${10 + (index % 64)}`;
 const chunkBytes = 64 * 1024;
 const waitMsMax = 60_000;
 
@@ -21,9 +32,10 @@ export async function throughput(port: number, count: number): Promise<number> {
   const [reader, writer] = [await open(port, "bench-reader"), await open(port, "bench-writer")];
   reader.write(subscribe(4, 1, { "bench/#": 0 }));
   await once(reader, "data");
-  const packet = publish(4, { topic: "bench/1", payload });
+  const packetOf = (index: number): Buffer => publish(4, { topic: topicOf(index), payload: payloadOf(index) });
+  const packet = packetOf(0);
   const perChunk = Math.floor(chunkBytes / packet.length);
-  const chunk = Buffer.concat(Array.from({ length: perChunk }, () => packet));
+  const chunk = Buffer.concat(Array.from({ length: perChunk }, (_, index) => packetOf(index)));
   const wantedBytes = Math.ceil(count / perChunk) * chunk.length;
   let receivedBytes = 0;
   const startMs = performance.now();
@@ -45,15 +57,16 @@ export async function throughput(port: number, count: number): Promise<number> {
   return receivedBytes / packet.length / seconds;
 }
 
-/** Encodes `count` messages of QoS 1 for eight topic names. All packets have the same length, and their packet identifiers count up from 1. */
+/** Encodes `count` messages of QoS 1. All packets have the same length, and their packet identifiers count up from 1. */
 function encodeAll(count: number): Buffer {
-  const packets = Array.from({ length: 8 }, (_, at) =>
-    publish(4, { topic: `bench/${at}`, payload, qos: 1, packetId: 1 }),
+  const packets = Array.from({ length: 64 }, (_, at) =>
+    publish(4, { topic: topicOf(at), payload: payloadOf(at), qos: 1, packetId: 1 }),
   );
   const { length } = packets[0]!;
   const all = Buffer.alloc(count * length, Buffer.concat(packets));
   // The packet identifier stands directly before the payload.
-  for (let at = 0; at < count; at++) all.writeUInt16BE(packetIdOf(at), (at + 1) * length - payload.length - 2);
+  const idFromEnd = payloadOf(0).length + 2;
+  for (let at = 0; at < count; at++) all.writeUInt16BE(packetIdOf(at), (at + 1) * length - idFromEnd);
   return all;
 }
 

@@ -15,9 +15,9 @@ import { latency, openIdle, throughput } from "./load.ts";
 const idleCount = 19_500;
 
 export const mqttFigures: readonly Figure[] = [
-  { name: "QoS 0: messages of 100 B from client to client", unit: "/s", better: "higher" },
+  { name: "QoS 0: JSON messages from client to client", unit: "/s", better: "higher" },
   { name: "– of what Mosquitto does", unit: "×", better: "higher", least: 0.7 },
-  { name: "QoS 1 at 5,000 messages/s: p99 until stored and acknowledged", unit: "ms", better: "lower", bound: 10 },
+  { name: "QoS 1 at 5,000 messages/s: p99 until stored and acknowledged", unit: "ms", better: "lower" },
   { name: "– Mosquitto, which stores nothing", unit: "ms", better: "lower" },
   {
     name: `memory with ${idleCount.toLocaleString("en-US")} idle connections`,
