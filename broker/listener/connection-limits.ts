@@ -1,7 +1,6 @@
 // Limits the number and the rate of connections, in total, by listener and by address. This class only decides whether a connection is accepted: the listener
 // asks it before reading anything from a client.
-import type { Clock } from "@blumfeld/core/base";
-import { RecentMap } from "@blumfeld/core/security";
+import { type Clock, RecentMap } from "@blumfeld/core/base";
 
 export interface ConnectionLimitsOptions {
   /** max.connections: how many connections the broker may have open in total. When there are that many, only the listener for brokers accepts new ones. */
@@ -60,10 +59,7 @@ export class ConnectionLimits {
   private readonly byAddress = new Map<string, number>();
   private readonly byListener = new Map<string, { count: number; readonly pace: Pace }>();
   private readonly pace = new Pace();
-  private readonly addressPaces = new RecentMap<Pace>({
-    keptMs: 2 * admissionDelayMsMax,
-    countMax: pacedAddressCountMax,
-  });
+  private readonly addressPaces = new RecentMap<string, Pace>(pacedAddressCountMax / 2, 2 * admissionDelayMsMax);
 
   constructor(options: ConnectionLimitsOptions, clock: Clock, addressRate: AddressRate = () => unlimited) {
     this.options = options;

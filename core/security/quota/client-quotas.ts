@@ -6,8 +6,8 @@
 //   user + client id · user + any client id · user · any user + client id · any user + any client id · any user · client id · any client id
 // A quota for a user without a client id is shared by all clients of that user. A quota for a client id without a user is shared by all users of that client
 // id. A quota for "any" applies to each one separately, not to all together.
+import { RecentMap } from "../../base/index.ts";
 import type { QuotaEntity, QuotaEntry } from "../../controller/index.ts";
-import { RecentMap } from "./recent-map.ts";
 import { type QuotaWindow, SampledRate } from "./sampled-rate.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
@@ -55,17 +55,16 @@ const levels: readonly Level[] = [
 class QuotaAccounts<Usage> {
   private readonly kind: ClientQuotaKind;
   private readonly createUsage: () => Usage;
-  private readonly byClient: RecentMap<Account<Usage> | "unlimited">;
+  private readonly byClient: RecentMap<string, Account<Usage> | "unlimited">;
   /** The usage of each group of clients that share a quota. Kept when the quota's value changes. */
-  private readonly usages: RecentMap<Usage>;
+  private readonly usages: RecentMap<string, Usage>;
   private quotas: StoredQuotas | null = null;
 
   constructor(kind: ClientQuotaKind, keptMs: number, createUsage: () => Usage) {
-    const kept = { keptMs, countMax: quotaClientCountMax };
     this.kind = kind;
     this.createUsage = createUsage;
-    this.byClient = new RecentMap(kept);
-    this.usages = new RecentMap(kept);
+    this.byClient = new RecentMap(quotaClientCountMax / 2, keptMs);
+    this.usages = new RecentMap(quotaClientCountMax / 2, keptMs);
   }
 
   /** True if the cluster has no quota of this type for any client. */

@@ -1,8 +1,8 @@
 // What the converters with a Schema Registry have in common. Each record carries the id of its schema. The registry is
 // asked once for each schema and topic; after that no record waits.
+import { RecentMap } from "@blumfeld/core/base";
 import { systemClock } from "@blumfeld/host/process";
 import {
-  RecentMap,
   type RecordRules,
   RegistryCallError,
   type RegistryClient,

@@ -1,6 +1,5 @@
 export { registryFromProperties } from "./connection-properties.ts";
 export type { FieldKeys, KeyEncryptionKey, KeyService } from "./field-keys.ts";
-export { RecentMap } from "./recent-map.ts";
 export { RegistryCallError, type RegistryFailure } from "./registry-call-error.ts";
 export {
   type NewSchema,

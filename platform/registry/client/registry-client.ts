@@ -1,9 +1,9 @@
 // A client for a Schema Registry: Confluent's, or another one with the same API.
 
+import { RecentMap } from "@blumfeld/core/base";
 import type { ResolvedReference, SchemaReference, SchemaType } from "@blumfeld/schemas";
 import type { FieldKeys } from "./field-keys.ts";
 import { type MockRegistry, mockRegistryAt } from "./mock-registry.ts";
-import { RecentMap } from "./recent-map.ts";
 import { RegistryCallError } from "./registry-call-error.ts";
 import { type RegistryConnection, RegistryHttp } from "./registry-http.ts";
 

@@ -1,8 +1,9 @@
 // Converts a key or value whose schema is named in a record header to the form that has the schema's id before the
 // payload, for readers that know only that form.
 
+import { RecentMap } from "@blumfeld/core/base";
 import { headerBytesMin, headerName, payloadPrefix, readFrame } from "../client/framing.ts";
-import { RecentMap, RegistryCallError, type RegistryClient } from "../client/index.ts";
+import { RegistryCallError, type RegistryClient } from "../client/index.ts";
 
 type Part = "key" | "value";
 

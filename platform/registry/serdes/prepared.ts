@@ -1,6 +1,6 @@
 // Work that waits for a registry only if it has to, and the cache of its results. With a mock registry, or with schemas
 // that are known already, such work ends within the call that begins it.
-import { RecentMap } from "../client/index.ts";
+import { RecentMap } from "@blumfeld/core/base";
 
 /** Like an asynchronous function, with `yield* wait(…)` in the place of `await`. */
 export type Work<Result> = Generator<Promise<unknown>, Result, unknown>;

@@ -1,8 +1,8 @@
 // Gets the schemas that a serializer needs from the registry.
+import { RecentMap } from "@blumfeld/core/base";
 import type { Schema, SchemaFormat } from "@blumfeld/schemas";
 import type { SchemaKey } from "../client/framing.ts";
 import {
-  RecentMap,
   type RecordRules,
   type RegisteredSchema,
   RegistryClient,

@@ -1,9 +1,10 @@
 // Lets a request through or refuses it, by the cluster's ACLs. The rules are in `rights/`. Without logins everybody acts as
 // the service, and everything is allowed.
+
 import { createHash } from "node:crypto";
 import type { Admin } from "@blumfeld/client";
+import { RecentMap } from "@blumfeld/core/base";
 import { HttpError, type ServiceContext, type User, type UserRights } from "@blumfeld/service";
-import { RecentMap } from "../client/recent-map.ts";
 import { Refused, RequestCheck, type Verdict } from "../rights/request-check.ts";
 import { isKeyOrValue, topicOf } from "../rights/subject-names.ts";
 import { SubjectRights } from "../rights/subject-rights.ts";

@@ -1,10 +1,11 @@
 // The registered schemas that the keys or the values of one topic may have. Only the first record with a schema waits for the registry. A schema that was found
 // stays known while the registry cannot be reached.
+import { RecentMap } from "@blumfeld/core/base";
 import type { PartValidation } from "@blumfeld/core/log";
 import { SchemaError } from "@blumfeld/schemas";
 import { type Outline, outlineOfAnything } from "@blumfeld/schemas/outline";
 import type { SchemaKey } from "../client/framing.ts";
-import { RecentMap, RegistryCallError, type RegistryClient } from "../client/index.ts";
+import { RegistryCallError, type RegistryClient } from "../client/index.ts";
 import { PayloadCheck } from "./payload-check.ts";
 
 /** The most schemas that are remembered for the keys or the values of one topic. */

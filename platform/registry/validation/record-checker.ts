@@ -1,8 +1,9 @@
 // Checks whether the keys and values in produced batches fit their schemas in a Schema Registry. The checker keeps no batch after it was checked.
+import { RecentMap } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, type DecompressionProblemCode } from "@blumfeld/core/compression";
 import type { PartValidation, SchemaValidationConfig } from "@blumfeld/core/log";
 import { batchHeaderBytes, batchSizeAt, RecordBatchView, RecordCursor } from "@blumfeld/core/model";
-import { RecentMap, RegistryClient, type RegistryConnection } from "../client/index.ts";
+import { RegistryClient, type RegistryConnection } from "../client/index.ts";
 import { BatchCheck, type RecordError, type TopicSchemas } from "./batch-check.ts";
 import { type KnownPart, PartSchemas } from "./part-schemas.ts";
 

@@ -1,7 +1,7 @@
 // The schemas of the users who have logged in. Each user has a store of their own, so that nobody gets from a cache what
 // the registry would refuse them. A store shows a schema for writing only to a user who may write to the topic.
-import type { Clock } from "@blumfeld/core/base";
-import { RecentMap, type RegistryClient } from "@blumfeld/registry/client";
+import { type Clock, RecentMap } from "@blumfeld/core/base";
+import type { RegistryClient } from "@blumfeld/registry/client";
 import type { User } from "@blumfeld/service";
 import { restLimits } from "../base/limits.ts";
 import type { RegistryAccess } from "../clients/registry-access.ts";

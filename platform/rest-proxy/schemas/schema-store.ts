@@ -1,9 +1,8 @@
 // Finds the schemas of produced and consumed data in the Schema Registry, and keeps the functions that write and read with them. Only the first record with a
 // schema waits for the registry's answer.
-import type { Clock } from "@blumfeld/core/base";
+import { type Clock, RecentMap } from "@blumfeld/core/base";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import {
-  RecentMap,
   type RegisteredSchema,
   RegistryCallError,
   type RegistryClient,

@@ -1,8 +1,7 @@
 // Encrypts or decrypts the content of single fields by one rule. The ciphertext of a string is in Base64. If the rule
 // rotates its keys, a ciphertext begins with a zero byte and the key's version.
-import type { Clock } from "@blumfeld/core/base";
+import { type Clock, RecentMap } from "@blumfeld/core/base";
 import type { FieldChange } from "@blumfeld/schemas";
-import { RecentMap } from "../recent-map.ts";
 import type { Cipher } from "./ciphers.ts";
 import type { DataKey, DataKeys } from "./data-keys.ts";
 import { type EncryptRule, RuleError } from "./encrypt-rules.ts";

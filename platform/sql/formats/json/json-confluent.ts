@@ -1,7 +1,7 @@
 // The format `json-confluent`: each record is a row as JSON, after the id of its JSON Schema, which is in a Schema Registry.
 
+import { RecentMap } from "@blumfeld/core/base";
 import {
-  RecentMap,
   type RecordRules,
   RegistryCallError,
   RegistryClient,

@@ -18,3 +18,12 @@ test("what was among the last uses is there, and memory is bounded", () => {
     }),
   );
 });
+
+test("with a period, an unused entry stays for one period and is gone after two", () => {
+  const map = new RecentMap<string, number>(10, 100);
+  map.set("used", 1, 1000);
+  map.set("unused", 2, 1000);
+  expect([1099, 1198, 1297, 1396].map((nowMs) => map.get("used", nowMs))).toEqual([1, 1, 1, 1]);
+  expect(map.get("unused", 1396)).toBeUndefined();
+  expect(map.get("used", 1600)).toBeUndefined();
+});
