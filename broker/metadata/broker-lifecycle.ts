@@ -8,7 +8,16 @@
 // active → fenced by the controller: it missed heartbeats. The next heartbeat asks to be unfenced
 // any → leaving: leave(). Heartbeats ask to shut down until the controller allows it
 // leaving → gone: the controller allowed it, or did not answer in time
-import type { Clock, Logger, Random, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
+import {
+  backoffMs,
+  type Clock,
+  type Logger,
+  type Random,
+  type TimerHandle,
+  type Timers,
+  type Uuid,
+  withJitter,
+} from "@blumfeld/core/base";
 import type { RegisteredEndpoint, SupportedRange } from "@blumfeld/core/controller";
 import {
   ApiKey,
@@ -290,8 +299,7 @@ export class BrokerLifecycle {
   }
 
   private retryMs(attempt: number): number {
-    const plainMs = Math.min(retryMsMin * 2 ** Math.min(attempt, 20), retryMsMax);
-    return plainMs * (0.9 + (this.options.random.uint32() / 0x1_0000_0000) * 0.2);
+    return withJitter(backoffMs(retryMsMin, retryMsMax, attempt), this.options.random, 0.1);
   }
 
   private pause(delayMs: number): Promise<void> {

@@ -6,17 +6,20 @@
 //   connecting → negotiating: the socket is open      negotiating → ready: ApiVersions answered
 //   negotiating → authenticating → ready: if the listener requires a login; ready → authenticating: the session is about to expire (KIP-368)
 //   any → idle: closed by either side. A failed attempt doubles the back-off, an answer to a request resets it
-import type {
-  Clock,
-  Connection,
-  ConnectionHandler,
-  Logger,
-  Network,
-  Random,
-  TimerHandle,
-  Timers,
+import {
+  backoffMs,
+  type Clock,
+  type Connection,
+  type ConnectionHandler,
+  type Logger,
+  limits,
+  mebibyte,
+  type Network,
+  type Random,
+  type TimerHandle,
+  type Timers,
+  withJitter,
 } from "@blumfeld/core/base";
-import { limits, mebibyte } from "@blumfeld/core/base";
 import {
   ApiKey,
   type ApiVersionsResponse,
@@ -39,8 +42,6 @@ export const peerRequestCountMax = 1_000;
 export const peerUnsentBytesMax = 64 * mebibyte;
 
 const correlationIdMax = 0x7fff_ffff;
-const backoffGrowth = 2;
-const backoffJitter = 0.2;
 
 export interface PeerLinkOptions {
   readonly clientId: string;
@@ -176,7 +177,7 @@ export class PeerLink {
     const tls = security?.tls == null ? {} : { tls: security.tls() };
     const attempt = ++this.attempt;
     this.attemptTimer = null;
-    this.attemptMs = Math.min(this.spread(this.grown(setupMs, setupMsMax)), setupMsMax);
+    this.attemptMs = Math.min(this.backoffMs(setupMs, setupMsMax), setupMsMax);
     this.state = "connecting";
     network
       .connect({ host, port, timeoutMs: this.attemptMs, frames: "turn", ...tls }, () => this.handler(attempt))
@@ -357,7 +358,7 @@ export class PeerLink {
     this.attemptTimer = null;
     const wasReady = this.state === "ready";
     if (this.state !== "closed") this.state = "idle";
-    this.nextAttemptMs = clock.monotonicMs() + this.spread(this.grown(reconnectMsMin, reconnectMsMax));
+    this.nextAttemptMs = clock.monotonicMs() + this.backoffMs(reconnectMsMin, reconnectMsMax);
     this.failureCount++;
     connection?.destroy();
     const failure = this.failure(kind, reason, cause);
@@ -371,12 +372,8 @@ export class PeerLink {
     if (this.state === "idle" && this.waiting.size > 0) this.connectWhenDue();
   }
 
-  private grown(firstMs: number, maxMs: number): number {
-    return Math.min(firstMs * backoffGrowth ** Math.min(this.failureCount, 30), maxMs);
-  }
-
-  private spread(plainMs: number): number {
-    return plainMs * (1 - backoffJitter + (this.options.random.uint32() / 0x1_0000_0000) * 2 * backoffJitter);
+  private backoffMs(initialMs: number, maxMs: number): number {
+    return withJitter(backoffMs(initialMs, maxMs, this.failureCount), this.options.random);
   }
 
   close(reason: string): void {

@@ -1,6 +1,6 @@
 // One partition that this broker follows: its fetch position, and how the leader's answers change its log. The requests to the leader are sent by
 // `replica-fetcher.ts`.
-import { DiskError, type Logger } from "@blumfeld/core/base";
+import { backoffMs, DiskError, type Logger } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { batchBaseOffset, isOldMessage, type Offset, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 import { ErrorCode, errorOf, type FetchResponsePartitionData } from "@blumfeld/core/protocol";
@@ -102,7 +102,7 @@ export class FetchEntry {
           { partition: this.partition.name, error: errorOf(fetched.errorCode).name },
           "the leader returned an error instead of records; the replica fetches again",
         );
-        this.delay(Math.min(this.parts.backoffMs(), refusalRetryMsMin * 2 ** Math.min(this.refusals++, 16)));
+        this.delay(backoffMs(refusalRetryMsMin, this.parts.backoffMs(), this.refusals++));
         return 0;
     }
   }

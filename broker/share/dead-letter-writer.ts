@@ -2,7 +2,7 @@
 // shows that it can never be written. Only then archives the source records, so that the group can move past them. If the broker stops before that, a dead
 // letter may be written twice. If a dead letter is given up, the broker logs that. Keeps offsets and counts in memory, and the bytes of source records only
 // while they are being written.
-import { DiskError, type TimerHandle } from "@blumfeld/core/base";
+import { backoffMs, DiskError, type TimerHandle } from "@blumfeld/core/base";
 import type { DeadLetterRange, OffsetSpan, ShareKey } from "@blumfeld/core/coordinator";
 import { RecordBatchBuilder, recordBytesMax } from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
@@ -65,7 +65,7 @@ export class DeadLetterWriter {
   private isClosed = false;
   private timer: TimerHandle | null = null;
   private goOn: (() => void) | null = null;
-  private retryMs = deadLetterRetryMsMin;
+  private failureCount = 0;
   /**
    * The most dead letters in the next batch. After an error that a retry cannot fix, such as a batch that is too large, this is half the number of letters in
    * the failed batch. If a batch with a single letter fails, the letter is tried again without the copy of its record.
@@ -131,7 +131,7 @@ export class DeadLetterWriter {
     const { key } = this.source;
     const errorCode = await this.parts.deadLetterTopics.write(target.topic, key.partition, batch.bytes);
     if (errorCode === ErrorCode.NONE) {
-      this.retryMs = deadLetterRetryMsMin;
+      this.failureCount = 0;
       this.countMax = deadLettersPerBatchMax;
       this.isWithoutCopies = false;
       return this.finish(batch.letters);
@@ -230,10 +230,14 @@ export class DeadLetterWriter {
     }
   }
 
+  private get retryMs(): number {
+    return backoffMs(deadLetterRetryMsMin, deadLetterRetryMsMax, this.failureCount);
+  }
+
   private pause(): Promise<void> {
     if (!this.isWanted) return Promise.resolve();
     const { retryMs } = this;
-    this.retryMs = Math.min(retryMs * 2, deadLetterRetryMsMax);
+    this.failureCount++;
     return new Promise((resolve) => {
       this.goOn = resolve;
       this.timer = this.parts.timers.after(retryMs, resolve);

@@ -1,7 +1,16 @@
 // Tiered storage on this broker (KIP-405). Copies and deletes segments in regular rounds, and reads remote segments for fetches. Also reads the leader epochs
 // and producer state with which a follower's log starts if the records before it are only in remote storage. A partition has one round at a time, so copying
 // and deleting its segments never overlap.
-import type { Clock, Logger, Meter, Random, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
+import {
+  backoffMs,
+  type Clock,
+  type Logger,
+  type Meter,
+  type Random,
+  type TimerHandle,
+  type Timers,
+  type Uuid,
+} from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import {
@@ -196,10 +205,9 @@ export class TieredStorage {
           }
           if (this.isClosed) return;
           this.metrics.copyErrors.add(1);
-          const backoffMs =
-            settings.get("remote.log.manager.task.retry.backoff.ms") * 2 ** Math.min(round.failures++, 16);
-          round.notBeforeMs =
-            clock.monotonicMs() + Math.min(backoffMs, settings.get("remote.log.manager.task.retry.backoff.max.ms"));
+          const initialMs = settings.get("remote.log.manager.task.retry.backoff.ms");
+          const maxMs = settings.get("remote.log.manager.task.retry.backoff.max.ms");
+          round.notBeforeMs = clock.monotonicMs() + backoffMs(initialMs, maxMs, round.failures++);
           const fields = { partition: partition.name, failures: round.failures };
           logger.warn(
             fields,

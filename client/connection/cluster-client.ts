@@ -1,7 +1,6 @@
 // Sends requests to a cluster: to any broker, a certain broker, the controller or a coordinator. Keeps the metadata fresh. Producer, consumer and admin are
 // built on it. Only `retrying` retries; the other methods send a request once.
-import type { Timers } from "@blumfeld/core/base";
-import { version as softwareVersion } from "@blumfeld/core/base";
+import { clientBackoffMs, version as softwareVersion, type Timers } from "@blumfeld/core/base";
 import { ApiKey, type MetadataResponse, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
@@ -11,7 +10,6 @@ import { saslAuthenticator } from "../security/sasl.ts";
 import { tlsOf } from "../security/tls.ts";
 import type { ClientMetrics } from "../telemetry/client-metrics.ts";
 import type { BrokerAddress } from "./addresses.ts";
-import { backoffMs } from "./backoff.ts";
 import type { Answer, BrokerConnection, RequestOptions } from "./broker-connection.ts";
 import { ConnectionPool, type Lane } from "./connection-pool.ts";
 import { type ClientContext, silentLogger } from "./context.ts";
@@ -255,7 +253,7 @@ export class ClusterClient {
         return await deadlines.within(attempt(leftMs, ended.signal), leftMs, late);
       } catch (error) {
         if (!(error instanceof KafkaError) || !error.retriable || this.#closed) throw error;
-        const pauseMs = backoffMs(policy, retry, random);
+        const pauseMs = clientBackoffMs(policy, retry, random);
         if (clock.monotonicMs() + pauseMs >= deadlineMs) throw error;
         last = error;
         options.beforeRetry?.(error);

@@ -5,11 +5,11 @@
 // A broker that throttles this client says for how long it will read no requests from this client (KIP-219). For that time, all lanes to that broker count as
 // not ready. Only the coordinator lane is throttled separately, as in Kafka's client: a consumer that fetches too much must not miss its heartbeats.
 
+import { backoffMs, clientBackoffMs } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
 import { untilAborted } from "../base/waiting.ts";
 import { isOtherFormLeft } from "../security/sasl.ts";
 import type { BrokerAddress } from "./addresses.ts";
-import { backoffMs } from "./backoff.ts";
 import { BrokerConnection } from "./broker-connection.ts";
 import type { ClientContext } from "./context.ts";
 
@@ -172,10 +172,8 @@ export class ConnectionPool {
 
   async #open(slot: Slot): Promise<BrokerConnection> {
     const { options, logger } = this.#context;
-    const connectTimeoutMs = Math.min(
-      options.connectTimeoutMs * 2 ** Math.min(slot.failures, 10),
-      Math.max(options.connectTimeoutMs, options.connectTimeoutMsMax),
-    );
+    const timeoutMsMax = Math.max(options.connectTimeoutMs, options.connectTimeoutMsMax);
+    const connectTimeoutMs = backoffMs(options.connectTimeoutMs, timeoutMsMax, slot.failures);
     try {
       const onClosed = (closed: BrokerConnection, reason: string): void => {
         logger.debug({ broker: slot.key, reason }, "connection closed");
@@ -213,7 +211,7 @@ export class ConnectionPool {
   #failed(slot: Slot): void {
     const { options, random, clock } = this.#context;
     const policy = { initialMs: options.reconnectBackoffMs, maxMs: options.reconnectBackoffMsMax };
-    slot.notBeforeMs = clock.monotonicMs() + backoffMs(policy, slot.failures, random);
+    slot.notBeforeMs = clock.monotonicMs() + clientBackoffMs(policy, slot.failures, random);
     slot.failures++;
   }
 

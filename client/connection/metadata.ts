@@ -3,12 +3,11 @@
 //
 // A leader with an older epoch never replaces a newer one. Otherwise an answer from a broker with outdated metadata would send requests back to the previous
 // leader.
-import { type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
+import { clientBackoffMs, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import type { MetadataResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import { untilAborted } from "../base/waiting.ts";
 import type { BrokerAddress } from "./addresses.ts";
-import { backoffMs } from "./backoff.ts";
 import type { ClientContext } from "./context.ts";
 
 /** A broker of the cluster. */
@@ -170,7 +169,7 @@ export class Metadata {
     if (this.#background !== null || this.#closed) return;
     const { options, random, deadlines } = this.#context;
     const policy = { initialMs: options.retryBackoffMs, maxMs: options.retryBackoffMsMax };
-    const delayMs = backoffMs(policy, this.#failures, random);
+    const delayMs = clientBackoffMs(policy, this.#failures, random);
     this.#background = deadlines.after(this.#failures === 0 ? delayMs / 2 : delayMs, () => {
       this.#background = null;
       this.refresh().catch((error: unknown) => {
@@ -202,7 +201,7 @@ export class Metadata {
       }
       if (this.#topics.has(name)) continue;
       if (last instanceof KafkaError && !last.retriable) throw last;
-      const pauseMs = Math.min(backoffMs(policy, attempt, random), Math.max(0, deadlineMs - clock.monotonicMs()));
+      const pauseMs = Math.min(clientBackoffMs(policy, attempt, random), Math.max(0, deadlineMs - clock.monotonicMs()));
       await deadlines.sleep(pauseMs, signal);
     }
   }

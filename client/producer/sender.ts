@@ -4,11 +4,10 @@
 //
 // A new batch may be sent as soon as one of these is true: the batch is full; `lingerMs` is above 0 and has passed; `lingerMs` is 0 and the batch's broker has
 // no produce request in flight; a flush is in flight; a call waits for buffer space.
-import { type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
+import { clientBackoffMs, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { batchHeaderBytes, type ProducerFields } from "@blumfeld/core/model";
 import { ApiKey, type ProduceRequestInit, type ProduceResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
-import { backoffMs } from "../connection/backoff.ts";
 import type { Answer, BrokerConnection } from "../connection/broker-connection.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { Accumulator, type AccumulatorListener } from "./accumulator.ts";
@@ -501,7 +500,11 @@ export class Sender implements AccumulatorListener {
   #putBack({ batch, queue }: Shipment, isAtOnce: boolean): void {
     const { clock, random } = this.#cluster.context;
     const { retryBackoffMs, retryBackoffMsMax } = this.#options;
-    const pauseMs = backoffMs({ initialMs: retryBackoffMs, maxMs: retryBackoffMsMax }, batch.attempts - 1, random);
+    const pauseMs = clientBackoffMs(
+      { initialMs: retryBackoffMs, maxMs: retryBackoffMsMax },
+      batch.attempts - 1,
+      random,
+    );
     batch.notBeforeMs = isAtOnce ? 0 : clock.monotonicMs() + pauseMs;
     queue.putBack(batch);
     this.#makeReady(queue);

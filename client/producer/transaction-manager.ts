@@ -11,9 +11,9 @@
 //   any      → fatal           another producer has taken over, a permission is missing, or the coordinator's state contradicts the producer's
 //
 // In transactions v1 the client adds each partition at the coordinator before the first write. In v2 (KIP-890) the brokers do, and each end bumps the epoch.
+import { clientBackoffMs } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError, KafkaError } from "../base/errors.ts";
-import { backoffMs } from "../connection/backoff.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
 import type { ProducerIdentity } from "./partition-queue.ts";
@@ -416,7 +416,7 @@ export class TransactionManager {
         if (fate !== "repeat" && fate !== "repeat-elsewhere") throw this.#fail(call, error);
         if (fate === "repeat-elsewhere") this.#requests.forgetCoordinator(groupId);
         const isConcurrent = error.code === "CONCURRENT_TRANSACTIONS";
-        await deadlines.sleep(isConcurrent ? concurrentBackoffMs : backoffMs(policy, retry, random));
+        await deadlines.sleep(isConcurrent ? concurrentBackoffMs : clientBackoffMs(policy, retry, random));
       }
     }
   }

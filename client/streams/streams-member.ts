@@ -5,11 +5,10 @@
 //   await member.start({ onTasks: async ({ active, standby }) => { … close removed tasks, open new ones … } });
 //
 // Heartbeats run in the background. A new assignment takes effect when `onTasks` resolves: only then may other members get the tasks that this one gave up.
-import { randomUuid, type TimerHandle } from "@blumfeld/core/base";
+import { clientBackoffMs, randomUuid, type TimerHandle } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
-import { backoffMs } from "../connection/backoff.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import {
   type CommittedOffset,
@@ -333,7 +332,7 @@ export class StreamsMember implements AsyncDisposable {
     const { options, random } = this.#cluster.context;
     const isOut = isRemoval(error);
     if (!isOut && !error.retriable) return this.#end(error);
-    const delayMs = backoffMs(
+    const delayMs = clientBackoffMs(
       { initialMs: options.retryBackoffMs, maxMs: options.retryBackoffMsMax },
       this.#failures++,
       random,

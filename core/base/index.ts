@@ -1,4 +1,5 @@
 export * from "./assert.ts";
+export * from "./backoff.ts";
 export * from "./binary-heap.ts";
 export * from "./brand.ts";
 export * from "./bytes.ts";

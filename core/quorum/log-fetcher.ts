@@ -1,7 +1,7 @@
 // Replicates the metadata log on followers and observers: fetches from the leader, appends, syncs, and fetches again. Truncates records that the
 // leader does not have, and downloads a snapshot if the leader's log starts after this log's end. A node that knows no leader sends its fetches to
 // other nodes to find it.
-import { DiskError, uuidMetadataTopic } from "../base/index.ts";
+import { backoffMs, DiskError, uuidMetadataTopic } from "../base/index.ts";
 import { isFull } from "../log/index.ts";
 import {
   batchBaseOffset,
@@ -24,8 +24,8 @@ import { SnapshotDownload } from "./snapshot-download.ts";
 
 /** The longest that the leader may hold a fetch for which it has no new records; Kafka's value. */
 export const fetchWaitMsMax = 500;
-/** The pause before the next fetch doubles with each failure in a row, but at most this many times. */
-const retryDoublingsMax = 5;
+/** The pause before the next fetch doubles with each failure in a row, up to this multiple of the first. */
+const retryGrowthMax = 32;
 
 type Partition = FetchResponse["responses"][number]["partitions"][number];
 type FetchKey = typeof ApiKey.Fetch;
@@ -141,7 +141,8 @@ export class LogFetcher {
   private retryLater(): void {
     const { core } = this;
     const turn = ++this.turn;
-    const delayMs = Math.max(core.settings.retryBackoffMs, 1) * 2 ** Math.min(this.failures++, retryDoublingsMax);
+    const initialMs = Math.max(core.settings.retryBackoffMs, 1);
+    const delayMs = backoffMs(initialMs, initialMs * retryGrowthMax, this.failures++);
     core.options.timers.after(delayMs, () => {
       if (this.isCurrent(turn)) core.run(() => this.askNext());
     });

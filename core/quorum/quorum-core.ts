@@ -1,6 +1,6 @@
 // The state that the roles of a quorum node share: epoch, vote, log, voters, high watermark and the current role. A new epoch, vote or leader is on disk before
 // another node hears of it. When to vote, to stand for election or to resign is decided in roles/.
-import { assert, uuidZero } from "../base/index.ts";
+import { assert, backoffMs, uuidZero } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { ApiKey, RequestInitOf, ResponseOf } from "../protocol/index.ts";
 import type { LeaderAndEpoch, QuorumListener, SnapshotId, Voter, VoterEndpoint } from "./base/metadata-quorum.ts";
@@ -282,7 +282,7 @@ export class QuorumCore {
   /** How long this node waits after a lost election: a random time whose upper bound doubles with each election lost in a row. */
   electionBackoffMs(): number {
     const doublings = Math.min(this.electionTries, electionDoublingsMax);
-    const bound = Math.min(electionBackoffMsBase * 2 ** doublings, this.settings.electionBackoffMsMax);
+    const bound = backoffMs(electionBackoffMsBase, this.settings.electionBackoffMsMax, doublings);
     return 1 + this.randomBelow(bound);
   }
 
@@ -293,7 +293,7 @@ export class QuorumCore {
   rankedBackoffMs(rank: number, count: number): number {
     const { electionBackoffMsMax } = this.settings;
     const first = electionBackoffMsMax / 2 ** Math.min(count - 1, electionDoublingsMax);
-    return Math.min(first * 2 ** Math.min(rank, electionDoublingsMax), electionBackoffMsMax);
+    return backoffMs(first, electionBackoffMsMax, Math.min(rank, electionDoublingsMax));
   }
 
   randomBelow(bound: number): number {

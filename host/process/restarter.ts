@@ -1,6 +1,6 @@
 // Keeps a process or a worker thread running: starts it again when it ends. Waits longer before each further restart, and gives up after a limited number of
 // restarts. The caller decides what runs and how it reports that it is ready.
-import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
+import { backoffMs, type Clock, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import { systemClock } from "./system-clock.ts";
 import { systemTimers } from "./system-timers.ts";
 
@@ -123,8 +123,7 @@ export class Restarter {
     const { delayMs = 1000, delayMsMax = 30_000, healthyMs = 60_000, restartsMax } = this.#options;
     if (this.#clock.monotonicMs() - this.#startedMs > healthyMs) this.#restartCount = 0;
     if (restartsMax !== undefined && this.#restartCount >= restartsMax) return this.#options.onGivenUp?.(how);
-    const waitMs = Math.min(delayMs * 2 ** Math.min(this.#restartCount, 30), delayMsMax);
-    this.#restartCount++;
+    const waitMs = backoffMs(delayMs, delayMsMax, this.#restartCount++);
     this.#options.onRestart(how, waitMs);
     this.#restart = this.#timers.after(waitMs, () => {
       this.#restart = null;

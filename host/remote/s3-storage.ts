@@ -1,8 +1,10 @@
 // Remote storage in a bucket of Amazon S3 or of another server with the S3 API. After a temporary failure the S3 library sends a request again, but not an
 // upload: its bytes are read while they are sent, so the library does not have them any more. `put` therefore retries uploads itself, and reads the bytes
 // again.
+
 import { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
+import { backoffMs } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 import { type AnsweredError, S3Connection, type S3Operation, type S3Place, s3AttemptsMax } from "./s3-connection.ts";
 
@@ -26,14 +28,16 @@ export class S3Storage implements RemoteStorage {
       if (signal?.aborted === true) onAbort();
       signal?.addEventListener("abort", onAbort, { once: true });
       try {
-        for (let attempt = 1, pauseMs = uploadPauseMs; ; attempt++, pauseMs *= 4) {
+        for (let attempt = 1; ; attempt++) {
           stop.signal.throwIfAborted();
           try {
             return await this.upload(operation, key, source);
           } catch (error) {
             if (attempt === s3AttemptsMax || stop.signal.aborted || !mayPass(error)) throw error;
           }
-          await pause(pauseMs, undefined, { signal: stop.signal });
+          // Each delay is four times the one before.
+          const delayMs = backoffMs(uploadPauseMs, Number.POSITIVE_INFINITY, 2 * (attempt - 1));
+          await pause(delayMs, undefined, { signal: stop.signal });
         }
       } finally {
         signal?.removeEventListener("abort", onAbort);

@@ -1,7 +1,7 @@
 // The public keys of an identity provider (JWKS), with which the signatures of its tokens are checked. The keys are used until newer ones arrive, so users with
 // a valid token can log in even while the provider is down. Keys are fetched only when somebody logs in.
 import { setTimeout } from "node:timers/promises";
-import type { Logger, TlsMaterial } from "@blumfeld/core/base";
+import { backoffMs, type Logger, type TlsMaterial } from "@blumfeld/core/base";
 import type { JWTVerifyGetKey } from "jose";
 import { askProvider, TokenRefused } from "./provider-answer.ts";
 
@@ -85,7 +85,7 @@ export class ProviderKeys {
   /** How many milliseconds must pass after the last failed request before the next one. Depends on the number of failures in a row. */
   private get pauseMs(): number {
     const { retryMs, retryMsMax } = this.options;
-    return this.failureCount === 0 ? 0 : Math.min(Math.max(1, retryMs) * 2 ** (this.failureCount - 1), retryMsMax);
+    return this.failureCount === 0 ? 0 : backoffMs(Math.max(1, retryMs), retryMsMax, this.failureCount - 1);
   }
 
   /** Calls `fetch`, unless an earlier call is still running: then the caller waits for that one. */

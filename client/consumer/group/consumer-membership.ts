@@ -5,11 +5,10 @@
 //   out → in: the first heartbeat is answered        in → out: fenced, unknown, too slow, closed
 //
 // Heartbeats run in the background. A new assignment is applied only while the program asks for messages.
-import { randomUuid, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
+import { clientBackoffMs, randomUuid, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { errorFromCode, KafkaError } from "../../base/errors.ts";
 import type { TopicPartitionInput } from "../../base/records.ts";
-import { backoffMs } from "../../connection/backoff.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { GroupMetadata } from "./group-offsets.ts";
 import { type GroupMembership, type MembershipOwner, PollWatch, tooSlowReason, without } from "./membership.ts";
@@ -136,7 +135,7 @@ export class ConsumerMembership implements GroupMembership {
         if (!(error instanceof KafkaError)) throw error;
         const isPatient = error.code === "UNRELEASED_INSTANCE_ID" && clock.monotonicMs() - startedMs < unreleasedMsMax;
         if (!isPatient && !this.#onError(error)) throw error;
-        await deadlines.sleep(backoffMs(policy, retry, random));
+        await deadlines.sleep(clientBackoffMs(policy, retry, random));
       }
     }
   }
@@ -183,7 +182,7 @@ export class ConsumerMembership implements GroupMembership {
     this.#nameRetries = this.#incomplete === wanted ? this.#nameRetries + 1 : 0;
     this.#incomplete = wanted;
     const policy = { initialMs: options.retryBackoffMs, maxMs: options.retryBackoffMsMax };
-    deadlines.after(backoffMs(policy, this.#nameRetries, random), () => {
+    deadlines.after(clientBackoffMs(policy, this.#nameRetries, random), () => {
       if (this.#isClosed || this.#incomplete !== wanted || this.#wanted !== null) return;
       this.#wanted = wanted;
       this.#owner.wake();

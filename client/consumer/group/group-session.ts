@@ -2,13 +2,12 @@
 // of the group protocols knows nothing of positions, and the consumer nothing of the group protocols.
 //
 // A message counts as consumed when the program asks for the next one. So an automatic commit never includes a message that is still being processed.
-import type { TimerHandle } from "@blumfeld/core/base";
+import { clientBackoffMs, type TimerHandle } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { commitChannel, rebalanceChannel } from "../../base/diagnostics.ts";
 import { clientError, errorFromCode, KafkaError } from "../../base/errors.ts";
 import { type TopicPartitionInput, topicNameOf } from "../../base/records.ts";
-import { backoffMs } from "../../connection/backoff.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import { type CommittedOffset, commitOffsets, fetchCommitted, type GroupMetadata } from "./group-offsets.ts";
@@ -225,7 +224,7 @@ export class GroupSession {
           );
         else this.#host.notify(error);
       }
-      await deadlines.sleep(backoffMs(policy, retry, random)).catch(() => {});
+      await deadlines.sleep(clientBackoffMs(policy, retry, random)).catch(() => {});
       open = open.filter(({ isRevoked, isStarting }) => isStarting && !isRevoked);
     }
   }

@@ -1,6 +1,6 @@
 // Makes this worker run the connectors and tasks that the group's leader has assigned to it. Each connector and task has a queue of its own, so that one that
 // takes long to start or stop delays no other.
-import type { Logger, Timers } from "@blumfeld/core/base";
+import { backoffMs, type Logger, type Timers } from "@blumfeld/core/base";
 import type { Config } from "../api/connector.ts";
 import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
 import type { Membership } from "../herder/membership.ts";
@@ -116,7 +116,7 @@ export class WorkKeeper {
 
   async #publish(connector: string, publication: Publication): Promise<void> {
     const { leader, logger, runtime, timers } = this.#options;
-    let waitMs = retryMsMin;
+    let failureCount = 0;
     while (publication.isOutdated) {
       if (this.#running.get(connectorItem(connector)) !== publication.running || this.#isClosed) break;
       publication.isOutdated = false;
@@ -126,12 +126,12 @@ export class WorkKeeper {
         if (this.#options.config.connectors.get(connector)?.owner)
           await this.#changes.settled(connectorItem(connector));
         await leader.setTaskConfigs(connector, await runtime.taskConfigs(connector), publication.running.offset);
-        waitMs = retryMsMin;
+        failureCount = 0;
       } catch (error) {
+        const waitMs = backoffMs(retryMsMin, retryMsMax, failureCount++);
         logger.warn({ connector, err: error, retryMs: waitMs }, "the connector's tasks could not be made");
         await pause(timers, waitMs, publication.waiting.signal);
         publication.isOutdated = true;
-        waitMs = Math.min(waitMs * 2, retryMsMax);
       }
     }
     // No `await` may stand between the end of the loop and this line. During the `await`, `publishTasks` could mark this publication as outdated. The loop

@@ -1,6 +1,8 @@
 // Sends requests to a Schema Registry over HTTP. Each address is tried in turn. When all have failed, they are tried again after a pause, because a registry
 // may be starting or overloaded. Errors never contain the login.
+
 import type { TlsOptions } from "@blumfeld/client";
+import { backoffMs } from "@blumfeld/core/base";
 import { type HttpFetch, type HttpProxy, proxiedFetch, securedFetch } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
@@ -93,7 +95,7 @@ export class RegistryHttp {
       }
       // If one of the addresses has answered with an HTTP error, throw that error rather than the connection failure of another address.
       if (count >= retryCount) throw failures.find(({ status }) => status !== 0) ?? noAnswer(failures);
-      await new Promise((resolve) => setTimeout(resolve, firstRetryMs * 2 ** count));
+      await new Promise((resolve) => setTimeout(resolve, backoffMs(firstRetryMs, Number.POSITIVE_INFINITY, count)));
     }
   }
 

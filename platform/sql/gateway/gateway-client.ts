@@ -1,4 +1,5 @@
 // A client of Flink's SQL gateway: submits statements and reads their results, page by page.
+import { backoffMs } from "@blumfeld/core/base";
 import type { HttpFetch } from "@blumfeld/host/http";
 
 export interface GatewayColumn {
@@ -104,15 +105,15 @@ export class GatewayClient {
     const operation = `${this.#session}/operations/${operationHandle}`;
     try {
       let next: string | undefined = `${operation}/result/0?rowFormat=PLAIN_TEXT`;
-      let waitMs = pollMsMin;
+      let emptyCount = 0;
       while (next !== undefined) {
         const result = (await call(this.#options, "GET", next)) as ResultAnswer;
         const rows = result.results?.data ?? [];
         if (result.resultType !== "NOT_READY") yield pageOf(result);
         if (result.resultType === "EOS") return;
         next = result.nextResultUri ?? next;
-        waitMs = rows.length > 0 ? pollMsMin : Math.min(waitMs * 2, pollMsMax);
-        if (rows.length === 0) await this.#options.sleep(waitMs);
+        emptyCount = rows.length > 0 ? 0 : emptyCount + 1;
+        if (rows.length === 0) await this.#options.sleep(backoffMs(pollMsMin, pollMsMax, emptyCount));
       }
     } finally {
       await call(this.#options, "DELETE", `${operation}/close`).catch(() => {});

@@ -1,5 +1,6 @@
 // Decides whether a failed connector or task starts again by itself, and when. In Kafka Connect it always stays FAILED; with `restartsMax` 0 it does so here
 // too. Does no IO.
+import { backoffMs } from "@blumfeld/core/base";
 
 export interface RestartLimits {
   /** How often a failed connector or task starts again by itself before it stays FAILED. */
@@ -30,8 +31,7 @@ export class Restarts {
     const { delayMsFirst, delayMsMax, restartsMax } = this.#limits;
     if (ranMs >= 2 * delayMsMax) this.#count = 0;
     if (this.#count >= restartsMax) return null;
-    const delayMs = Math.min(delayMsFirst * 2 ** this.#count, delayMsMax);
-    this.#count++;
+    const delayMs = backoffMs(delayMsFirst, delayMsMax, this.#count++);
     return { delayMs, number: this.#count };
   }
 

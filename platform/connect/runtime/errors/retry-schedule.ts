@@ -1,5 +1,6 @@
 // Decides how long to wait before something that failed is tried again. The first wait doubles with each further failure, up to a maximum. After a time limit
 // there are no more attempts. Does no IO, and reads no clock: the caller passes the time.
+import { backoffMs } from "@blumfeld/core/base";
 
 export interface RetryLimits {
   readonly delayMsFirst: number;
@@ -28,7 +29,7 @@ export class RetrySchedule {
     if (this.#failureCount === 0) this.#sinceMs = nowMs;
     const leftMs = timeoutMs < 0 ? Number.POSITIVE_INFINITY : this.#sinceMs + timeoutMs - nowMs;
     if (leftMs <= 0) return null;
-    return Math.min(delayMsFirst * 2 ** this.#failureCount++, delayMsMax, leftMs);
+    return Math.min(backoffMs(delayMsFirst, delayMsMax, this.#failureCount++), leftMs);
   }
 
   /** Call this after a success, so that the next failure counts as a first one again and is retried soon. */

@@ -1,7 +1,7 @@
 // Knows which transactions are committed in the log, although queries may not see them yet. PostgreSQL writes a commit to its log first, from which the
 // connector reads it, and shows the changes to queries afterwards: usually at once, but much later if the commit waits for a synchronous standby. If a chunk of
 // an incremental snapshot were read in between, it would bring rows back that are older than their last change.
-import type { Logger } from "@blumfeld/core/base";
+import { backoffMs, type Logger } from "@blumfeld/core/base";
 import { pause } from "../../base/pause.ts";
 import type { Session } from "../base/database.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
@@ -90,7 +90,7 @@ export class UnseenCommits {
     const { logger, signal } = this.#options;
     const beganMs = performance.now();
     let isNoticed = false;
-    for (let pauseMs = pauseMsMin; !signal.aborted; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+    for (let attempt = 0; !signal.aborted; attempt++) {
       await this.#forgetSeen();
       const left = ids.filter((id) => this.#ids.has(id));
       if (left.length === 0) return;
@@ -101,7 +101,7 @@ export class UnseenCommits {
           "a snapshot waits for transactions that were open when the connector started, or that wait for a synchronous standby; pg_stat_activity shows them in backend_xid",
         );
       }
-      await pause(pauseMs, signal);
+      await pause(backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
     }
   }
 
