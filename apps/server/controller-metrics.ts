@@ -1,7 +1,7 @@
 // The controller's metrics, under the names that Prometheus's JMX exporter gives to those of Apache Kafka. Only the active controller reports numbers about the
 // cluster. All other nodes report zeros, so that sums and maxima over all nodes are right.
 import type { MetadataNode } from "@blumfeld/broker/metadata";
-import type { Meter, Timers } from "@blumfeld/core/base";
+import { type Meter, sleep, type Timers } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 
 /** The partitions are counted topic by topic. After this many topics the count pauses, so that other work can run. */
@@ -72,7 +72,7 @@ async function countPartitions(image: MetadataImage, timers: Timers): Promise<Co
       if (leader < 0) counted.offline++;
       else if (leader !== replicas[0]) counted.notPreferred++;
     }
-    if (++reported % topicsPerTurn === 0) await new Promise<void>((resolve) => void timers.after(0, resolve));
+    if (++reported % topicsPerTurn === 0) await sleep(timers, 0);
   }
   return counted;
 }

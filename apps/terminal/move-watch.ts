@@ -1,6 +1,9 @@
 // Follows moves of replicas between brokers: waits until they are done, shows a progress bar at a terminal, and sets and removes the throttle that limits their
 // speed.
+
 import type { Admin } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
 import type { SingleBar } from "cli-progress";
 import type { CliIo } from "./io.ts";
@@ -75,7 +78,7 @@ export class MoveWatch {
         bar?.update(total - left);
         if (left === 0) return true;
         if (stopped.aborted) return false;
-        await new Promise((wake) => setTimeout(wake, pollMs));
+        await sleep(systemTimers, pollMs);
       }
     } finally {
       bar?.stop();

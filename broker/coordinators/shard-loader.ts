@@ -1,5 +1,5 @@
 // Loads a coordinator's partition into memory, from start to end, in slices: between them the event loop handles other work.
-import type { Clock, Logger, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import { batchRecordsBytesLater, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import type { Shard, ShardRuntime, TransactionalWriter } from "@blumfeld/core/coordinator";
 import { type Offset, parseControlKey, type RecordBatchView, RecordCursor, wholeSizeAt } from "@blumfeld/core/model";
@@ -119,9 +119,7 @@ class Load {
   }
 
   private async giveWay(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.timers.after(0, resolve);
-    });
+    await sleep(this.timers, 0);
     this.sliceStartMs = this.clock.monotonicMs();
   }
 }

@@ -1,7 +1,7 @@
 // The share coordinator on this broker. Stores the share state in those partitions of `__share_group_state` that this broker leads. Other brokers store the
 // rest. `anywhere` reads and writes share state on whichever broker stores it. Creates the internal topic when state is first stored.
 
-import type { Uuid } from "@blumfeld/core/base";
+import { sleep, type Uuid } from "@blumfeld/core/base";
 import type { MetadataDelta } from "@blumfeld/core/controller";
 import {
   memberErrorOfAppend,
@@ -144,9 +144,7 @@ export class ShareCoordinator {
       const isOver = attempt >= attemptCountMax || this.parts.partitions.isClosed || !isWanted();
       if (isOver || !retriable.has(answer.errorCode)) return answer;
       if (this.parts.metadata.image.topics.get(shareGroupStateTopic) === undefined) this.createTopic();
-      await new Promise<void>((resolve) => {
-        this.parts.timers.after(retryMs, resolve);
-      });
+      await sleep(this.parts.timers, retryMs);
     }
   }
 

@@ -1,5 +1,6 @@
 // Checks that a transactional write belongs to an open transaction (KIP-890), before the transaction's first batch in a partition. Clients of transactions v1
 // have added the partition themselves; for clients of v2 this class adds it. Partitions that one producer writes in the same request are added together.
+import { sleep } from "@blumfeld/core/base";
 import { epochBumpVersion } from "@blumfeld/core/coordinator";
 import { transactionStateTopic } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
@@ -144,9 +145,7 @@ export class ProduceVerifier implements TransactionVerifier {
       if (at === "here") return ErrorCode.NOT_COORDINATOR;
       const code = await this.remote.ask(at.peers, at.address, question);
       if (code !== ErrorCode.CONCURRENT_TRANSACTIONS || clock.monotonicMs() >= untilMs) return code;
-      await new Promise<void>((resolve) => {
-        timers.after(cluster.settings.get("add.partitions.to.txn.retry.backoff.ms"), resolve);
-      });
+      await sleep(timers, cluster.settings.get("add.partitions.to.txn.retry.backoff.ms"));
     }
   }
 }

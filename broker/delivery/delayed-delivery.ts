@@ -1,6 +1,6 @@
 // Delayed delivery on this broker: consumers see a record with the header `deliver-at` only at that time. There is one PartitionDelivery for each partition
 // that this broker leads and whose topic sets `blumfeld.delivery.delay.enable`. For all other partitions, only that setting is checked.
-import type { Clock, Logger, Meter, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, type Meter, type TimerHandle, type Timers, within } from "@blumfeld/core/base";
 import type { BatchDivider } from "@blumfeld/core/log";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager, PartitionObserver } from "../partition/partition-manager.ts";
@@ -76,13 +76,7 @@ export class DelayedDelivery implements PartitionObserver {
   async makeRoom(partition: Partition, offset: number, timeoutMs: number): Promise<void> {
     const delivery = this.of(partition);
     if (delivery === null) return;
-    await new Promise<void>((resolve) => {
-      const timer = this.parts.timers.after(timeoutMs, resolve);
-      delivery.makeRoom(offset, () => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await within(this.parts.timers, timeoutMs, new Promise<void>((resolve) => delivery.makeRoom(offset, resolve)));
   }
 
   onLeader(partition: Partition): void {

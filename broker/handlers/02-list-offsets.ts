@@ -8,7 +8,7 @@
 // Without remote storage the earliest local offset is the log start offset, and -5 and -6 find nothing. A search for a timestamp reads remote storage first, if
 // part of the log is there, then the local log on the thread pool. The timeout is for the part in remote storage.
 
-import { DiskError } from "@blumfeld/core/base";
+import { DiskError, timedOut, within } from "@blumfeld/core/base";
 import { type PartitionLog, readErrorCode, type TimestampedOffset } from "@blumfeld/core/log";
 import { offsetOf } from "@blumfeld/core/model";
 import {
@@ -202,12 +202,8 @@ async function findTimestamp(
 ): Promise<TimestampedOffset | null> {
   const log = partition.log!;
   if (log.localLogStartOffset > log.logStartOffset && partitions.remote !== null) {
-    const late = new RemoteStorageError(`remote storage did not respond within ${timeoutMs} ms`);
-    const found = await new Promise<TimestampedOffset | null>((resolve, reject) => {
-      const timer = timers.after(timeoutMs, () => reject(late));
-      const search = partitions.remote!.offsetForTimestamp(partition, timestamp);
-      search.then(resolve, reject).finally(() => timer.cancel());
-    });
+    const found = await within(timers, timeoutMs, partitions.remote.offsetForTimestamp(partition, timestamp));
+    if (found === timedOut) throw new RemoteStorageError(`remote storage did not respond within ${timeoutMs} ms`);
     if (found !== null) return found;
   }
   return log.offsetForTimestampLater(timestamp);

@@ -1,5 +1,6 @@
 // AddOffsetsToTxn v0–4: adds the partition that stores a group's offsets to the transaction. If no group was ever used, the offsets topic does not exist yet.
 // This handler then creates the topic, and waits until it exists.
+import { sleep } from "@blumfeld/core/base";
 import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import type { Handler, RequestContext } from "../base/request-context.ts";
@@ -54,9 +55,7 @@ async function newPartitionOf(
   const untilMs = clock.monotonicMs() + topicWaitMsMax;
   while (clock.monotonicMs() < untilMs && context.connection.isOpen) {
     creator.create([consumerOffsetsTopic], ownOrigin(topicWaitMsMax));
-    await new Promise<void>((resolve) => {
-      timers.after(topicPollMs, resolve);
-    });
+    await sleep(timers, topicPollMs);
     const partition = coordinators.groups.host.partitionOf(groupId);
     if (partition !== null) return partition;
   }

@@ -1,11 +1,10 @@
 // SaslAuthenticate v0–2: a client sends one SASL token of its login. If no token is expected now, or if the listener has no SASL, the answer is error 34
 // (ILLEGAL_SASL_STATE), as in Kafka. A failed login is answered after connection.failed.authentication.delay.ms, which slows down guessing, and the connection
 // is closed.
-import type { Timers } from "@blumfeld/core/base";
+import { sleep, type Timers } from "@blumfeld/core/base";
 import { type ApiKey, ErrorCode, type ResponseInitOf } from "@blumfeld/core/protocol";
 import type { Handler, RequestContext } from "../base/request-context.ts";
 import type { ConnectionAuthentication, TokenOutcome } from "../security/connection-authentication.ts";
-import { pause } from "../security/token-answer.ts";
 
 const noBytes = Buffer.alloc(0);
 
@@ -34,7 +33,7 @@ async function later(
   context: RequestContext<typeof ApiKey.SaslAuthenticate>,
 ): Promise<ResponseInitOf<typeof ApiKey.SaslAuthenticate>> {
   const settled = await outcome;
-  if (settled.kind === "failed") await pause(timers, authentication.failureDelayMs);
+  if (settled.kind === "failed") await sleep(timers, authentication.failureDelayMs);
   return answerOf(settled, context);
 }
 

@@ -1,7 +1,7 @@
 // Metrics with the names and labels of KMinion, a Prometheus exporter for Kafka, for existing dashboards. Each broker reports the partitions that it leads, the
 // groups that it coordinates and the bytes that it stores. All brokers together report the same as KMinion. Most of these values are also among the broker's
 // own metrics, under other names.
-import type { Meter, MetricReading } from "@blumfeld/core/base";
+import { type Meter, type MetricReading, sleep } from "@blumfeld/core/base";
 import { metadataVersionName } from "@blumfeld/core/controller";
 import type { Broker } from "../broker.ts";
 import { anyUnfencedBrokerId } from "../handlers/reachable-brokers.ts";
@@ -83,7 +83,7 @@ async function observeTopics(reading: MetricReading, parts: BrokerParts): Promis
     sum.low += log.logStartOffset;
     sum.high += log.highWatermark;
     if (index === 0) info(1, infoOf(parts, topic));
-    if (++reported % partitionsPerTurn === 0) await new Promise<void>((resolve) => void parts.timers.after(0, resolve));
+    if (++reported % partitionsPerTurn === 0) await sleep(parts.timers, 0);
   }
   const lowSum = reading.gauge(
     "kminion_kafka_topic_low_water_mark_sum",

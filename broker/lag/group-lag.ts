@@ -1,7 +1,7 @@
 // Computes the lag of groups, in records and in seconds. Covers the groups that this broker coordinates, and the partitions that have a replica on this broker.
 // Computes the lag on request, in slices: between them the event loop handles other work. Timestamps that were read from a log are cached by partition and
 // offset.
-import { type Clock, DiskError, type Logger, type Timers } from "@blumfeld/core/base";
+import { type Clock, DiskError, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import type { Group, GroupShard } from "@blumfeld/core/coordinator";
 import type { PartitionManager } from "../partition/partition-manager.ts";
 import { type NextRecord, nextRecord } from "./next-record.ts";
@@ -122,9 +122,7 @@ export class GroupLags {
   private async giveWay(): Promise<void> {
     const { clock, timers } = this.parts;
     if (clock.monotonicMs() - this.sliceStartMs < lagStallMsMax) return;
-    await new Promise<void>((resolve) => {
-      timers.after(0, resolve);
-    });
+    await sleep(timers, 0);
     this.sliceStartMs = clock.monotonicMs();
   }
 }

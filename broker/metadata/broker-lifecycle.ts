@@ -13,6 +13,7 @@ import {
   type Clock,
   type Logger,
   type Random,
+  sleep,
   type TimerHandle,
   type Timers,
   type Uuid,
@@ -131,7 +132,7 @@ export class BrokerLifecycle {
       if (clock.monotonicMs() >= deadlineMs) throw problem;
       if (attempt === 0)
         logger.warn({ nodeId, error: problem.message }, "the broker is not registered yet and tries again");
-      await this.pause(this.retryMs(attempt));
+      await sleep(this.options.timers, this.retryMs(attempt));
     }
     this.schedule(0);
     return this.registeredEpoch;
@@ -300,10 +301,6 @@ export class BrokerLifecycle {
 
   private retryMs(attempt: number): number {
     return withJitter(backoffMs(retryMsMin, retryMsMax, attempt), this.options.random, 0.1);
-  }
-
-  private pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.options.timers.after(delayMs, resolve));
   }
 
   // --- shutdown ----------------------------------------------------------------------------------

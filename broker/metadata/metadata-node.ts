@@ -14,6 +14,7 @@ import {
   type Logger,
   type Random,
   randomUuid,
+  sleep,
   type Timers,
   type Uuid,
 } from "@blumfeld/core/base";
@@ -453,7 +454,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
           "the start waits for the cluster's metadata: no active controller has responded yet",
         );
       }
-      await new Promise<void>((resolve) => void timers.after(catchUpRetryMs, resolve));
+      await sleep(timers, catchUpRetryMs);
     }
   }
 

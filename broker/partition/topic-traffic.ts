@@ -1,6 +1,6 @@
 // Traffic and offset metrics of topics, with the names of Kafka's JMX exporter (BrokerTopicMetrics) and of kafka_exporter. Each partition adds to its topic's
 // counters. The counters are read only when somebody reads the metrics.
-import type { Meter, Timers } from "@blumfeld/core/base";
+import { type Meter, sleep, type Timers } from "@blumfeld/core/base";
 import type { Partition } from "./partition.ts";
 
 export class TopicTraffic {
@@ -67,7 +67,7 @@ export function registerTopicMetrics(meter: Meter, timers: Timers, partitions: T
       leaders.set(topic, (leaders.get(topic) ?? 0) + 1);
       end(log.highWatermark, labels);
       start(log.logStartOffset, labels);
-      if (++reported % partitionsPerTurn === 0) await new Promise<void>((resolve) => void timers.after(0, resolve));
+      if (++reported % partitionsPerTurn === 0) await sleep(timers, 0);
     }
     const led = reading.gauge(
       "kafka_topic_partitions",

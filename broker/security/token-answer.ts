@@ -1,11 +1,6 @@
 // Answers SASL tokens that come without a request header (after SaslHandshake v0), and delays the answer to a failed login.
-import type { Timers } from "@blumfeld/core/base";
+import { sleep, type Timers } from "@blumfeld/core/base";
 import type { ConnectionAuthentication, TokenOutcome } from "./connection-authentication.ts";
-
-/** Delays the answer to a failed login. Other connections do not wait. */
-export function pause(timers: Timers, ms: number): Promise<void> {
-  return new Promise((resolve) => void timers.after(ms, resolve));
-}
 
 /** Handles a SASL token without a request header. Returns the bytes to send, or the reason for closing the connection. */
 export async function tokenAnswer(
@@ -16,6 +11,6 @@ export async function tokenAnswer(
   const outcome = await authentication.onToken(token);
   if (outcome === null) return { reason: "the client sent an unexpected SASL token" };
   if (outcome.kind !== "failed") return { bytes: outcome.bytes, outcome };
-  await pause(timers, authentication.failureDelayMs);
+  await sleep(timers, authentication.failureDelayMs);
   return { reason: `authentication failed: ${outcome.reason}` };
 }

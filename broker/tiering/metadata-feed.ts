@@ -1,6 +1,6 @@
 // Reads partitions of `__remote_log_metadata` from their leaders, from the start, and passes each record to `onRecord`, in order. One request at a time to each
 // broker. The local broker is asked through its listener like any other.
-import type { Clock, Logger, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import { readBatchRecords } from "@blumfeld/core/compression";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { iterateBatches, type LogRecord } from "@blumfeld/core/model";
@@ -97,12 +97,12 @@ export class MetadataFeed {
 
   private async run(leader: number): Promise<void> {
     // Waits for the next round of the event loop, so that the first request includes all partitions for which `follow` is called in this round.
-    await this.pause(0);
+    await sleep(this.parts.timers, 0);
     while (!this.isClosed) {
       const mine = [...this.followed.values()].filter(({ partition }) => this.leaderOf(partition) === leader);
       const address = this.parts.addressOf(leader);
       if (mine.length === 0 || address === null) return;
-      if (!(await this.ask(address, mine))) await this.pause(feedRetryMs);
+      if (!(await this.ask(address, mine))) await sleep(this.parts.timers, feedRetryMs);
       this.start();
     }
   }
@@ -191,12 +191,6 @@ export class MetadataFeed {
       if (followed !== undefined && errorCode === ErrorCode.NONE) found.push([followed, Number(offset)]);
     }
     return found;
-  }
-
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.parts.timers.after(ms, resolve);
-    });
   }
 }
 

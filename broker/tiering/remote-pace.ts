@@ -1,6 +1,6 @@
 // Limits the bytes per second to and from remote storage (remote.log.manager.copy.max.bytes.per.second and remote.log.manager.fetch.max.bytes.per.second): each
 // transfer first waits until the limit allows it.
-import type { Clock, Timers } from "@blumfeld/core/base";
+import { type Clock, sleep, type Timers } from "@blumfeld/core/base";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { ReplicationThrottle } from "@blumfeld/core/replication";
 
@@ -38,9 +38,7 @@ export function remotePace(
           : settings.get("remote.log.manager.fetch.max.bytes.per.second");
       rate.bytesPerSecondMax = bound >= Number.MAX_SAFE_INTEGER ? Number.POSITIVE_INFINITY : bound;
       if (!rate.isExceeded(clock.monotonicMs())) break;
-      await new Promise<void>((resolve) => {
-        timers.after(paceRetryMs, resolve);
-      });
+      await sleep(timers, paceRetryMs);
     }
     rate.record(bytes, clock.monotonicMs());
   };

@@ -1,8 +1,8 @@
 // Code that the parts of the admin client share. A failed call is retried as a whole. Each item of a call, such as one of several topics, gets an error of its
 // own.
+import { unlessAborted } from "@blumfeld/core/base";
 import type { ApiKey, RequestInitOf, ResponseOf, ResponseReader } from "@blumfeld/core/protocol";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
-import { untilAborted } from "../base/waiting.ts";
 import type { ClusterClient, CoordinatorKind } from "../connection/cluster-client.ts";
 
 /** Options of every call: its timeout, and a signal that ends it. */
@@ -119,7 +119,7 @@ export class AdminCalls {
   }
 
   #refreshMetadata({ signal, timeoutMs }: CallOptions): Promise<void> {
-    return this.cluster.retrying((_, stop) => untilAborted(this.cluster.metadata.refresh(), stop), {
+    return this.cluster.retrying((_, stop) => unlessAborted(this.cluster.metadata.refresh(), stop), {
       signal,
       timeoutMs,
     });

@@ -1,12 +1,12 @@
 // Looks up offsets with ListOffsets, for the consumer and the admin client. `lookUpOffsets` repeats the lookup, also at new leaders, until every offset is
 // known or the timeout has passed. `lookUpEachOffset` does not wait: partitions that cannot be asked now get an error.
 
+import { unlessAborted } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { clientError, errorFromCode, KafkaError } from "./errors.ts";
 import type { TopicPartitionInput } from "./records.ts";
-import { untilAborted } from "./waiting.ts";
 
 /** Special values for `timestamp` in a ListOffsets request, with their numbers in the protocol. */
 export const offsetSpecs = { latest: -1, earliest: -2, maxTimestamp: -3, earliestLocal: -4, latestTiered: -5 } as const;
@@ -84,7 +84,7 @@ export async function lookUpEachOffset(
   const { context, metadata } = cluster;
   for (const { topic } of questions) metadata.touch(topic);
   if (questions.some(({ topic }) => metadata.topic(topic) === undefined))
-    await untilAborted(metadata.refresh(), options.signal);
+    await unlessAborted(metadata.refresh(), options.signal);
   const timeoutMs = options.timeoutMs ?? context.options.requestTimeoutMs;
   const outcomes = await askLeaders(cluster, questions, { ...options, timeoutMs });
   const moved = questions.filter((question) => {
@@ -92,7 +92,7 @@ export async function lookUpEachOffset(
     return outcome instanceof KafkaError && movedCodes.has(outcome.code);
   });
   if (moved.length > 0) {
-    await untilAborted(metadata.refresh(), options.signal);
+    await unlessAborted(metadata.refresh(), options.signal);
     for (const [question, outcome] of await askLeaders(cluster, moved, { ...options, timeoutMs }))
       outcomes.set(question, outcome);
   }

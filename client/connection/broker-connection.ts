@@ -11,6 +11,7 @@ import {
   type Connection,
   type ConnectionHandler,
   MalformedMessage,
+  onAbort,
   type TimerHandle,
 } from "@blumfeld/core/base";
 import {
@@ -27,7 +28,6 @@ import {
 } from "@blumfeld/core/protocol";
 import { connectionChannel, loggerOfClient, requestChannel } from "../base/diagnostics.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
-import { onAbort } from "../base/waiting.ts";
 import type { BrokerAddress } from "./addresses.ts";
 import type { ClientContext } from "./context.ts";
 import { answerFromVersion, requestInVersion } from "./older-versions.ts";

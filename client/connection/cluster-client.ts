@@ -1,11 +1,10 @@
 // Sends requests to a cluster: to any broker, a certain broker, the controller or a coordinator. Keeps the metadata fresh. Producer, consumer and admin are
 // built on it. Only `retrying` retries; the other methods send a request once.
-import { clientBackoffMs, version as softwareVersion, type Timers } from "@blumfeld/core/base";
+import { clientBackoffMs, onAbort, version as softwareVersion, type Timers, unlessAborted } from "@blumfeld/core/base";
 import { ApiKey, type MetadataResponse, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
-import { onAbort, untilAborted } from "../base/waiting.ts";
 import { saslAuthenticator } from "../security/sasl.ts";
 import { tlsOf } from "../security/tls.ts";
 import type { ClientMetrics } from "../telemetry/client-metrics.ts";
@@ -178,7 +177,7 @@ export class ClusterClient {
     options: NodeRequestOptions = {},
   ): Promise<ResponseOf<Key>> {
     if (!this.metadata.brokers.has(this.metadata.controllerId))
-      await untilAborted(this.metadata.refresh(), options.signal);
+      await unlessAborted(this.metadata.refresh(), options.signal);
     const { controllerId, brokers } = this.metadata;
     if (!brokers.has(controllerId)) return this.requestAny(key, body, options);
     return (await this.request(controllerId, key, body, options)).body;
@@ -205,7 +204,7 @@ export class ClusterClient {
     if (found === undefined)
       throw clientError("COORDINATOR_NOT_AVAILABLE", `the broker's response contains no coordinator of ${id}`);
     if (found.errorCode !== 0) throw errorFromCode(found.errorCode, `coordinator of ${kind} ${id}`, found.errorMessage);
-    if (!this.metadata.brokers.has(found.nodeId)) await untilAborted(this.metadata.refresh(), signal);
+    if (!this.metadata.brokers.has(found.nodeId)) await unlessAborted(this.metadata.refresh(), signal);
     this.#coordinators.set(`${kind}:${id}`, found.nodeId);
     return found.nodeId;
   }

@@ -5,9 +5,8 @@
 // A broker that throttles this client says for how long it will read no requests from this client (KIP-219). For that time, all lanes to that broker count as
 // not ready. Only the coordinator lane is throttled separately, as in Kafka's client: a consumer that fetches too much must not miss its heartbeats.
 
-import { backoffMs, clientBackoffMs } from "@blumfeld/core/base";
+import { backoffMs, clientBackoffMs, unlessAborted } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
-import { untilAborted } from "../base/waiting.ts";
 import { isOtherFormLeft } from "../security/sasl.ts";
 import type { BrokerAddress } from "./addresses.ts";
 import { BrokerConnection } from "./broker-connection.ts";
@@ -93,7 +92,7 @@ export class ConnectionPool {
       slot.opening = null;
     });
     // The signal ends only this caller's wait. The connection is still opened, because other callers may wait for it too.
-    return untilAborted(slot.opening, signal);
+    return unlessAborted(slot.opening, signal);
   }
 
   async #throttleOver(

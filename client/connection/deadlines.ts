@@ -1,8 +1,7 @@
 // All timeouts of a client on one timer. Deadlines are grouped into buckets of `deadlineTickMs`, and the timer waits for the earliest bucket. So adding or
 // cancelling a deadline changes only a set, and a request's timeout needs no timer of its own. A deadline never fires early, and at most one tick late.
-import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, onAbort, type TimerHandle, type Timers, timedOut, within } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
-import { onAbort } from "../base/waiting.ts";
 
 export const deadlineTickMs = 16;
 
@@ -64,25 +63,15 @@ export class Deadlines {
   }
 
   /** Settles like `promise`. If `promise` takes longer than `delayMs`, rejects with the error that `late` returns. The work behind `promise` continues. */
-  within<Result>(promise: Promise<Result>, delayMs: number, late: () => Error): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      const handle = this.after(delayMs, () => reject(late()));
-      promise.then(
-        (result) => {
-          handle.cancel();
-          resolve(result);
-        },
-        (error: unknown) => {
-          handle.cancel();
-          reject(error);
-        },
-      );
-    });
+  async within<Result>(promise: Promise<Result>, delayMs: number, late: () => Error): Promise<Result> {
+    const result = await within(this, delayMs, promise);
+    if (result === timedOut) throw late();
+    return result;
   }
 
   /** Waits until the promise has resolved or rejected, but at most for `delayMs`. Never rejects. */
   async settled(promise: Promise<unknown>, delayMs: number): Promise<void> {
-    await Promise.allSettled([this.within(promise, delayMs, () => new Error("too late"))]);
+    await within(this, delayMs, promise).catch(() => {});
   }
 
   /** Cancels every deadline, and the timer that all of them share. */

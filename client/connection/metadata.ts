@@ -3,10 +3,9 @@
 //
 // A leader with an older epoch never replaces a newer one. Otherwise an answer from a broker with outdated metadata would send requests back to the previous
 // leader.
-import { clientBackoffMs, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
+import { clientBackoffMs, type TimerHandle, type Uuid, unlessAborted, uuidZero } from "@blumfeld/core/base";
 import type { MetadataResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
-import { untilAborted } from "../base/waiting.ts";
 import type { BrokerAddress } from "./addresses.ts";
 import type { ClientContext } from "./context.ts";
 
@@ -192,7 +191,7 @@ export class Metadata {
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) throw missingTopic(name, last);
       try {
-        const answered = untilAborted(this.refresh(), signal);
+        const answered = unlessAborted(this.refresh(), signal);
         await deadlines.within(answered, leftMs, () => missingTopic(name, last));
         last = this.#refusals.get(name);
       } catch (error) {

@@ -10,11 +10,12 @@
 //
 // Use one loop at a time: if two loops read from one consumer, each gets only some of the messages. After a loop has ended, the consumer is still open, and the
 // next loop continues with the records that are already fetched. `close` ends running loops.
+import { unlessAborted } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError } from "../base/errors.ts";
 import { lookUpOffsets, offsetSpecs } from "../base/offset-lookup.ts";
 import { type TopicInput, type TopicPartitionInput, topicNameOf } from "../base/records.ts";
-import { type Callback, callBack, untilAborted, type WaitOptions } from "../base/waiting.ts";
+import { type Callback, callBack, type WaitOptions } from "../base/waiting.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import type { TopicInfo } from "../connection/metadata.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
@@ -203,7 +204,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   ): Promise<void> {
     const assigned = partitions.map((where) => this.#set.get(where));
     for (const partition of assigned) this.#set.restart(partition);
-    await untilAborted(this.#needGroup("seekToCommitted").startFromCommitted(assigned), options.signal);
+    await unlessAborted(this.#needGroup("seekToCommitted").startFromCommitted(assigned), options.signal);
   }
 
   /**

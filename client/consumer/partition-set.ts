@@ -1,11 +1,11 @@
 // The assigned partitions: where each starts, which of them have records to hand out, and which reads wait for records. The fetcher adds records, and the
 // consumer takes messages. `GroupSession` joins the group and commits offsets.
+import { onAbort } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { type ClientFacts, clientFacts } from "../base/client-facts.ts";
 import { clientError, type KafkaError } from "../base/errors.ts";
 import { lookUpOffsets } from "../base/offset-lookup.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
-import { onAbort } from "../base/waiting.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { Fetcher } from "./fetcher.ts";

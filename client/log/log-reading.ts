@@ -1,12 +1,11 @@
 // Reads from the logs of partitions, once, without a consumer. This is for tools that show everything that is in a log. One request to a broker covers all
 // partitions that it leads. If a partition cannot be read, its result has an error, and the other partitions are read nevertheless.
-import { uuidZero } from "@blumfeld/core/base";
+import { unlessAborted, uuidZero } from "@blumfeld/core/base";
 import { DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import { numberFromInt64, storedDamage, storedNextOffset, topicPartitionKey, wholeSizeAt } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type FetchResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
-import { untilAborted } from "../base/waiting.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { AbortedTransactions } from "./aborted-transactions.ts";
 import { CorruptBatchError } from "./corrupt-batch.ts";
@@ -66,7 +65,7 @@ export async function readLogs(
   const { metadata } = cluster;
   for (const { topic } of requests) metadata.touch(topic);
   if (requests.some(({ topic }) => metadata.topic(topic) === undefined))
-    await untilAborted(metadata.refresh(), options.signal);
+    await unlessAborted(metadata.refresh(), options.signal);
   const parts = new Map<LogRequest, LogPart>();
   const read = async (asked: readonly LogRequest[], isCommitted: boolean, waitMsMax: number): Promise<void> => {
     const byLeader = leadersOf(cluster, asked, parts);
@@ -80,7 +79,7 @@ export async function readLogs(
   await read(requests, true, 0);
   const moved = requests.filter((request) => movedCodes.has(parts.get(request)!.error?.code ?? ""));
   if (moved.length > 0) {
-    await untilAborted(metadata.refresh(), options.signal);
+    await unlessAborted(metadata.refresh(), options.signal);
     await read(moved, true, 0);
   }
   // The first requests return only records before the first open transaction. Where they have returned nothing, a second request also reads the records after
@@ -167,7 +166,7 @@ async function readFrom(
     const lane = waitMsMax > 0 ? "fetch" : "fetch-second";
     const versionMax = hasAllIds ? undefined : versionWithTopicIds - 1;
     const sent = cluster.request(nodeId, ApiKey.Fetch, body, { lane, signal, timeoutMs, versionMax });
-    const { body: answer } = await untilAborted(sent, signal);
+    const { body: answer } = await unlessAborted(sent, signal);
     if (answer.errorCode !== ErrorCode.NONE) throw errorFromCode(answer.errorCode, "Fetch");
     const found = new Map<string, PartitionData>();
     for (const response of answer.responses) {

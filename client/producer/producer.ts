@@ -13,10 +13,11 @@
 //
 // `send` copies a record's bytes before it returns, except while the record waits for buffer space or metadata. So do not change the bytes before the promise
 // settles.
+import { onAbort, unlessAborted } from "@blumfeld/core/base";
 import { clientFacts } from "../base/client-facts.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata } from "../base/records.ts";
-import { type Callback, callBack, onAbort, untilAborted, type WaitOptions } from "../base/waiting.ts";
+import { type Callback, callBack, type WaitOptions } from "../base/waiting.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import type { TopicInfo } from "../connection/metadata.ts";
 import { ClientMetrics } from "../telemetry/client-metrics.ts";
@@ -171,7 +172,7 @@ export class Producer implements AsyncDisposable {
 
   /** Resolves when every record sent before this call is acknowledged or refused. A refused record rejects its own `send`, never `flush`. */
   flush(options: WaitOptions = {}): Promise<void> {
-    return untilAborted(this.#sender.flush(), options.signal);
+    return unlessAborted(this.#sender.flush(), options.signal);
   }
 
   /**
@@ -179,7 +180,10 @@ export class Producer implements AsyncDisposable {
    * `initTransactions` first you learn of errors early. Resolves with the prepared transaction that waits for `completeTransaction`, or null.
    */
   async initTransactions(options: InitTransactionsOptions = {}): Promise<PreparedState | null> {
-    const prepared = await untilAborted(this.#transactions().initialize(options.keepPrepared ?? false), options.signal);
+    const prepared = await unlessAborted(
+      this.#transactions().initialize(options.keepPrepared ?? false),
+      options.signal,
+    );
     return prepared === null ? null : preparedStateText(prepared);
   }
 
@@ -205,7 +209,7 @@ export class Producer implements AsyncDisposable {
     else await transactions.ended();
     const tx = this.beginTransaction();
     try {
-      const result = await untilAborted(Promise.resolve(work(tx)), signal);
+      const result = await unlessAborted(Promise.resolve(work(tx)), signal);
       signal?.throwIfAborted();
       if (tx.isOpen) await tx.commit();
       return result;
@@ -277,7 +281,7 @@ export class Producer implements AsyncDisposable {
       this.#withdrawn.add(call);
       this.#sender.accumulator.withdraw(call, withdrawnError());
     };
-    const waited = untilAborted(promise, signal);
+    const waited = unlessAborted(promise, signal);
     const settled = onAbort(signal, withdraw);
     promise.then(settled, settled);
     return waited;

@@ -1,8 +1,9 @@
 // One transaction. Consumers that read committed records see all of it or nothing.
 
+import { unlessAborted } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata } from "../base/records.ts";
-import { untilAborted, type WaitOptions } from "../base/waiting.ts";
+import type { WaitOptions } from "../base/waiting.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
 import type { ProducerIdentity } from "./partition-queue.ts";
 import type { TransactionManager } from "./transaction-manager.ts";
@@ -42,7 +43,7 @@ export class Transaction {
   /** Commits consumed offsets with the transaction; `group` is the consumer's `groupMetadata()`. */
   sendOffsets(offsets: readonly CommittedOffset[], group: GroupMetadata, options: WaitOptions = {}): Promise<void> {
     if (this.#isOver) return Promise.reject(overError());
-    const sent = untilAborted(this.#manager.sendOffsets(offsets, group), options.signal);
+    const sent = unlessAborted(this.#manager.sendOffsets(offsets, group), options.signal);
     sent.catch(() => {});
     return sent;
   }
@@ -53,14 +54,14 @@ export class Transaction {
    */
   async commit(options: WaitOptions = {}): Promise<void> {
     if (this.#isOver) throw overError();
-    await untilAborted(this.#manager.end(true), options.signal);
+    await unlessAborted(this.#manager.end(true), options.signal);
     this.#isOver = true;
   }
 
   /** Aborts the transaction: consumers that read committed records never see its records, and its offsets are not committed. */
   async abort(options: WaitOptions = {}): Promise<void> {
     if (this.#isOver) throw overError();
-    await untilAborted(this.#manager.end(false), options.signal);
+    await unlessAborted(this.#manager.end(false), options.signal);
     this.#isOver = true;
   }
 
@@ -70,7 +71,7 @@ export class Transaction {
    */
   async prepare(options: WaitOptions = {}): Promise<PreparedState> {
     if (this.#isOver) throw overError();
-    const prepared = await untilAborted(this.#manager.prepare(), options.signal);
+    const prepared = await unlessAborted(this.#manager.prepare(), options.signal);
     this.#isOver = true;
     return preparedStateText(prepared);
   }

@@ -13,6 +13,7 @@
 // Records are fetched only when the program asks for messages and none are buffered. Otherwise this member would hold records that it does not use yet, and
 // that no other member could get.
 
+import { onAbort, unlessAborted } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import { batchBaseOffset, type RecordBatchView, RecordCursor, storedDamage, wholeSizeAt } from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
@@ -20,7 +21,7 @@ import { clientFacts } from "../base/client-facts.ts";
 import { decompressionError } from "../base/compression.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import { type TopicInput, topicNameOf } from "../base/records.ts";
-import { onAbort, untilAborted, type WaitOptions } from "../base/waiting.ts";
+import type { WaitOptions } from "../base/waiting.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
@@ -181,7 +182,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   async commit(options: WaitOptions = {}): Promise<void> {
     this.#acceptDelivered();
     const commits = Promise.allSettled([...this.#nodes.values()].map((node) => node.commit()));
-    const outcomes = await untilAborted(commits, options.signal);
+    const outcomes = await unlessAborted(commits, options.signal);
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
   }
 

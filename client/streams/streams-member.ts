@@ -5,7 +5,7 @@
 //   await member.start({ onTasks: async ({ active, standby }) => { … close removed tasks, open new ones … } });
 //
 // Heartbeats run in the background. A new assignment takes effect when `onTasks` resolves: only then may other members get the tasks that this one gave up.
-import { clientBackoffMs, randomUuid, type TimerHandle } from "@blumfeld/core/base";
+import { clientBackoffMs, randomUuid, type TimerHandle, within } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
@@ -200,7 +200,7 @@ export class StreamsMember implements AsyncDisposable {
     const beating = this.#beating;
     if (beating !== null) {
       const { timers } = this.#cluster.context;
-      await Promise.race([beating.catch(() => {}), new Promise<void>((resolve) => timers.after(leaveMsMax, resolve))]);
+      await within(timers, leaveMsMax, beating).catch(() => {});
     }
     if (this.#epoch > epochJoining || beating !== null) {
       const body = { ...this.#identity(), memberEpoch: epochLeaving };
@@ -244,13 +244,7 @@ export class StreamsMember implements AsyncDisposable {
   /** Resolves when the commits in progress are done, or have taken too long. */
   async #committed(): Promise<void> {
     if (this.#commits.size === 0) return;
-    await new Promise<void>((resolve) => {
-      const timer = this.#cluster.context.deadlines.after(commitWaitMsMax, resolve);
-      void Promise.all(this.#commits).then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await within(this.#cluster.context.deadlines, commitWaitMsMax, Promise.all(this.#commits));
   }
 
   #identity(): Heartbeat & { readonly memberEpoch: number } {

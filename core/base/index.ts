@@ -18,3 +18,4 @@ export * from "./text.ts";
 export * from "./tls.ts";
 export * from "./uuid.ts";
 export * from "./version.ts";
+export * from "./waiting.ts";

@@ -2,7 +2,7 @@
 // replicates the log and never votes. A quorum's only voter leads as soon as it has started.
 //
 // This class answers the requests of other nodes; the transport only carries them. An append is acknowledged when a majority has synced it.
-import { assert, type DiskFile, type TimerHandle, type Uuid } from "../base/index.ts";
+import { assert, type DiskFile, type TimerHandle, type Uuid, within } from "../base/index.ts";
 import type { ReadOutcome } from "../log/index.ts";
 import type { Offset } from "../model/index.ts";
 import type {
@@ -298,10 +298,7 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     const { role } = core;
     if (!core.isRunning || !(role instanceof Leader) || !core.voters.some(({ id }) => id !== core.nodeId)) return;
     core.run(() => core.toResigned(role.successors()));
-    await Promise.race([
-      core.resignation,
-      new Promise<void>((resolve) => core.options.timers.after(resignationWaitMsMax, resolve)),
-    ]);
+    await within(core.options.timers, resignationWaitMsMax, core.resignation);
   }
 }
 

@@ -1,6 +1,7 @@
 // Takes a lock file whose holder may be about to end, such as a process whose parent was just killed.
-import { setTimeout as sleep } from "node:timers/promises";
-import type { DiskLock } from "@blumfeld/core/base";
+
+import { type DiskLock, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "../process/system-timers.ts";
 import { takeLock } from "./file-lock.ts";
 
 const retryMs = 50;
@@ -11,6 +12,6 @@ export async function awaitLock(path: string, waitMsMax: number): Promise<DiskLo
   for (;;) {
     const lock = takeLock(path);
     if (lock !== null || performance.now() >= endMs) return lock;
-    await sleep(retryMs);
+    await sleep(systemTimers, retryMs);
   }
 }

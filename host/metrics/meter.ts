@@ -1,7 +1,14 @@
 // Implements the Meter port as a registry that renders Prometheus text (format 0.0.4). The registry is this project's own, because on the hot path a counter
 // must cost no more than one addition to a field. It renders only on request and serves no HTTP itself.
-import type { Counter, Histogram, Labels, Meter, MetricReading } from "@blumfeld/core/base";
-import { assert } from "@blumfeld/core/base";
+import {
+  assert,
+  type Counter,
+  type Histogram,
+  type Labels,
+  type Meter,
+  type MetricReading,
+  sleep,
+} from "@blumfeld/core/base";
 import { systemTimers } from "../process/index.ts";
 
 type Kind = "counter" | "gauge" | "histogram";
@@ -123,7 +130,7 @@ export class MetricRegistry implements Meter {
       parts.push(part);
       // Some metrics need a look at every partition. So after some time, pause here to let other work run, such as clients' requests.
       if (performance.now() - startMs < readingTurnMsMax) continue;
-      await new Promise<void>((resolve) => void systemTimers.after(0, resolve));
+      await sleep(systemTimers, 0);
       startMs = performance.now();
     }
     return [...parts, ...collected.parts()];

@@ -45,9 +45,9 @@ export const systemTimers: Timers = {
     let handle: NodeJS.Timeout;
     const start = (leftMs: number): void => {
       handle =
-        leftMs <= delayMsMax
-          ? setTimeout(callback, Math.max(0, Math.ceil(leftMs)))
-          : setTimeout(() => start(leftMs - delayMsMax), delayMsMax);
+        leftMs > delayMsMax
+          ? setTimeout(() => start(leftMs - delayMsMax), delayMsMax)
+          : setTimeout(callback, Math.max(0, Math.ceil(leftMs)));
     };
     start(delayMs);
     return { cancel: () => clearTimeout(handle) };

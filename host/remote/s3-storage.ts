@@ -3,9 +3,9 @@
 // again.
 
 import { Readable } from "node:stream";
-import { setTimeout as pause } from "node:timers/promises";
-import { backoffMs } from "@blumfeld/core/base";
+import { backoffMs, sleep } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
+import { systemTimers } from "../process/system-timers.ts";
 import { type AnsweredError, S3Connection, type S3Operation, type S3Place, s3AttemptsMax } from "./s3-connection.ts";
 
 /** The wait before an upload's first retry. Each later wait is four times as long. */
@@ -37,7 +37,7 @@ export class S3Storage implements RemoteStorage {
           }
           // Each delay is four times the one before.
           const delayMs = backoffMs(uploadPauseMs, Number.POSITIVE_INFINITY, 2 * (attempt - 1));
-          await pause(delayMs, undefined, { signal: stop.signal });
+          await sleep(systemTimers, delayMs, stop.signal);
         }
       } finally {
         signal?.removeEventListener("abort", onAbort);

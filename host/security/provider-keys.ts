@@ -1,8 +1,9 @@
 // The public keys of an identity provider (JWKS), with which the signatures of its tokens are checked. The keys are used until newer ones arrive, so users with
 // a valid token can log in even while the provider is down. Keys are fetched only when somebody logs in.
-import { setTimeout } from "node:timers/promises";
-import { backoffMs, type Logger, type TlsMaterial } from "@blumfeld/core/base";
+
+import { backoffMs, type Logger, sleep, type TlsMaterial, within } from "@blumfeld/core/base";
 import type { JWTVerifyGetKey } from "jose";
+import { systemTimers } from "../process/system-timers.ts";
 import { askProvider, TokenRefused } from "./provider-answer.ts";
 
 /** How long a login waits for newer keys if the existing ones are older than `refreshMs`. */
@@ -64,7 +65,7 @@ export class ProviderKeys {
       const isFirstTry = this.failureCount === 0;
       const fetched = this.fetchOnce(() => this.fetch()).catch(() => {});
       // If the last request to the identity provider has failed, logins do not wait for the next one. They use the keys that were fetched before.
-      if (isFirstTry) await Promise.race([fetched, setTimeout(newerKeysMsMax, null, { ref: false })]);
+      if (isFirstTry) await within(systemTimers, newerKeysMsMax, fetched);
     }
     return this.keys;
   }
@@ -108,7 +109,7 @@ export class ProviderKeys {
       } catch (error) {
         const { pauseMs } = this;
         if (performance.now() + pauseMs > endMs) throw error;
-        await setTimeout(pauseMs);
+        await sleep(systemTimers, pauseMs);
       }
     }
   }

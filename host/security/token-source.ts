@@ -1,7 +1,8 @@
 // Gets access tokens from an identity provider. Fetches one when a login needs it and reuses it for most of its lifetime, or until it expires if the provider
 // is down. Errors name the address and the provider's error, never a secret or a token.
-import { setTimeout } from "node:timers/promises";
-import type { TlsMaterial } from "@blumfeld/core/base";
+
+import { type TlsMaterial, timedOut, within } from "@blumfeld/core/base";
+import { systemTimers } from "../process/system-timers.ts";
 import { askProvider, TokenRefused } from "./provider-answer.ts";
 import type { TokenRequest } from "./token-request.ts";
 
@@ -43,8 +44,8 @@ export function tokenSource(options: TokenSourceOptions): () => Promise<string> 
       });
     const old = kept;
     if (old === null || Date.now() >= old.endMs) return (await fetching).text;
-    const next = fetching.catch(() => old);
-    return (await Promise.race([next, setTimeout(renewalMsMax, old, { ref: false })])).text;
+    const next = await within(systemTimers, renewalMsMax, fetching).catch(() => old);
+    return (next === timedOut ? old : next).text;
   };
 }
 

@@ -1,9 +1,8 @@
 // What the tests of jobs with several subtasks run on: simulated time, a disk, a table of orders and a sink.
-import { seededRandom } from "@blumfeld/core/base";
+import { seededRandom, sleep } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { VirtualTime } from "@blumfeld/host/simulated";
 import type { Connector, Sink, Source } from "../../platform/sql/connectors/connector.ts";
-import { pause } from "../../platform/sql/connectors/waiting.ts";
 import { type RowKind, rowKinds } from "../../platform/sql/operators/index.ts";
 import { SqlEngine, type SqlEngineOptions } from "../../platform/sql/session/engine.ts";
 import { simulatedThreads } from "./sql-threads.ts";
@@ -86,7 +85,7 @@ export class World {
         const read = async (split: number, start: number): Promise<void> => {
           for (let next = start; next < this.orderCount || !this.isBounded; ) {
             const isWaiting = next >= this.orderCount || split === this.stalledSplit;
-            await pause(this.timers, isWaiting ? 100 : this.random.below(4), signal);
+            await sleep(this.timers, isWaiting ? 100 : this.random.below(4), signal);
             signal.throwIfAborted();
             if (isWaiting) continue;
             const ids = Array.from(
@@ -106,7 +105,7 @@ export class World {
           }
         };
         await Promise.all(own.map((split, at) => read(split, starts[at]!)));
-        while (!this.isBounded && !signal.aborted) await pause(this.timers, 1000, signal);
+        while (!this.isBounded && !signal.aborted) await sleep(this.timers, 1000, signal);
         signal.throwIfAborted();
       },
     };

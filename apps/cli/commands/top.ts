@@ -1,5 +1,8 @@
 // `blum top`: shows the current traffic of a cluster.
+
 import type { Admin } from "@blumfeld/client";
+import { within } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { colors } from "@blumfeld/terminal/colors";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -115,17 +118,8 @@ class Looks {
         if (before === null || onProblem === null) throw error;
         onProblem((error as Error).message);
       }
-      await this.#wait(this.#intervalMs - (performance.now() - startMs));
+      await within(systemTimers, this.#intervalMs - (performance.now() - startMs), this.#stopped);
     }
-  }
-
-  async #wait(ms: number): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const over = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, Math.max(0, ms));
-    });
-    await Promise.race([over, this.#stopped]);
-    clearTimeout(timer);
   }
 }
 

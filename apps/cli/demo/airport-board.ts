@@ -1,5 +1,8 @@
 // What the streams demo needs around its application: a broker with a topic for flights, their producer, and a table of airports on the terminal.
+
 import { Admin, json, Producer, topic } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { KafkaStreams, ReadOnlyKeyValueStore, ValueAndTimestamp } from "@blumfeld/streams";
 import { processIo } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
@@ -56,7 +59,7 @@ async function countedAirports(app: KafkaStreams, flightCount: number): Promise<
     );
     if (rows.reduce((sum, [, { flights }]) => sum + flights, 0) === flightCount) return rows;
     if (app.failure !== null) throw app.failure;
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await sleep(systemTimers, 10);
   }
 }
 

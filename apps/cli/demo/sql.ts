@@ -1,6 +1,9 @@
 // `npm run demo -- sql`: SQL queries on twenty thousand real flights. The results change on the screen while the flights are being sent to a broker in this
 // process.
+
 import { Admin, json, Producer, topic } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { colors } from "@blumfeld/terminal/colors";
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { startBroker } from "blumfeld";
@@ -85,7 +88,7 @@ async function sendFlights(client: { readonly bootstrapServers: string }, pauseM
   for (let sent = 0; sent < flights.length; sent += portionSize) {
     const portion = flights.slice(sent, sent + portionSize);
     await producer.send(portion.map((value) => ({ topic: flightsTopic, value, timestamp: departureMs(value) })));
-    if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    if (pauseMs > 0) await sleep(systemTimers, pauseMs);
   }
 }
 

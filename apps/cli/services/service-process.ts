@@ -1,9 +1,9 @@
 // One service of `blum start` in its process. A service that dies is restarted on the same port, with exponential
 // backoff. Its log lines go to the broker's log.
 import { join } from "node:path";
-import type { Logger } from "@blumfeld/core/base";
+import { type Logger, within } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
+import { Child, endText, ownCommand, Restarter, type Run, type RunEvents, systemTimers } from "@blumfeld/host/process";
 import type { BesideBroker, RunningService } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -119,8 +119,7 @@ export class ServiceProcess {
       Math.min(gracefulMs, 0x7fff_ffff),
     );
     // A service that waits for one that hangs keeps half of its time for its own stop.
-    const halfMs = Math.min(gracefulMs / 2, 0x7fff_ffff);
-    await Promise.race([after, new Promise((resolve) => setTimeout(resolve, halfMs).unref())]);
+    await within(systemTimers, gracefulMs / 2, after);
     await this.#restarter?.stop();
     clearTimeout(deadline);
   }

@@ -28,8 +28,7 @@ export async function openGatewaySession(
   settings: Readonly<Record<string, string>> = {},
   fetch: HttpFetch = globalThis.fetch,
 ): Promise<ShellSession> {
-  const sleep = (ms: number) => new Promise<void>((resolve) => void setTimeout(resolve, ms));
-  const client = await GatewayClient.open({ url, fetch, sleep }, settings);
+  const client = await GatewayClient.open({ url, fetch }, settings);
   // A failed heartbeat is not reported in the middle of the user's typing. If the session is lost, the next statement says so.
   const heartbeats = setInterval(() => void client.heartbeat().catch(() => {}), heartbeatMs).unref();
   return {

@@ -2,6 +2,7 @@
 // names.
 
 import { connectors } from "@blumfeld/connectors";
+import { settledOrAborted } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
@@ -100,9 +101,8 @@ export function openLocalSession(
     },
     /** Waits until all INSERT jobs have ended, or until the signal aborts: the jobs run in this process and would end with it. */
     async finish(signal, failureOf) {
-      const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
       for (const job of engine.jobs.all())
-        await Promise.race([job.done, stopped]).catch((error: unknown) =>
+        await settledOrAborted(job.done, signal).catch((error: unknown) =>
           explain(failureOf(job.status.statement, error)),
         );
     },

@@ -1,6 +1,8 @@
 // Passes the keys of a terminal on to the prompt, one line at a time. Keys that come while a statement runs wait for the next prompt. Otherwise their echo
 // would land in the statement's result, and a pasted script would be shown before all its results instead of between them.
+
 import { PassThrough, type Readable } from "node:stream";
+import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 
 const ctrlC = "\u0003";
@@ -10,7 +12,7 @@ const [pasteStart, pasteEnd] = ["\u001b[200~", "\u001b[201~"];
 const pasteGapMs = 100;
 
 async function waitForPasteGap(): Promise<void> {
-  await new Promise<void>((resolve) => systemTimers.after(pasteGapMs, resolve));
+  await sleep(systemTimers, pasteGapMs);
   // A busy process runs its timers before it reads the keys that have come meanwhile.
   await new Promise<void>((resolve) => systemTimers.nextTurn(resolve));
 }

@@ -1,4 +1,7 @@
 // What Tab offers at the prompt of `blum sql`: keywords, tables, functions, and the columns of the tables that the statement names.
+
+import { timedOut, within } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { completionsOf, parseScript, SqlError } from "@blumfeld/sql/syntax";
 import type { ShellSession } from "./shell-session.ts";
 
@@ -60,11 +63,8 @@ export class ShellCompletion {
     // If the names cannot be looked up, Tab offers only keywords. The user sees the cause when a statement needs the same names.
     const names = this.#names.get(statement) ?? this.#lookUp(statement).catch(() => []);
     this.#names.set(statement, names);
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<[]>((resolve) => {
-      timer = setTimeout(resolve, lookupMsMax, []);
-    });
-    return Promise.race([names, late]).finally(() => clearTimeout(timer));
+    const found = await within(systemTimers, lookupMsMax, names);
+    return found === timedOut ? [] : found;
   }
 
   async #lookUp(statement: string): Promise<string[]> {

@@ -1,7 +1,10 @@
 // `kafka-producer-perf-test`: measures how fast records are produced, and prints the lines of Kafka's tool.
+
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Producer, producerOptionsFromProperties, type Transaction } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { asUsage } from "@blumfeld/terminal/connection/connection";
 import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -145,7 +148,7 @@ async function sendAll(
       },
     );
     const aheadMs = throughput < 0 ? 0 : (index * 1000) / throughput - (performance.now() - startMs);
-    if (aheadMs > 1) await new Promise((resolve) => setTimeout(resolve, aheadMs));
+    if (aheadMs > 1) await sleep(systemTimers, aheadMs);
     else if (index % 500 === 499) await new Promise((resolve) => setImmediate(resolve));
     while (unconfirmed >= unconfirmedMax)
       await new Promise<void>((resolve) => {

@@ -1,7 +1,9 @@
 // `kafka-replica-verification`: reads all replicas of the partitions in parallel and reports where they differ.
+
 import { type Admin, KafkaError } from "@blumfeld/client";
-import type { Uuid } from "@blumfeld/core/base";
+import { sleep, type Uuid } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
+import { systemTimers } from "@blumfeld/host/process";
 import { compareReplicas, type ReplicaRead } from "@blumfeld/operations/cluster/replica-comparison";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -136,7 +138,7 @@ async function compareOnce(
     if (!(failure instanceof KafkaError && failure.retriable)) throw failure;
     print(failure.message);
   }
-  if (failures.length > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  if (failures.length > 0) await sleep(systemTimers, pauseMs);
   return open.flatMap((progress) => {
     const found = reads.get(progress)!;
     // Compare a partition only if all of its replicas answered.

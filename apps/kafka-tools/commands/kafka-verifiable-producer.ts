@@ -1,5 +1,8 @@
 // `kafka-verifiable-producer`: sends numbers to a topic and prints a JSON line for each that was acknowledged or failed.
+
 import { Producer, producerOptionsFromProperties } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { asUsage } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -78,7 +81,7 @@ async function run(io: CliIo, flags: VerifiableFlags): Promise<void> {
         },
       );
       const aheadMs = throughput < 0 ? 0 : (sent * 1000) / Math.max(throughput, 1e-9) - (performance.now() - startMs);
-      if (aheadMs > 1) await new Promise((resolve) => setTimeout(resolve, aheadMs));
+      if (aheadMs > 1) await sleep(systemTimers, aheadMs);
       else if (sent % 100 === 99) await new Promise((resolve) => setImmediate(resolve));
       if (unconfirmed >= unconfirmedMax) await producer.flush();
     }

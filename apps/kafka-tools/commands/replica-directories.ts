@@ -1,6 +1,9 @@
 // Handles "log_dirs" in a reassignment file: the log directory for each replica on its broker. Starts the moves and reports their progress with the texts of
 // Kafka's tool.
+
 import type { Admin, LogDirDescription } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { JsonPartition } from "./partition-json.ts";
@@ -63,7 +66,7 @@ export async function startDirectoryMoves(
         `Timed out before log directory move${left.length === 1 ? "" : "s"} could be started for: ${left.map(replicaName).join(",")}`,
         "run --execute with --additional again, or raise --timeout",
       );
-    if (left.length > 0) await new Promise((wake) => setTimeout(wake, retryMs));
+    if (left.length > 0) await sleep(systemTimers, retryMs);
   }
 }
 

@@ -1,5 +1,6 @@
 // The clock of a test's cluster. It runs with the machine's clock until a test pauses it. A test can also move it forward: the brokers and the cluster's
 // clients then do at once, in the right order, everything that was due in that time.
+import { sleep } from "@blumfeld/core/base";
 import type { VirtualTime } from "@blumfeld/host/simulated";
 import type { TestProcess } from "./machine.ts";
 
@@ -53,7 +54,7 @@ export class ClusterClock {
 
   /** Resolves after `ms` of the cluster's time. */
   sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#time.after(ms, resolve));
+    return sleep(this.#time, ms);
   }
 
   /** @internal For the test kit's own requests: waits for the promise, and moves the clock forward if a test has paused it. */

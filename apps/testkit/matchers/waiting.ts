@@ -1,5 +1,6 @@
 // Reads a topic's records and checks them again and again until the expectation holds or its time is over, because records may arrive a little later than the
 // call that sends them.
+import { sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import type { SeenRecord } from "./compare.ts";
 import type { Verdict } from "./verdicts.ts";
@@ -29,7 +30,7 @@ export async function judge(
   for (;;) {
     const verdict = claim(source.name, await source.records());
     if (verdict.holds || systemClock.monotonicMs() >= endMs) return verdict;
-    await new Promise<void>((resolve) => void systemTimers.after(betweenLooksMs, resolve));
+    await sleep(systemTimers, betweenLooksMs);
   }
 }
 

@@ -1,6 +1,6 @@
 // All partition logs of a broker: opens them at start-up, creates and deletes them, and runs their background work. Timers start the background work, which is
 // done in steps of bounded size, so that other work can run in between.
-import { assert, DiskError, type Uuid } from "../../base/index.ts";
+import { assert, DiskError, sleep, type Uuid } from "../../base/index.ts";
 import { type TopicPartition, type TopicPartitionKey, topicPartitionKey } from "../../model/index.ts";
 import { type LogEnvironment, producerIdExpirationMsDefault } from "../base/environment.ts";
 import { IndexCache, indexCacheBytesMaxDefault } from "../base/index-cache.ts";
@@ -290,7 +290,7 @@ export class LogManager {
   /** Writes one leader-epoch file at a time: after a change of leaders there may be thousands to write, and the thread pool has other work too. */
   private async writeEpochsLater(): Promise<void> {
     const { clock, timers } = this.options;
-    const turn = (): Promise<void> => new Promise((resolve) => void timers.after(0, resolve));
+    const turn = (): Promise<void> => sleep(timers, 0);
     const giveTurn = turnsBetween(clock, epochsSliceMs, turn);
     for (const log of [...this.byKey.values()]) {
       if (this.isClosed) return;

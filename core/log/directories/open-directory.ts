@@ -1,7 +1,7 @@
 // Opens the partitions of one log directory at a start. First it looks at all folders, one after another, and opens each log that needs no check of its
 // batches. Then it checks the others, several at a time; this way the amount of work is known before the checks begin. How a single log is recovered is up to
 // LogLoader.
-import type { DirectoryEntry } from "../../base/index.ts";
+import { type DirectoryEntry, sleep } from "../../base/index.ts";
 import {
   clusterMetadataTopic,
   type Offset,
@@ -74,7 +74,7 @@ export class DirectoryOpening {
     this.parts = parts;
     this.directory = directory;
     // Opening logs pauses regularly, so that other work can run, such as answering the requests of controllers that wait for this node.
-    this.pace = turnsBetween(clock, loadMsMax, () => new Promise((resolve) => timers.after(0, resolve)));
+    this.pace = turnsBetween(clock, loadMsMax, () => sleep(timers, 0));
     const { path } = directory;
     this.progress = { directory: path, loaded: 0, total: 0, logsToCheck: 0, checkedBytes: 0, bytesToCheck: 0 };
   }

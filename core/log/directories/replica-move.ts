@@ -4,7 +4,7 @@
 //
 // After a crash during the copy, the replica is still in its old directory, and the next start begins the move again. After a crash between the two renames,
 // only the `-future` folder is left, and becomes the replica.
-import { type Clock, type Disk, DiskError, type Logger, type Timers } from "../../base/index.ts";
+import { type Clock, type Disk, DiskError, type Logger, sleep, type Timers } from "../../base/index.ts";
 import type { TopicPartition } from "../../model/index.ts";
 import { CleanerPace } from "../cleaner/pace.ts";
 import type { LogState } from "../log-state.ts";
@@ -133,9 +133,7 @@ export class ReplicaMove {
   }
 
   private wait(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.parts.timers.after(delayMs, resolve);
-    });
+    return sleep(this.parts.timers, delayMs);
   }
 }
 

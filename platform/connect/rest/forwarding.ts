@@ -1,5 +1,5 @@
 // Sends requests to other workers: requests of users that only the leader can handle, and this worker's own requests to the leader, which are signed.
-import type { Timers } from "@blumfeld/core/base";
+import { sleep, type Timers } from "@blumfeld/core/base";
 import type { HttpFetch } from "@blumfeld/host/http";
 import { type Answer, answer, HttpError } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
@@ -51,7 +51,7 @@ export class Forwarding {
     for (let leftMs = leaderMsMax; leftMs > 0; leftMs -= leaderPollMs) {
       if (worker.isLeader) return { url: null };
       if (worker.leaderUrl !== null) return { url: worker.leaderUrl };
-      await new Promise<void>((resolve) => timers.after(leaderPollMs, resolve));
+      await sleep(timers, leaderPollMs);
     }
     throw new HttpError(409, "The workers are rebalancing, and there is no leader yet. Send the request again later.");
   }

@@ -2,7 +2,7 @@
 // process, but each has its own clients, and starts, fails and stops by itself.
 
 import { Producer } from "@blumfeld/client";
-import type { Meter } from "@blumfeld/core/base";
+import { type Meter, timedOut, within } from "@blumfeld/core/base";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { FileDisk } from "@blumfeld/host/disk";
 import type { Owner } from "@blumfeld/service";
@@ -10,7 +10,7 @@ import type { Config, SourceOffset } from "../api/connector.ts";
 import { createPipelines } from "../pipeline/index.ts";
 import type { PluginTable } from "../plugins/index.ts";
 import { runtimeSettings } from "../settings/runtime-settings.ts";
-import { pause, type TaskControl } from "./base/task-control.ts";
+import type { TaskControl } from "./base/task-control.ts";
 import { TaskCounts } from "./base/task-counts.ts";
 import {
   actingAs,
@@ -218,11 +218,7 @@ class WorkerRuntime implements ConnectRuntime {
   async #inTime(connector: string, change: Promise<void>): Promise<void> {
     const { logger, settings, timers } = this.#parts;
     const timeoutMs = settings.get("task.shutdown.graceful.timeout.ms");
-    const done = new AbortController();
-    const end = (): void => done.abort();
-    change.then(end, end);
-    await pause(timers, timeoutMs, done.signal);
-    if (done.signal.aborted) return change;
+    if ((await within(timers, timeoutMs, change)) !== timedOut) return;
     logger.warn({ connector, timeoutMs }, "the connector takes long to start or stop; the worker does not wait for it");
   }
 

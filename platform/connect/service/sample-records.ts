@@ -1,12 +1,11 @@
 // Records on which a configuration can be tried before a connector is created: what a source reads first, or what is first in a sink's topics. Nothing is
 // written.
 import { Admin, type ClientOptions, Consumer, type Message } from "@blumfeld/client";
-import type { Logger } from "@blumfeld/core/base";
+import { type Logger, sleep } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
 import type { Config, OwnerLogin, SourceConnector, SourceTask } from "../api/connector.ts";
 import type { SourceRecord } from "../api/record.ts";
-import { pause } from "../runtime/base/task-control.ts";
 import { readSettings } from "../runtime/base/worker-parts.ts";
 import { sinkConnectorSettings } from "../settings/connector-settings.ts";
 
@@ -67,7 +66,7 @@ async function firstRecords(task: SourceTask, ending: AbortController): Promise<
   try {
     while (records.length < samplesMax && !ending.signal.aborted) {
       const polled = (await task.poll()).filter(({ isOffsetOnly }) => isOffsetOnly !== true);
-      if (polled.length === 0) await pause(systemTimers, emptyPollMs, ending.signal);
+      if (polled.length === 0) await sleep(systemTimers, emptyPollMs, ending.signal);
       else timers.push(endAfter(moreMsMax));
       records.push(...polled.slice(0, samplesMax - records.length));
     }

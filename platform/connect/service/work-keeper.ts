@@ -1,13 +1,13 @@
 // Makes this worker run the connectors and tasks that the group's leader has assigned to it. Each connector and task has a queue of its own, so that one that
 // takes long to start or stop delays no other.
-import { backoffMs, type Logger, type Timers } from "@blumfeld/core/base";
+import { backoffMs, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import type { Config } from "../api/connector.ts";
 import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
 import type { Membership } from "../herder/membership.ts";
 import { planWork, type Running } from "../herder/plan.ts";
 import { connectorItem, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import { OneAtATimePerKey } from "../runtime/base/one-at-a-time.ts";
-import { pause, TaskSuperseded } from "../runtime/base/task-control.ts";
+import { TaskSuperseded } from "../runtime/base/task-control.ts";
 import type { ConnectRuntime, TaskId, TaskStart } from "../runtime/runtime.ts";
 
 /** Operations that only the leader of the workers' group can carry out. */
@@ -130,7 +130,7 @@ export class WorkKeeper {
       } catch (error) {
         const waitMs = backoffMs(retryMsMin, retryMsMax, failureCount++);
         logger.warn({ connector, err: error, retryMs: waitMs }, "the connector's tasks could not be made");
-        await pause(timers, waitMs, publication.waiting.signal);
+        await sleep(timers, waitMs, publication.waiting.signal);
         publication.isOutdated = true;
       }
     }

@@ -1,6 +1,5 @@
 // Finds out whether a worker can work, for GET /health.
-import type { Logger, Timers } from "@blumfeld/core/base";
-import { pause } from "../runtime/base/task-control.ts";
+import { type Logger, sleep, type Timers } from "@blumfeld/core/base";
 
 export interface HealthParts {
   readonly timers: Timers;
@@ -20,7 +19,7 @@ export async function canWork(parts: HealthParts, msMax: number): Promise<boolea
   const timer = timers.after(msMax, () => late.abort(new Error(`no response within ${msMax} ms`)));
   try {
     // During a rebalance, a worker is out of the group for a moment.
-    while (!isMember() && !late.signal.aborted) await pause(timers, lookMs, late.signal);
+    while (!isMember() && !late.signal.aborted) await sleep(timers, lookMs, late.signal);
     await readToEnd(late.signal);
     return !late.signal.aborted;
   } catch (error) {

@@ -1,4 +1,5 @@
 // FileStreamSource: each line of a file becomes a record. The file may grow; a line is sent when its end has been written.
+
 import { type FileHandle, open, stat } from "node:fs/promises";
 import {
   defineSource,
@@ -9,8 +10,9 @@ import {
   type SourceTaskContext,
   schemaOf,
 } from "@blumfeld/connect";
+import { sleep } from "@blumfeld/core/base";
 import { atLeast, high, int, low, required, string } from "@blumfeld/core/settings";
-import { pause } from "../base/pause.ts";
+import { systemTimers } from "@blumfeld/host/process";
 import { FileStart } from "./file-start.ts";
 import { LineReader } from "./lines.ts";
 
@@ -81,7 +83,7 @@ class FileSourceTask implements SourceTask {
     this.#lines ??= new LineReader(await this.#storedPosition());
     let lines = this.#lines.take(this.#batchSize);
     if (lines.length === 0) {
-      if (!(await this.#read(this.#lines))) await pause(idleMs, this.#context.signal);
+      if (!(await this.#read(this.#lines))) await sleep(systemTimers, idleMs, this.#context.signal);
       lines = this.#lines.take(this.#batchSize);
     }
     const timestamp = Date.now();

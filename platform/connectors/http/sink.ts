@@ -1,5 +1,6 @@
 // The HTTP sink connector and its tasks: one request after another, each repeated with exponential backoff until the
 // server takes it or the retries are used up.
+
 import {
   defineSink,
   RecordFailure,
@@ -8,8 +9,9 @@ import {
   type SinkTask,
   type SinkTaskContext,
 } from "@blumfeld/connect";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { type HttpAnswer, HttpClient } from "../base/http-client.ts";
-import { pause } from "../base/pause.ts";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 import { tlsFrom } from "../base/tls.ts";
@@ -146,7 +148,7 @@ class HttpSinkTask implements SinkTask {
       return await this.#refuse(request.records, message + tries, status !== null && status >= 500);
     }
     this.#failures++;
-    await pause(this.#waitMs(outcome.askedMs), this.#context.signal);
+    await sleep(systemTimers, this.#waitMs(outcome.askedMs), this.#context.signal);
     throw new RetriableError(`${outcome.message} (${this.#failures} of ${retriesMax} retries)`);
   }
 

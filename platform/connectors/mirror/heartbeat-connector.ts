@@ -1,5 +1,6 @@
 // MirrorHeartbeatConnector: writes a record to the topic `heartbeats` of the target cluster every second. If another cluster mirrors this topic, the records
 // that arrive there show that the mirroring works, and how long it takes.
+
 import {
   type ConnectorContext,
   defineSource,
@@ -9,7 +10,8 @@ import {
   type StartedConnector,
   schemaOf,
 } from "@blumfeld/connect";
-import { pause } from "../base/pause.ts";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { policyFrom } from "./choice.ts";
 import { adminOf } from "./clients.ts";
 import { ensureCompactedTopic } from "./compacted-topic.ts";
@@ -59,7 +61,7 @@ class HeartbeatTask implements SourceTask {
   async poll(): Promise<SourceRecord[]> {
     const { settings, signal } = this.#context;
     const waitMs = this.#nextMs - performance.now();
-    if (waitMs > 0) await pause(Math.min(waitMs, pollMsMax), signal);
+    if (waitMs > 0) await sleep(systemTimers, Math.min(waitMs, pollMsMax), signal);
     if (signal.aborted || waitMs > pollMsMax) return [];
     this.#nextMs = performance.now() + settings.get("emit.heartbeats.interval.seconds") * 1000;
     const [source, target] = [settings.get("source.cluster.alias"), settings.get("target.cluster.alias")];

@@ -1,6 +1,8 @@
 // Runs jobs again and again until the connector or task ends. A job that fails is logged and runs again when it is due the next time.
+
 import type { ClientOptions } from "@blumfeld/client";
-import { pause } from "../base/pause.ts";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 
 /** The longest time that a timer can wait. */
 const waitMsMax = 2 ** 31 - 1;
@@ -34,14 +36,14 @@ export class RepeatedJobs {
   }
 
   async #repeat(waitMs: number, failure: string, job: () => Promise<void>, when: "now" | "later"): Promise<void> {
-    if (when === "later") await pause(waitMs, this.signal);
+    if (when === "later") await sleep(systemTimers, waitMs, this.signal);
     while (!this.signal.aborted) {
       try {
         await job();
       } catch (error) {
         if (!this.signal.aborted) this.#logger.warn({ err: error }, failure);
       }
-      await pause(waitMs, this.signal);
+      await sleep(systemTimers, waitMs, this.signal);
     }
   }
 }

@@ -1,9 +1,10 @@
 // Reads the changes of a PostgreSQL database for the Connect task. Each call of `run` connects to the database, prepares the replication slot and the
 // publication, takes a snapshot if one is due, and then follows the write-ahead log.
+
 import { type Config, type OwnerLogin, type Position, RetriableError, type TaskReport } from "@blumfeld/connect";
-import type { Logger } from "@blumfeld/core/base";
+import { type Logger, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { Client } from "pg";
-import { pause } from "../base/pause.ts";
 import {
   type ChangeReader,
   ChangeRecords,
@@ -117,7 +118,7 @@ export class PostgresReader implements ChangeReader {
 
     let from: StoredPosition | null = stored;
     if (plan.reads === "snapshot") {
-      await pause(Number(config["snapshot.delay.ms"] ?? 0), signal);
+      await sleep(systemTimers, Number(config["snapshot.delay.ms"] ?? 0), signal);
       const end = await readFirst(running, tables, { created, slot }).catch(async (error: unknown) => {
         // No row has been sent, so a new slot can begin exactly where the next snapshot ends.
         if (error instanceof TableAltered && created !== null && locksAtOnce(running)) await this.#dropNewSlot(session);
@@ -125,7 +126,7 @@ export class PostgresReader implements ChangeReader {
       });
       records.startAt(end);
       from = readPosition(end);
-      await pause(Number(config["streaming.delay.ms"] ?? 0), signal);
+      await sleep(systemTimers, Number(config["streaming.delay.ms"] ?? 0), signal);
     } else {
       const start = created?.lsn ?? slot?.confirmedLsn ?? 0n;
       records.startAt(run.from ?? snapshotOffset({ lsn: start, timeUs: 0n, txId: null, visible: null }, true));
@@ -258,7 +259,7 @@ export class PostgresReader implements ChangeReader {
 
   /** Drops the replication slot. It may still be in use for a moment, until the server notices that the connection is closed, so there are several attempts. */
   async #dropSlot(session: Session): Promise<void> {
-    for (const endMs = performance.now() + slotReleaseMsMax; ; await pause(slotReleaseCheckMs))
+    for (const endMs = performance.now() + slotReleaseMsMax; ; await sleep(systemTimers, slotReleaseCheckMs))
       try {
         await session.query("SELECT pg_drop_replication_slot($1)", [this.#slot]);
         return;

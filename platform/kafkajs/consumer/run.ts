@@ -5,6 +5,7 @@
 //
 // If a handler fails, its partition goes back to the first unresolved message, and no handler is started for a while. After `retries` failures at the same
 // offset the run ends and calls `onCrash`.
+
 import type { Consumer as Client, Message, RebalanceEvent } from "@blumfeld/client";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { isRebalancing, singleError } from "../base/client-errors.ts";

@@ -1,7 +1,7 @@
 // Writes records in transactions, one after another. Records that arrive while a transaction is in flight go into the next one, so the throughput does not
 // depend on how long a transaction takes.
 import { type ClientOptions, KafkaError, Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
-import type { Logger, Timers } from "@blumfeld/core/base";
+import { type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import type { Ledger, Written } from "../gateway/ports.ts";
 import { writeFailureOf } from "./write-failure.ts";
 
@@ -123,7 +123,7 @@ export class TransactionWriter implements Ledger {
         }
         if (failure.isFinal) return entries[0]!.done(failure, []);
         this.options.logger.warn({ error: failure.message }, "a transaction failed and is tried again");
-        await new Promise<void>((resolve) => this.options.timers.after(retryMs, resolve));
+        await sleep(this.options.timers, retryMs);
         continue;
       }
       // The callbacks run outside the `try`: if one of them threw there, the committed records would be written a second time.

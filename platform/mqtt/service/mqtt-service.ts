@@ -1,5 +1,7 @@
 // The MQTT gateway as a service: opens its topics in Kafka, then accepts clients.
+
 import { Admin, type Message } from "@blumfeld/client";
+import { within } from "@blumfeld/core/base";
 import { machineName } from "@blumfeld/host/process";
 import { defineService, type ServiceContext, ServiceRefused, type StartedService, TopicTable } from "@blumfeld/service";
 import { limits } from "../base/limits.ts";
@@ -133,14 +135,9 @@ async function start(context: Context): Promise<StartedService> {
     tick();
     closers.push(async () => {
       isOpen = false;
-      await new Promise<void>((resolve) => {
-        // If Kafka does not answer in time, the gateway stops without storing the sessions. They then continue where they were stored last.
-        const timer = timers.after(ledger.isOpen ? settings.get("shutdown.graceful.ms") : 0, resolve);
-        gateway.close(() => {
-          timer.cancel();
-          resolve();
-        });
-      });
+      // If Kafka does not answer in time, the gateway stops without storing the sessions. They then continue where they were stored last.
+      const waitMs = ledger.isOpen ? settings.get("shutdown.graceful.ms") : 0;
+      await within(timers, waitMs, new Promise<void>((resolve) => gateway.close(resolve)));
     });
     measureGateway(context.meter, { gateway, log, history, members });
     await context.serve({

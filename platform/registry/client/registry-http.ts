@@ -2,10 +2,10 @@
 // may be starting or overloaded. Errors never contain the login.
 
 import type { TlsOptions } from "@blumfeld/client";
-import { backoffMs } from "@blumfeld/core/base";
+import { backoffMs, sleep } from "@blumfeld/core/base";
 import { type HttpFetch, type HttpProxy, proxiedFetch, securedFetch } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock } from "@blumfeld/host/process";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { tlsForClient } from "@blumfeld/host/security";
 import type { FieldKeys } from "./field-keys.ts";
 import { RegistryCallError } from "./registry-call-error.ts";
@@ -95,7 +95,7 @@ export class RegistryHttp {
       }
       // If one of the addresses has answered with an HTTP error, throw that error rather than the connection failure of another address.
       if (count >= retryCount) throw failures.find(({ status }) => status !== 0) ?? noAnswer(failures);
-      await new Promise((resolve) => setTimeout(resolve, backoffMs(firstRetryMs, Number.POSITIVE_INFINITY, count)));
+      await sleep(systemTimers, backoffMs(firstRetryMs, Number.POSITIVE_INFINITY, count));
     }
   }
 

@@ -1,5 +1,5 @@
 // Runs long work in slices, so that other requests are answered meanwhile, and ends it if it takes too long.
-import type { Clock, Timers } from "@blumfeld/core/base";
+import { type Clock, sleep, type Timers } from "@blumfeld/core/base";
 import { isSteps, type Steps } from "../decisions/steps.ts";
 import { refusals } from "../refusals.ts";
 
@@ -30,6 +30,6 @@ export async function inSlices<Result extends object>(
     }
     workedMs += sliceMs;
     if (workedMs > workMsMax) throw refusals.tooMuchWork(workMsMax / 1000);
-    await new Promise<void>((resolve) => timers.after(0, resolve));
+    await sleep(timers, 0);
   }
 }

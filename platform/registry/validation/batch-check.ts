@@ -1,6 +1,9 @@
 // Checks one batch: which schema each key and value names, whether this schema belongs to the topic, and whether the bytes are a value of it. If all schemas
 // are known, the check runs without a pause. Otherwise it waits for the registry and then continues with the same record.
+
+import { timedOut, within } from "@blumfeld/core/base";
 import { cursorHeaders, type RecordCursor, recordRefusalCountMax } from "@blumfeld/core/model";
+import { systemTimers } from "@blumfeld/host/process";
 import { headerName, readFrame, type SchemaKey } from "../client/framing.ts";
 import { type PartSchema, type PartSchemas, SchemaRefused } from "./part-schemas.ts";
 import type { BatchRefusal } from "./record-checker.ts";
@@ -84,20 +87,11 @@ export class BatchCheck {
 }
 
 /** Waits at most `ms` for the Schema Registry's answer. Returns null if the answer has come, otherwise the reason why it has not. */
-async function answerWithin(ms: number, asking: Promise<unknown>): Promise<string | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(`the Schema Registry took more than ${registryMsMax} ms`), Math.max(0, ms));
-  });
-  const answer = asking.then(
-    () => null,
+function answerWithin(ms: number, asking: Promise<unknown>): Promise<string | null> {
+  return within(systemTimers, ms, asking).then(
+    (answer) => (answer === timedOut ? `the Schema Registry took more than ${registryMsMax} ms` : null),
     (error: Error) => error.message,
   );
-  try {
-    return await Promise.race([answer, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 class PartCheck {

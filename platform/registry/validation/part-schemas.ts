@@ -1,7 +1,9 @@
 // The registered schemas that the keys or the values of one topic may have. Only the first record with a schema waits for the registry. A schema that was found
 // stays known while the registry cannot be reached.
-import { RecentMap } from "@blumfeld/core/base";
+
+import { RecentMap, sleep } from "@blumfeld/core/base";
 import type { PartValidation } from "@blumfeld/core/log";
+import { systemTimers } from "@blumfeld/host/process";
 import { SchemaError } from "@blumfeld/schemas";
 import { type Outline, outlineOfAnything } from "@blumfeld/schemas/outline";
 import type { SchemaKey } from "../client/framing.ts";
@@ -146,7 +148,7 @@ export class PartSchemas {
       return await this.searchOnce(key);
     } catch (error) {
       if (!(error instanceof SchemaRefused)) throw error;
-      await new Promise((resolve) => setTimeout(resolve, unknownMs));
+      await sleep(systemTimers, unknownMs);
     }
     try {
       return await this.searchOnce(key);

@@ -1,5 +1,6 @@
 // The endpoints of the v2 API that produce records. One JSON body contains all records of a request, in the format that its media type names.
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
 import { answer } from "@blumfeld/service";
 import { isAuthError, unprocessable } from "../base/errors.ts";
 import { numberInPath } from "../base/fields.ts";
@@ -41,7 +42,7 @@ async function produce(call: RestCall, partition: number | undefined): Promise<u
   const results = new V2Results();
   const reader = new JsonReader(call.body as Buffer);
   if (reader.peek() < 0) throw unprocessable("The body is empty: records are expected");
-  const pause = () => new Promise<void>((resolve) => proxy.ports.timers.after(0, resolve));
+  const pause = () => sleep(proxy.ports.timers, 0);
   const request = await readV2ProduceRequest(reader, pause);
   if (partition !== undefined && request.hasPartitions) throw unprocessable("Unrecognized field: partition");
   const parts = {
@@ -131,7 +132,7 @@ function answerWith(
   const streamed = async function* () {
     for (const piece of pieces) {
       yield piece;
-      await new Promise<void>((resolve) => ports.timers.after(0, resolve));
+      await sleep(ports.timers, 0);
     }
   };
   const body = storedCount + refusedCount > restLimits.keptRecordsMax ? streamed() : Buffer.concat([...pieces]);

@@ -3,7 +3,7 @@
 // delegation token of that user (KIP-373), which the service's own user must be allowed to create. The token stays in
 // memory, and is replaced when half of its time is over.
 import { Admin, type ClientOptions, type DelegationToken, KafkaError } from "@blumfeld/client";
-import type { Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Logger, sleep, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import type { ScramMechanism } from "@blumfeld/core/security";
 import { HttpError } from "../http/http-error.ts";
 import type { ScramUsers } from "./scram-users.ts";
@@ -191,7 +191,7 @@ export class DelegatedUser implements OpenUser {
       } finally {
         await admin.close();
       }
-      await new Promise<void>((resolve) => this.#parts.timers.after(loginDelayMs, resolve));
+      await sleep(this.#parts.timers, loginDelayMs);
     }
   }
 }

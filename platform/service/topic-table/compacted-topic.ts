@@ -1,6 +1,6 @@
 // The compacted topic that stores a table: creates it if it is missing, and refuses one in which records could vanish or lose their order.
 import { type Admin, KafkaError } from "@blumfeld/client";
-import type { Logger } from "@blumfeld/core/base";
+import { type Logger, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 
 /** A compacted topic that a service uses as a table: only the latest record of each key counts. */
@@ -76,7 +76,7 @@ async function describeCleanup(admin: Admin, topic: string): ReturnType<Admin["d
   for (let retries = 0; ; retries++) {
     const described = await admin.describeConfigs([{ type: "topic", name: topic }], { keys: ["cleanup.policy"] });
     if (described[0]!.error?.code !== "UNKNOWN_TOPIC_OR_PARTITION" || retries === unknownRetriesMax) return described;
-    await new Promise<void>((resolve) => void systemTimers.after(unknownRetryMs, resolve));
+    await sleep(systemTimers, unknownRetryMs);
   }
 }
 

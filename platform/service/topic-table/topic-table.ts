@@ -12,7 +12,9 @@
 //     },
 //   });                                                        // everything in the topic is in `rows`
 //   await table.write([{ key: "colour", value: "blue" }]);     // and now this too
+
 import { Admin, type ClientOptions, Consumer, KafkaError, type Message, type ProducerRecord } from "@blumfeld/client";
+import { unlessAborted } from "@blumfeld/core/base";
 import { type CompactedTopic, ensureCompactedTopic } from "./compacted-topic.ts";
 import { TableWriter } from "./table-writer.ts";
 import { type DamagedRecord, TopicReader } from "./topic-reader.ts";
@@ -150,14 +152,4 @@ export class TopicTable implements AsyncDisposable {
     this.#reader.end(new KafkaError({ code: "CLIENT_CLOSED", message: "the table is closed", retriable: false }));
     await Promise.all([this.#writer.close(), this.#consumer.close()]);
   }
-}
-
-function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> {
-  if (signal === undefined) return work;
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort, { once: true });
-    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-  });
 }

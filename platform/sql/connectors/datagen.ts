@@ -1,4 +1,5 @@
 // The connector `datagen`: a source that makes up rows at a given rate. A column has random values or ascending numbers.
+import { sleep } from "@blumfeld/core/base";
 import { rowKinds } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Row, Value, Whole } from "../values/value.ts";
@@ -226,8 +227,7 @@ export function pacedSource(
           for (let number = from; number < until; number++) input.onRow(rowKinds.insert, makeRow(number));
         });
         row = until;
-        if (row >= due && row < rowsMax)
-          await new Promise<void>((resolve) => host.timers.after(1000 / ticksPerSecond, resolve));
+        if (row >= due && row < rowsMax) await sleep(host.timers, 1000 / ticksPerSecond);
       }
     },
   };

@@ -1,6 +1,8 @@
 // A client of Flink's SQL gateway: submits statements and reads their results, page by page.
-import { backoffMs } from "@blumfeld/core/base";
+
+import { backoffMs, sleep } from "@blumfeld/core/base";
 import type { HttpFetch } from "@blumfeld/host/http";
+import { systemTimers } from "@blumfeld/host/process";
 
 export interface GatewayColumn {
   readonly name: string;
@@ -40,7 +42,8 @@ export interface GatewayClientOptions {
   /** The gateway's address, such as `http://localhost:8083`. */
   readonly url: string;
   readonly fetch: HttpFetch;
-  readonly sleep: (ms: number) => Promise<void>;
+  /** Replaces the wait between two polls of an empty result. */
+  readonly sleep?: (ms: number) => Promise<void>;
 }
 
 /** The gateway has refused a request, or the statement in the request. */
@@ -105,6 +108,7 @@ export class GatewayClient {
     const operation = `${this.#session}/operations/${operationHandle}`;
     try {
       let next: string | undefined = `${operation}/result/0?rowFormat=PLAIN_TEXT`;
+      const wait = this.#options.sleep ?? ((ms: number) => sleep(systemTimers, ms));
       let emptyCount = 0;
       while (next !== undefined) {
         const result = (await call(this.#options, "GET", next)) as ResultAnswer;
@@ -113,7 +117,7 @@ export class GatewayClient {
         if (result.resultType === "EOS") return;
         next = result.nextResultUri ?? next;
         emptyCount = rows.length > 0 ? 0 : emptyCount + 1;
-        if (rows.length === 0) await this.#options.sleep(backoffMs(pollMsMin, pollMsMax, emptyCount));
+        if (rows.length === 0) await wait(backoffMs(pollMsMin, pollMsMax, emptyCount));
       }
     } finally {
       await call(this.#options, "DELETE", `${operation}/close`).catch(() => {});

@@ -22,7 +22,7 @@ afterAll(async () => {
 
 /** Runs statements, and returns the id of the last one's job. */
 async function start(...statements: readonly string[]): Promise<string> {
-  const client = await GatewayClient.open({ url: service.url, fetch, sleep });
+  const client = await GatewayClient.open({ url: service.url, fetch });
   let id: string | null = null;
   for (const statement of statements) for await (const page of client.run(statement)) id = page.jobId ?? id;
   await client.close();

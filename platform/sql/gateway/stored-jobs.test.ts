@@ -2,7 +2,6 @@
 import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { startService } from "@blumfeld/service";
 import { expect, onTestFinished, test } from "vitest";
 import { startSubject } from "../../../testing/suites/client/subject.ts";
@@ -23,7 +22,7 @@ test("only its owner reads a job, and a second gateway continues it only when th
       properties: { "state.dir": folder },
     });
   await using first = await start();
-  const client = await GatewayClient.open({ url: first.url, fetch, sleep });
+  const client = await GatewayClient.open({ url: first.url, fetch });
   for (const statement of [
     "CREATE TABLE numbers (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '1')",
     "CREATE TABLE nowhere (n INT) WITH ('connector' = 'blackhole')",

@@ -1,11 +1,10 @@
 // One run of a job: writes the results and takes checkpoints, while its subtasks read the sources and compute. After a failure, the next run continues from the
 // last checkpoint, and the results are the same as without the failure.
 
-import type { Logger, TimerHandle } from "@blumfeld/core/base";
+import { type Logger, type TimerHandle, unlessAborted } from "@blumfeld/core/base";
 import type { StateStore } from "@blumfeld/state";
 import type { Sink, SinkHost } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
-import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import {
   divideState,

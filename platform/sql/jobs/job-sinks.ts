@@ -1,7 +1,7 @@
 // The sinks of one run of a job, and the transaction that some of them share.
 
+import { unlessAborted } from "@blumfeld/core/base";
 import type { Sink, SinkTransaction } from "../connectors/connector.ts";
-import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import type { RowInput } from "../operators/index.ts";
 import type { Checkpoint, Checkpoints } from "./checkpoints.ts";

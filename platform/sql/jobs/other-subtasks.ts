@@ -1,7 +1,6 @@
 // The first subtask's view of the other subtasks of a run: starts their threads, takes their part of each checkpoint, and collects their figures.
-import type { Logger, Timers } from "@blumfeld/core/base";
+import { type Logger, type Timers, unlessAborted, within } from "@blumfeld/core/base";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
-import { atMost, unlessAborted } from "../connectors/waiting.ts";
 import type { ExchangeMessage, StateShare } from "../operators/index.ts";
 import type { JobCounts } from "./job-host.ts";
 import type { SubtaskFigures } from "./subtask-figures.ts";
@@ -144,7 +143,7 @@ export class OtherSubtasks {
 
   async close(): Promise<void> {
     const closed = async (): Promise<void> => void (await this.#askAll({ name: "close" }));
-    if (this.#hasBegun) await atMost(closed(), closeMsMax, this.#options.timers);
+    if (this.#hasBegun) await within(this.#options.timers, closeMsMax, closed());
     await this.#link.end();
   }
 

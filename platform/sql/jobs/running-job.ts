@@ -1,9 +1,9 @@
 // A job: runs its statement, starts it again after failures, and reports its status.
+import { unlessAborted } from "@blumfeld/core/base";
 import { Restarter } from "@blumfeld/host/process";
 import { StateWriteError } from "@blumfeld/state";
 import type { LookUp, Sink } from "../connectors/connector.ts";
 import { ClusterLogin, type LoginData } from "../connectors/kafka/cluster-login.ts";
-import { unlessAborted } from "../connectors/waiting.ts";
 import { SqlError } from "../errors.ts";
 import { isRefusal } from "./job-guard.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";

@@ -1,9 +1,9 @@
 // Tests what becomes of a job's state when the job has ended: a new job begins from a savepoint or a kept checkpoint, also with a changed query.
 
+import { sleep } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { expect, test } from "vitest";
 import type { Connector } from "../connectors/connector.ts";
-import { pause } from "../connectors/waiting.ts";
 import { type RowInput, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 import type { StatementRunner } from "../session/execution.ts";
@@ -43,7 +43,7 @@ class Lists {
         };
         for (let next = output.open("0") ?? 0; !signal.aborted; ) {
           const row = rows[next];
-          if (row === undefined) await pause(host.timers, 1, signal);
+          if (row === undefined) await sleep(host.timers, 1, signal);
           else await output.deliver("0", ++next, (input) => push(row, input));
         }
       },

@@ -1,8 +1,7 @@
 // The work of one subtask in one run of a job: reads its sources, gives their rows and those of other subtasks to its operators, and pauses for checkpoints.
 // A job with the parallelism 1 has one subtask. Sinks and checkpoints belong to the job: see job-run.ts.
-import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, sleep, type TimerHandle, type Timers, unlessAborted } from "@blumfeld/core/base";
 import type { ConnectorHost, Source } from "../connectors/connector.ts";
-import { unlessAborted } from "../connectors/waiting.ts";
 import { type ExchangeMessage, sendHeldBack } from "../operators/index.ts";
 import { align } from "./alignment.ts";
 import { Gate } from "./gate.ts";
@@ -318,7 +317,7 @@ export class SubtaskRun {
   }
 
   async #moment(): Promise<void> {
-    await new Promise<void>((resolve) => this.#options.timers.after(1, resolve));
+    await sleep(this.#options.timers, 1);
     this.#owner.signal.throwIfAborted();
     this.#options.plan.onWaiting?.();
   }

@@ -1,10 +1,9 @@
 // Tests the watermarks of whole jobs in simulated time: their interval, restarts, and partitions that hold them back.
-import { seededRandom } from "@blumfeld/core/base";
+import { seededRandom, unlessAborted } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { VirtualTime } from "@blumfeld/host/simulated";
 import { afterEach, expect, test, vi } from "vitest";
 import { type Connector, sinkOnly } from "../connectors/connector.ts";
-import { unlessAborted } from "../connectors/waiting.ts";
 import { type Row, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 

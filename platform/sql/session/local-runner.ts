@@ -1,7 +1,7 @@
 // Runs the statements of one session, and the jobs that they start, in this process.
 
 import { createHash } from "node:crypto";
-import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
+import { type Clock, type Disk, type Logger, type Random, sleep, type Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { withoutStatementSecrets } from "../catalog/secret-options.ts";
 import type { Connectors } from "../connectors/index.ts";
@@ -239,7 +239,7 @@ export class LocalRunner implements StatementRunner {
         return fixedExecution(result.columns, result.rows);
       case "query": {
         const sink = new ResultSink();
-        const wait = (ms: number) => new Promise<void>((resolve) => void this.#options.timers.after(ms, resolve));
+        const wait = (ms: number) => sleep(this.#options.timers, ms);
         return this.#planJob(statement, result.plan, { results: sink, script }, (job, warnings) => {
           const execution = queryExecution({ ...result.plan, warnings }, job, sink, wait);
           this.#open.add(execution);

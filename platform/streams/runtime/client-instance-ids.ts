@@ -1,6 +1,8 @@
 // The ids under which the cluster's operator finds the metrics of an application's clients (KIP-714).
+
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { StreamsError } from "../errors.ts";
-import { pause } from "./pause.ts";
 
 /** The ids of the application's clients, by the names of the clients: Java's `ClientInstanceIds`. */
 export interface ClientInstanceIds {
@@ -42,7 +44,7 @@ export async function instanceIdsOf(
         throw new StreamsError(
           `no broker has assigned an id to ${name} within ${timeoutMs} ms: the clients must have metricsPush, and the brokers must accept the metrics of clients (KIP-714)`,
         );
-      await pause(lookEveryMs, late);
+      await sleep(systemTimers, lookEveryMs, late);
     }
     return { kind, name, id: client.clientInstanceId };
   });

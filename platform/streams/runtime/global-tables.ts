@@ -1,6 +1,8 @@
 // The global tables of an instance: each has a topic's whole content, which is read before the tasks begin, and followed from then on.
+
 import type { Consumer, Message, PartitionOffset } from "@blumfeld/client";
-import type { Clock } from "@blumfeld/core/base";
+import { type Clock, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { StreamsOptions } from "../options.ts";
 import type { DroppedRecords } from "../task/dropped-records.ts";
 import { globalTaskOptions } from "../task/left-out-records.ts";
@@ -8,7 +10,6 @@ import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import { isGlobal, subtopologiesOf } from "../topology/subtopologies.ts";
-import { pause } from "./pause.ts";
 import { RecordPreparation } from "./record-preparation.ts";
 import { placeOf } from "./restore.ts";
 import type { StateDirectory } from "./state-directory.ts";
@@ -153,7 +154,7 @@ export class GlobalTables {
     let turnMs = this.#clock.wallMs();
     for (const message of messages) {
       if (this.#clock.wallMs() - turnMs >= turnMsMax) {
-        await pause(1, signal);
+        await sleep(systemTimers, 1, signal);
         turnMs = this.#clock.wallMs();
       }
       task.add(message.topic, [message]);

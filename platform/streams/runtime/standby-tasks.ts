@@ -1,8 +1,9 @@
 // Standby tasks: copies of the state of tasks that other instances run. They follow the changelogs, so that this instance can take over such a task
 // immediately.
+
 import type { Consumer, MessageBatch, TaskId } from "@blumfeld/client";
-import type { Clock, Logger } from "@blumfeld/core/base";
-import { pause } from "./pause.ts";
+import { type Clock, type Logger, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { applyBatch, boundsOf, type LoggedStore, placeOf, startOf } from "./restore.ts";
 import { type RunningTask, taskName } from "./running-task.ts";
 import { isFollowed, StandbyProgress } from "./standby-progress.ts";
@@ -212,7 +213,7 @@ export class StandbyTasks {
     if (this.#stop.signal.aborted) return;
     this.#options.logger.warn({ error: String(error), task }, "the state of a standby task could not be read");
     this.#isPausing = true;
-    void pause(retryMs, this.#stop.signal).then(() => {
+    void sleep(systemTimers, retryMs, this.#stop.signal).then(() => {
       this.#isPausing = false;
       this.#next();
     });
@@ -259,7 +260,7 @@ export class StandbyTasks {
       } catch (error) {
         if (signal.aborted) return;
         this.#options.logger.warn({ error: String(error) }, "a changelog could not be read for a standby task");
-        await pause(retryMs, signal);
+        await sleep(systemTimers, retryMs, signal);
       }
     }
   }

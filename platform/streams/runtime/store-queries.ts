@@ -1,9 +1,11 @@
 // Reads stores wherever they are: in this instance, or in another one over HTTP.
+
 import { setMaxListeners } from "node:events";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { StreamsError } from "../errors.ts";
 import type { KeyValue, Windowed } from "../stores/api.ts";
 import { fromPackedJson, toPackedJson } from "./packed-json.ts";
-import { pause } from "./pause.ts";
 import { authorizationOf, type QueryLogin, type StoreAnswer, type StoreQuestion } from "./query-server.ts";
 import { cursorOf, cursorText, type EncodedEntry, type PageQuestion, placeOfEntry } from "./store-pages.ts";
 import type { HostInfo, StorePlaces } from "./store-places.ts";
@@ -172,7 +174,7 @@ export class StoreQueries {
         const answer = await this.#send(owner, store, question, signal);
         if (answer !== null) return answer.result;
       }
-      await pause(retryMs, signal);
+      await sleep(systemTimers, retryMs, signal);
       signal.throwIfAborted();
     } while (performance.now() < endMs);
     if (isGlobal)

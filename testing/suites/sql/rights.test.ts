@@ -72,7 +72,7 @@ async function startGateway(properties: Record<string, string>, on: SecuredClust
     job,
     /** Opens a session. The returned function runs statements, and returns the rows of the last one. */
     async open(user: string, settings: Record<string, string> = {}) {
-      const client = await GatewayClient.open({ url: service.url, fetch: fetchAs(user) as never, sleep }, settings);
+      const client = await GatewayClient.open({ url: service.url, fetch: fetchAs(user) as never }, settings);
       return async (...statements: string[]): Promise<string[]> => {
         let rows: string[] = [];
         for (const statement of statements) {

@@ -1,6 +1,6 @@
 // A value that is read from the cluster when somebody asks for it, kept for a while, and shared by all who ask. If reading it again fails, the last value
 // stays, together with the reason, unless the user has lost the right to see it.
-import type { Clock, Timers } from "@blumfeld/core/base";
+import { type Clock, type Timers, timedOut, within } from "@blumfeld/core/base";
 import type { Failure, Part } from "../../contract/index.ts";
 import { failureOf, isRefusal } from "./console-error.ts";
 import { WorkPause } from "./work-pause.ts";
@@ -69,20 +69,8 @@ export class Kept<Value> {
   async part(ageMsMax: number, waitMs = waitMsMax): Promise<Part<Value>> {
     const { timers } = this.#ports;
     const reading = this.freshen(ageMsMax);
-    if (reading !== null) {
-      let isLate = false;
-      await new Promise<void>((resolve) => {
-        const timer = timers.after(waitMs, () => {
-          isLate = true;
-          resolve();
-        });
-        reading.then(() => {
-          timer.cancel();
-          resolve();
-        });
-      });
-      if (isLate) return { value: this.#value, atMs: this.#atMs, error: this.#error ?? stillReading };
-    }
+    if (reading !== null && (await within(timers, waitMs, reading)) === timedOut)
+      return { value: this.#value, atMs: this.#atMs, error: this.#error ?? stillReading };
     return { value: this.#value, atMs: this.#atMs, error: this.#error };
   }
 

@@ -1,5 +1,6 @@
 // Plans for changes of groups: moving offsets, removing members, deleting groups. The offsets that a move overwrites are saved in the same way as by `blum
 // group reset`, so the page and the command can undo each other's work.
+import { sleep } from "@blumfeld/core/base";
 import type { LogPlace } from "@blumfeld/core/model";
 import {
   type OffsetGoal as CliGoal,
@@ -168,7 +169,7 @@ export const planMove: Planner<"group.move"> = async ({ view }, change) => {
             outcome: "waiting",
             text: `${countText(members.length, "member still runs", "members still run")}.`,
           };
-        await new Promise<void>((resolve) => timers.after(lookEveryMs, resolve));
+        await sleep(timers, lookEveryMs);
         if (signal.aborted) return;
       }
       // Members commit offsets when they leave, so the group's offsets may have changed since the plan was made. So the move is planned again. If the user has

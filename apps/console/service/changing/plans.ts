@@ -1,4 +1,5 @@
 // `api/plan` and `api/apply`. A plan lives for ten minutes and belongs to the session that has asked for it. Applying it is the only way to change anything.
+import { sleep } from "@blumfeld/core/base";
 import type { ServiceContext } from "@blumfeld/service";
 import type { Apply, ApplyLine, Change, Plan } from "../../contract/index.ts";
 import { badRequest, ConsoleError, failureOf, isRefusal, PlanOutdated } from "../base/console-error.ts";
@@ -150,7 +151,7 @@ export class Plans {
     for (let leftMs = delayMs; leftMs > 0; leftMs -= tickMs) {
       yield { kind: "countdown", leftMs };
       yield null;
-      await new Promise<void>((resolve) => view.parts.timers.after(tickMs, resolve));
+      await sleep(view.parts.timers, tickMs);
       if (signal.aborted) return true;
     }
     return signal.aborted;

@@ -1,4 +1,5 @@
 // Plans for electing leaders, moving replicas, and aborting transactions that hang.
+import { sleep } from "@blumfeld/core/base";
 import type { ApplyLine, Place } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
@@ -117,7 +118,7 @@ export const planReplicas: Planner<"replicas.move"> = async ({ view }, { moves }
             outcome: "done",
             text: `${countText(own.length, "partition is", "partitions are")} still on the way.`,
           };
-        await new Promise<void>((resolve) => timers.after(lookEveryMs, resolve));
+        await sleep(timers, lookEveryMs);
       }
     },
   };

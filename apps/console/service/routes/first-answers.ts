@@ -1,5 +1,5 @@
 // The answers that are written into the page's HTML, so that the page shows something of the cluster without any further request.
-import type { Clock, Timers } from "@blumfeld/core/base";
+import { type Clock, type Timers, timedOut, within } from "@blumfeld/core/base";
 import type { FirstAnswers } from "../../contract/index.ts";
 import { ConsoleError } from "../base/console-error.ts";
 import { overviewPage } from "../overview/overview.ts";
@@ -19,15 +19,8 @@ export async function firstAnswers(
   options: SessionOptions,
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
 ): Promise<FirstAnswers | null> {
-  return new Promise((resolve) => {
-    const late = timers.after(waitMsMax, () => resolve(null));
-    answersFor(viewers, request, options, clock)
-      .catch(() => null)
-      .then((answers) => {
-        late.cancel();
-        resolve(answers);
-      });
-  });
+  const answers = await within(timers, waitMsMax, answersFor(viewers, request, options, clock)).catch(() => null);
+  return answers === timedOut ? null : answers;
 }
 
 async function answersFor(

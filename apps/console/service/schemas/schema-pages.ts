@@ -1,6 +1,7 @@
 // The requests `api/subjects`, `api/schema` and `api/schema-check`. They show schemas with their versions, say what has changed between two versions, and check
 // whether a new version would be compatible.
 
+import { within } from "@blumfeld/core/base";
 import { checkSchema, parsed } from "@blumfeld/operations/schema/schema-check";
 import type { RegistryClient, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaType } from "@blumfeld/schemas";
@@ -52,7 +53,7 @@ export async function subjectList(
     own.reading = null;
   });
   // If there are only a few subjects, all are read within this time. If there are thousands, the page gets more of them with each request.
-  await Promise.race([own.reading, new Promise<void>((resolve) => view.parts.timers.after(500, resolve))]);
+  await within(view.parts.timers, 500, Promise.resolve(own.reading));
   const rowNow = (subject: string): SubjectRow => own.facts.get(subject) ?? unknownRow(subject);
   if (value !== null) own.rows.replace(value.map(rowNow));
   return own.rows.answer(since, rowNow, {

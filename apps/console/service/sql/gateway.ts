@@ -10,11 +10,9 @@ const answerMsMax = 10_000;
 export const gatewayOf = ({ neighbours }: Asked): Target =>
   neededService(neighbours.targets.sql, "SQL gateway", "blumfeld.sql.url");
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
-
 /** Opens a session on the gateway. `settings` are those that the statement `SET` changes. */
 export const openSession = (target: Target, settings: Readonly<Record<string, string>>): Promise<GatewayClient> =>
-  asRefusal(() => GatewayClient.open({ ...target, sleep }, settings));
+  asRefusal(() => GatewayClient.open(target, settings));
 
 /** Runs a statement to its end, and returns the last page of its result. */
 export async function runWhole(client: GatewayClient, statement: string): Promise<GatewayPage | null> {

@@ -1,6 +1,6 @@
 // The SQL queries whose results are shown on pages. A query is ended when its page has stopped it, or has not asked for rows for a while, for example because
 // its tab was closed.
-import type { Clock, Random, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, type Random, type TimerHandle, type Timers, timedOut, within } from "@blumfeld/core/base";
 import type { GatewayClient, GatewayPage } from "@blumfeld/sql/client";
 import type { QueryChange, QueryPage, QueryRequest } from "../../contract/index.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
@@ -93,8 +93,8 @@ export class Queries {
       while (changes.length < changesMax) {
         query.next ??= query.pages.next();
         const leftMs = changes.length > 0 ? 0 : Math.max(0, endsMs - clock.monotonicMs());
-        const next = await unlessLate(query.next, leftMs, timers);
-        if (next === null) break;
+        const next = await within(timers, leftMs, query.next);
+        if (next === timedOut) break;
         query.next = null;
         if (next.done === true) {
           await this.#end(id);
@@ -124,18 +124,5 @@ export class Queries {
     query.next?.catch(() => {});
     // If the gateway does not answer, it closes the session itself after a while.
     await query.client.close().catch(() => {});
-  }
-}
-
-/** Waits for the promise for at most `ms`. Returns null if it has not resolved by then. */
-async function unlessLate<Result>(promise: Promise<Result>, ms: number, timers: Timers): Promise<Result | null> {
-  let timer: TimerHandle | null = null;
-  const late = new Promise<null>((resolve) => {
-    timer = timers.after(ms, () => resolve(null));
-  });
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
-    timer!.cancel();
   }
 }

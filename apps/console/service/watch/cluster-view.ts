@@ -7,7 +7,7 @@ import {
   type ClusterDescription,
   type ListedGroup,
 } from "@blumfeld/client";
-import type { Logger, Random, TimerHandle } from "@blumfeld/core/base";
+import { type Logger, type Random, type TimerHandle, within } from "@blumfeld/core/base";
 import type { Failure, GroupRow, TopicNote, TopicRow } from "../../contract/index.ts";
 import { CountHistory } from "../base/count-history.ts";
 import type { JsonText } from "../base/json-text.ts";
@@ -157,7 +157,7 @@ export class ClusterView {
   /** Reads the offsets of topics and groups now. Resolves when that is done, but after two seconds at the latest. */
   async look(): Promise<void> {
     const { timers } = this.parts;
-    await Promise.race([this.sample(), new Promise<void>((resolve) => void timers.after(lookMsMax, resolve))]);
+    await within(timers, lookMsMax, this.sample());
   }
 
   /**

@@ -30,20 +30,6 @@ export interface TaskControl {
   onTopicUsed(topic: string): void;
 }
 
-/** Resolves after the time, or when the signal aborts. Never rejects. */
-export function pause(timers: Timers, delayMs: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = timers.after(delayMs, end);
-    signal.addEventListener("abort", end, { once: true });
-  });
-}
-
 /** Resolves in the next round of the event loop, when waiting input has been handled. So a busy task does not hold back the heartbeats of other tasks. */
 export function nextTurn(timers: Timers): Promise<void> {
   return new Promise((resolve) => timers.nextTurn(resolve));

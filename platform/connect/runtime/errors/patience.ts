@@ -1,8 +1,8 @@
 // Calls a task again after a RetriableError, which says that another system is not available but may come back. The waits between the calls grow. The task's
 // status shows that it waits, and also if a single call takes long.
-import type { TimerHandle } from "@blumfeld/core/base";
+import { sleep, type TimerHandle } from "@blumfeld/core/base";
 import { RetriableError } from "../../api/connector.ts";
-import { pause, type TaskControl } from "../base/task-control.ts";
+import type { TaskControl } from "../base/task-control.ts";
 import { RetrySchedule } from "../errors/retry-schedule.ts";
 
 /** The wait before the first retry. It is short, because many systems are unavailable only for a moment. */
@@ -40,7 +40,7 @@ export class Patience {
       return result;
     } catch (error) {
       const delayMs = this.failed(error);
-      await pause(this.#control.timers, delayMs, this.#control.signal);
+      await sleep(this.#control.timers, delayMs, this.#control.signal);
       return null;
     }
   }

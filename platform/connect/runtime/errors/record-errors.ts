@@ -1,10 +1,12 @@
 // Handles records that a converter or transform has refused: waits for another attempt, writes the log line and the dead letter, or fails the task.
+
 import type { Message } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
 import { RecordFailure, RetriableError } from "../../api/connector.ts";
 import type { SourceRecord } from "../../api/record.ts";
 import { StageError } from "../../pipeline/pipeline.ts";
 import { RegistryAway } from "../../registry/registry-away.ts";
-import { pause, type TaskControl } from "../base/task-control.ts";
+import type { TaskControl } from "../base/task-control.ts";
 import type { ErrorCounts } from "../base/task-counts.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import type { RecordErrorPolicy, RecordErrorSettings } from "./record-error-policy.ts";
@@ -45,7 +47,7 @@ export class RecordErrors {
     const decision = policy.decide(record, cause, control.clock.monotonicMs());
     if (decision.action === "retry") {
       this.#counts.retries++;
-      await pause(control.timers, decision.delayMs, control.signal);
+      await sleep(control.timers, decision.delayMs, control.signal);
       return control.signal.aborted ? "end" : "retry";
     }
     // The task fails with an ordinary error, after which it starts again by itself and reads the record again.

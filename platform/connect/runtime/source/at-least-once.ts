@@ -1,10 +1,10 @@
 // Delivers a source's records at least once: offsets are stored every `offset.flush.interval.ms`, and only those whose records Kafka has. After a crash the
 // records since the last flush come again.
 import { KafkaError, type Producer, SendListError } from "@blumfeld/client";
-import type { TimerHandle } from "@blumfeld/core/base";
+import { type TimerHandle, within } from "@blumfeld/core/base";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { WrittenPlace } from "../../api/record.ts";
-import { pause, type TaskControl } from "../base/task-control.ts";
+import type { TaskControl } from "../base/task-control.ts";
 import type { ConnectorOffsets } from "./connector-offsets.ts";
 import {
   activeBytesMax,
@@ -105,10 +105,8 @@ export class AtLeastOnce implements SourceDelivery {
   async afterFailure(): Promise<void> {
     const { control, flushTimeoutMs } = this.#options;
     this.#timer?.cancel();
-    const settled = new AbortController();
-    void this.#untilBelow(0).then(() => settled.abort());
     // Kafka may be the reason for the failure, so the wait for its answers is limited.
-    await pause(control.timers, flushTimeoutMs, settled.signal);
+    await within(control.timers, flushTimeoutMs, this.#untilBelow(0));
     await this.#flushing;
     await this.#flush();
   }

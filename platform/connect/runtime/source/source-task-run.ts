@@ -1,10 +1,12 @@
 // One run of a source task, from its start to its end or its failure. The run polls the task, applies the transforms and converters, gives the records to the
 // producer, and polls again. Calls of the task never overlap.
+
 import type { ProducerRecord } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
 import type { SourceOffset, SourceTask } from "../../api/connector.ts";
 import type { SourceRecord } from "../../api/record.ts";
 import { type SourcePipeline, StageError } from "../../pipeline/pipeline.ts";
-import { nextTurn, pause, type TaskControl, Turns } from "../base/task-control.ts";
+import { nextTurn, type TaskControl, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
 import { type Patience, slowCallMs } from "../errors/patience.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
@@ -78,7 +80,7 @@ export class SourceTaskRun {
     // A slow poll has replaced the notice in the task's status too.
     if (tookMs >= slowCallMs) this.#notice = null;
     this.#tellNotice();
-    if (polled.length === 0) return pause(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
+    if (polled.length === 0) return sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);
     if (batch === null) return;

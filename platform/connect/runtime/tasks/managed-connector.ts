@@ -1,7 +1,7 @@
 // The life of a connector on the one worker that has it: started while its target is STARTED, closed while it is PAUSED or STOPPED, and started again after a
 // failure. Changes happen one after another, in the order of the calls.
 
-import type { Clock, Logger, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import type { Owner } from "@blumfeld/service";
 import type {
   Config,
@@ -11,7 +11,6 @@ import type {
   StartedConnector,
 } from "../../api/connector.ts";
 import { OneAtATime } from "../base/one-at-a-time.ts";
-import { pause } from "../base/task-control.ts";
 import {
   actingAs,
   checkPlaces,
@@ -140,7 +139,7 @@ export class ManagedConnector {
   async #startLater(delayMs: number): Promise<void> {
     const waiting = new AbortController();
     this.#waiting = waiting;
-    await pause(this.#options.timers, delayMs, waiting.signal);
+    await sleep(this.#options.timers, delayMs, waiting.signal);
     if (waiting.signal.aborted) return;
     await this.#changes.run(async () => {
       if (this.#target !== "STARTED" || this.#started !== null) return;

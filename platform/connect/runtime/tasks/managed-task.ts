@@ -5,10 +5,10 @@
 //
 // A task that has just been restarted may be about to fail again, so its trace keeps the failure for a while.
 
-import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, sleep, type TimerHandle, type Timers, timedOut, within } from "@blumfeld/core/base";
 import { type Config, RecordFailure } from "../../api/connector.ts";
 import type { Actor } from "../../rights/actor.ts";
-import { pause, type TaskControl, TaskSuperseded } from "../base/task-control.ts";
+import { type TaskControl, TaskSuperseded } from "../base/task-control.ts";
 import type { Acting } from "../base/worker-parts.ts";
 import { inConnectTerms } from "../config/client-terms.ts";
 import { Secrets } from "../config/secrets.ts";
@@ -77,13 +77,10 @@ export class ManagedTask implements TaskControl {
     this.#forgetFailure?.cancel();
     this.#wakeAll();
     const { id, logger, timers } = this;
-    const late = new AbortController();
-    const ended = (this.#life ?? Promise.resolve()).then(() => late.abort());
-    await pause(timers, timeoutMs, late.signal);
+    const ended = await within(timers, timeoutMs, this.#life ?? Promise.resolve());
     this.#giveUp.abort();
     this.#run.giveUp.abort();
-    if (!late.signal.aborted) logger.warn({ ...id, timeoutMs }, "the task has not ended in time and is given up");
-    else await ended;
+    if (ended === timedOut) logger.warn({ ...id, timeoutMs }, "the task has not ended in time and is given up");
   }
 
   /** Whether the task has started and not failed since. A paused task counts too. */
@@ -174,7 +171,7 @@ export class ManagedTask implements TaskControl {
         this.#tell("FAILED", [this.secrets.trace(error), next].filter((text) => text !== "").join("\n"));
         if (restart === null) return;
         this.#lastFailure = `The task was restarted after this failure: ${this.secrets.trace(error)}`;
-        await pause(timers, restart.delayMs, this.#stop.signal);
+        await sleep(timers, restart.delayMs, this.#stop.signal);
       }
     }
   }

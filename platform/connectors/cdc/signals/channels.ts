@@ -1,9 +1,10 @@
 // Receives signals from a Kafka topic and from a file, which `signal.enabled.channels` can name besides the signal table.
+
 import { readFile, writeFile } from "node:fs/promises";
 import { Consumer, consumerOptionsFromProperties, settingsFor } from "@blumfeld/client";
 import { type Config, type OwnerLogin, RetriableError } from "@blumfeld/connect";
-import type { Logger } from "@blumfeld/core/base";
-import { pause } from "../../base/pause.ts";
+import { type Logger, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 
 /** A signal as it arrives, before it is checked. `data` is a JSON object as text, or null. */
 export interface SignalRow {
@@ -103,7 +104,7 @@ async function followFile({ config, logger, onSignal }: SignalChannelsOptions, s
         else await onSignal(row);
       }
     }
-    await pause(Number(config["signal.poll.interval.ms"] ?? 5000), signal);
+    await sleep(systemTimers, Number(config["signal.poll.interval.ms"] ?? 5000), signal);
   }
 }
 

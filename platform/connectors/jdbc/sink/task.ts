@@ -1,6 +1,8 @@
 // A task of the JDBC sink. It keeps one connection, and opens a new one when that is lost.
+
 import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
-import { pause } from "../../base/pause.ts";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { DatabaseError, type Session } from "../dialect/dialect.ts";
 import { KnownTables, type TableOptions } from "./tables.ts";
 import { type Refused, Writer, type WriterOptions } from "./writer.ts";
@@ -56,7 +58,7 @@ export class JdbcSinkTask implements SinkTask {
       throw new Error(`the database is still unavailable after ${words.retries}=${retriesMax}: ${error.message}`, {
         cause: error,
       });
-    await pause(retryWaitMs, this.#context.signal);
+    await sleep(systemTimers, retryWaitMs, this.#context.signal);
     throw new RetriableError(`cannot write now (${this.#failures} of ${retriesMax} retries): ${error.message}`, {
       cause: error,
     });

@@ -1,7 +1,8 @@
 // The JDBC source connector: finds the tables, spreads them over the tasks, and looks for new and removed ones from time to time.
 
 import { type Config, type ConnectorContext, defineSource, type StartedConnector } from "@blumfeld/connect";
-import { pause } from "../../base/pause.ts";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { plainTable, quoteTable, type TableName } from "../base/table-name.ts";
 import { DatabaseError, type Dialect, messageOf } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
@@ -71,7 +72,7 @@ class TableWatch implements StartedConnector {
         const isAway = error instanceof DatabaseError && error.refusal === "away";
         if (!isAway || attempt >= settings.get("connection.attempts")) throw error;
         logger.warn({ error: error.message, attempt }, "cannot look for tables yet");
-        await pause(settings.get("connection.backoff.ms"), this.#ended.signal);
+        await sleep(systemTimers, settings.get("connection.backoff.ms"), this.#ended.signal);
       }
     }
     if (this.#tables.length === 0)
@@ -104,7 +105,7 @@ class TableWatch implements StartedConnector {
     const { logger, requestTaskReconfiguration, settings } = this.#context;
     const { signal } = this.#ended;
     for (;;) {
-      await pause(settings.get("table.poll.interval.ms"), signal);
+      await sleep(systemTimers, settings.get("table.poll.interval.ms"), signal);
       if (signal.aborted) return;
       try {
         const tables = await this.#find();

@@ -1,4 +1,5 @@
 // A task of the JDBC source. Reads its tables in turn over one connection. Each table is queried again `poll.interval.ms` after its last row.
+
 import {
   type Position,
   RetriableError,
@@ -6,7 +7,8 @@ import {
   type SourceTask,
   type SourceTaskContext,
 } from "@blumfeld/connect";
-import { pause } from "../../base/pause.ts";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { utc, zoneOf } from "../base/instant.ts";
 import { parseTables, type TableName } from "../base/table-name.ts";
 import { DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
@@ -71,7 +73,7 @@ class JdbcSourceTask implements SourceTask {
     const next = this.#turns.find(({ reader }) => reader.isReading) ?? this.#turns[0];
     const waitMs = next === undefined ? waitMsMax : next.reader.isReading ? 0 : next.dueMs - performance.now();
     if (waitMs > 0) {
-      await pause(Math.min(waitMs, waitMsMax), signal);
+      await sleep(systemTimers, Math.min(waitMs, waitMsMax), signal);
       return [];
     }
     const { reader } = next!;

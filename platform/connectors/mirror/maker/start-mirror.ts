@@ -1,11 +1,12 @@
 // Runs the flows of a mirror in one process, as MirrorMaker 2's dedicated mode does. A flow copies from one cluster, its source, to another, its target. Each
 // flow has a Connect worker of its own, which belongs to the target and stores its connectors, offsets and states there. Several processes with the same
 // properties share the work.
+
 import { isDeepStrictEqual } from "node:util";
 import { startConnect } from "@blumfeld/connect";
 import { ConnectCallError, ConnectClient, pathOf } from "@blumfeld/connect/client";
-import type { Logger } from "@blumfeld/core/base";
-import { pause } from "../../base/pause.ts";
+import { type Logger, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { mirrorCheckpoint, mirrorHeartbeat, mirrorSource } from "../index.ts";
 import type { MirrorFlow } from "./flows.ts";
 
@@ -96,7 +97,7 @@ async function storedConfig(client: ConnectClient, path: string): Promise<unknow
 
 /** Repeats the call while the Connect workers are rebalancing (status 409) or their leader cannot be reached yet (500 and higher). */
 async function whenReady(signal: AbortSignal, call: () => Promise<void>): Promise<void> {
-  for (const untilMs = performance.now() + acceptMsMax; !signal.aborted; await pause(retryMs, signal)) {
+  for (const untilMs = performance.now() + acceptMsMax; !signal.aborted; await sleep(systemTimers, retryMs, signal)) {
     try {
       return await call();
     } catch (error) {

@@ -1,5 +1,7 @@
 // Reads the changes of a MySQL or MariaDB server for the Connect task. Each connection is a run of its own; after a lost connection, a new run begins.
+
 import type { TaskReport } from "@blumfeld/connect";
+import { unlessAborted } from "@blumfeld/core/base";
 import type { ChangeReader, ReaderRun } from "../../cdc/index.ts";
 import { type HistoryTopic, historyTopic, noHistory } from "../history/history-topic.ts";
 import type { LogStart } from "../position/log-position.ts";
@@ -29,7 +31,7 @@ export class MysqlReader implements ChangeReader {
       const reading = this.#run.read(this.#hasStarted, at);
       // When the task ends, nobody takes records from the queue any more. A reader that waits for room there would wait forever, so the end of the task ends
       // this wait too.
-      await Promise.race([reading, aborted(run.signal)]);
+      await unlessAborted(reading, run.signal);
     } catch (error) {
       throw explained(error, at.start);
     } finally {
@@ -54,12 +56,4 @@ export class MysqlReader implements ChangeReader {
   async close(): Promise<void> {
     await this.#topic?.close();
   }
-}
-
-function aborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
-    const end = (): void => reject(signal.reason);
-    if (signal.aborted) end();
-    signal.addEventListener("abort", end, { once: true });
-  });
 }

@@ -1,7 +1,8 @@
 // One run of the connector, which lasts as long as its connections: finds out where to begin, takes a snapshot if one is needed, and then follows the binlog.
+
 import { type Config, javaRegExp, type OwnerLogin, type Position } from "@blumfeld/connect";
-import type { Logger } from "@blumfeld/core/base";
-import { pause } from "../../base/pause.ts";
+import { type Logger, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import {
   areMarksDeleted,
   type BinaryMode,
@@ -144,7 +145,7 @@ export class Run {
     if (this.#options.history !== undefined && !store.catalog.tables.some((table) => store.reads(table)))
       this.#run.notices.set("tables", "No table that this user may read matches 'database-name' and 'table-name'.");
     if (!plan.isFollowed) return this.#endEarly();
-    if (plan.snapshot !== null) await pause(settings.get("streaming.delay.ms"), this.#run.signal);
+    if (plan.snapshot !== null) await sleep(systemTimers, settings.get("streaming.delay.ms"), this.#run.signal);
     at.start = start;
     try {
       await this.#follow(facts, store, start, offset);
@@ -165,7 +166,7 @@ export class Run {
     const { connected, from } = this.#run;
     if (plan.snapshot !== null) {
       connected();
-      await pause(this.#options.settings.get("snapshot.delay.ms"), this.#run.signal);
+      await sleep(systemTimers, this.#options.settings.get("snapshot.delay.ms"), this.#run.signal);
       const rows = plan.snapshot.hasRows ? this.#rowsOf() : null;
       return { start: await this.#snapshot(facts, store, from).read(rows), offset: null };
     }

@@ -1,7 +1,9 @@
 // Reads large values (TOAST) from their table. The write-ahead log leaves them out of an update that does not touch
 // them, and some fields cannot hold a placeholder: keys, numbers, and arrays of floats or booleans.
+
 import { RetriableError } from "@blumfeld/connect";
-import { pause } from "../../base/pause.ts";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { tableText, unavailable } from "../../cdc/index.ts";
 import { quoted } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
@@ -62,7 +64,7 @@ async function fetchNow(running: Running, { identity, places, relation, row, xid
 
 /** Finds the table under its present name, once queries see the transaction. A commit is in the log before they do. */
 async function tableAfter({ session, signal }: Running, oid: number, xid: number) {
-  for (; !signal.aborted; await pause(unseenCheckMs, signal)) {
+  for (; !signal.aborted; await sleep(systemTimers, unseenCheckMs, signal)) {
     const [table] = await session.query<Record<"name" | "kind" | "guarded" | "seen", string>>(
       `SELECT oid::regclass::text AS name, relkind AS kind, row_security_active(oid) AS guarded,
          txid_current_snapshot()::text AS seen FROM pg_catalog.pg_class WHERE oid = $1`,

@@ -1,8 +1,9 @@
 // Knows which transactions are committed in the log, although queries may not see them yet. PostgreSQL writes a commit to its log first, from which the
 // connector reads it, and shows the changes to queries afterwards: usually at once, but much later if the commit waits for a synchronous standby. If a chunk of
 // an incremental snapshot were read in between, it would bring rows back that are older than their last change.
-import { backoffMs, type Logger } from "@blumfeld/core/base";
-import { pause } from "../../base/pause.ts";
+
+import { backoffMs, type Logger, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { Session } from "../base/database.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
 
@@ -101,7 +102,7 @@ export class UnseenCommits {
           "a snapshot waits for transactions that were open when the connector started, or that wait for a synchronous standby; pg_stat_activity shows them in backend_xid",
         );
       }
-      await pause(backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
+      await sleep(systemTimers, backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
     }
   }
 

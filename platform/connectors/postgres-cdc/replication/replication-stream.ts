@@ -1,7 +1,9 @@
 // Reads the changes from a replication slot: starts the stream, hands over its messages in order, and tells the server up to where it may remove its
 // write-ahead log.
+
 import type { Socket } from "node:net";
-import { setTimeout as delay } from "node:timers/promises";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { Client, Connection } from "pg";
 import { timeUsOf } from "./pgoutput.ts";
 
@@ -77,7 +79,7 @@ export class ReplicationStream {
   /** Runs `work` while the stream is paused between two messages. */
   async alone(work: () => Promise<void>): Promise<void> {
     // A stream that has stopped or failed never becomes idle, so waiting for that would not end.
-    while (!this.isIdle && !this.#isStopped) await delay(idleCheckMs);
+    while (!this.isIdle && !this.#isStopped) await sleep(systemTimers, idleCheckMs);
     if (this.#isStopped) return;
     this.#isBusy = true;
     this.#socket.pause();

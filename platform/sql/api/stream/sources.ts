@@ -1,5 +1,7 @@
 // Where data streams can come from: topics, files, and anything else that a program can read.
+
 import type { MessageBatch, Topic, TypedMessage } from "@blumfeld/client";
+import { unlessAborted } from "@blumfeld/core/base";
 import type { ConnectedTable, ConnectorHost, Source } from "../../connectors/connector.ts";
 import { FileSource } from "../../connectors/files/file-source.ts";
 import { fileTable } from "../../connectors/files/file-table.ts";
@@ -7,7 +9,6 @@ import { lineReading } from "../../connectors/files/line-files.ts";
 import { kafkaTableOptions } from "../../connectors/kafka/kafka-options.ts";
 import { KafkaSource } from "../../connectors/kafka/kafka-source.ts";
 import type { BatchReader } from "../../connectors/kafka/record-reader.ts";
-import { unlessAborted } from "../../connectors/waiting.ts";
 import { utf8Text } from "../../formats/base/records.ts";
 import { type RowInput, rowKinds } from "../../operators/index.ts";
 

@@ -2,11 +2,10 @@
 // their offsets.
 import { type Config, RetriableError, type SinkConnector, type SinkRecord, type SinkTask } from "@blumfeld/connect";
 import { type RunningConnector, startConnector } from "@blumfeld/connect/embedded";
-import type { TimerHandle } from "@blumfeld/core/base";
+import { sleep, type TimerHandle } from "@blumfeld/core/base";
 import { keyOfColumns, type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { ConnectedTable, Sink, SinkHost } from "../connector.ts";
-import { pause } from "../waiting.ts";
 import { rowForm } from "./connect-data.ts";
 
 export interface ConnectSinkOptions {
@@ -193,7 +192,7 @@ export class ConnectSink implements Sink {
       } catch (error) {
         const { signal } = this.#stop;
         if (!(error instanceof RetriableError) || retry >= this.#options.retriesMax || signal.aborted) throw error;
-        await pause(this.#host.timers, retryMs, signal);
+        await sleep(this.#host.timers, retryMs, signal);
       }
     }
   }

@@ -1,4 +1,5 @@
 // Reads rows with a source connector of Kafka Connect. All of the connector's tasks run in this process.
+
 import {
   type Config,
   RetriableError,
@@ -8,11 +9,11 @@ import {
   type SourceTask,
 } from "@blumfeld/connect";
 import { startConnector } from "@blumfeld/connect/embedded";
+import { sleep } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { RowInput } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, Source, SourceOutput } from "../connector.ts";
-import { pause } from "../waiting.ts";
 import { connectForm } from "./connect-data.ts";
 
 type Position = SourceRecord["sourceOffset"];
@@ -157,10 +158,10 @@ export class ConnectSource implements Source {
       if (!(error instanceof RetriableError) || !this.isDivisible) throw error;
       if (error.message !== this.#problem) this.#host.warn?.(`a table cannot be read: ${error.message}. Still trying`);
       this.#problem = error.message;
-      await pause(timers, retryMs, signal);
+      await sleep(timers, retryMs, signal);
     }
     // A task without records may answer at once. Without this pause it would be asked again and again, and nothing else could run.
-    if (records.length === 0) await pause(timers, Math.max(1, emptyPollMsMin - (now() - beganMs)), signal);
+    if (records.length === 0) await sleep(timers, Math.max(1, emptyPollMsMin - (now() - beganMs)), signal);
     return records;
   }
 }

@@ -1,11 +1,12 @@
 // Reads the files of a table in the order of their paths. Each file is a split: a part of the source that has its own watermark.
+
 import { readdir, stat } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
+import { sleep } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { RowTaker } from "../../formats/format.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
-import { pause } from "../waiting.ts";
 import type { FileTable } from "./file-table.ts";
 
 /** A piece of a file with whole records. */
@@ -47,7 +48,7 @@ export class FileSource implements Source {
         await this.#read(file, output, signal);
         if (signal.aborted) return;
       }
-      if (monitorMs > 0) await pause(this.#host.timers, monitorMs, signal);
+      if (monitorMs > 0) await sleep(this.#host.timers, monitorMs, signal);
     } while (monitorMs > 0 && !signal.aborted);
   }
 

@@ -1,5 +1,7 @@
 // Reads rows of a database's table: all of them, or for a lookup join those with certain values.
+
 import { parseTable, quoteName, quoteTable, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
+import { sleep } from "@blumfeld/core/base";
 import { utc as utcZone } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { keyOfRow, keyOfValue, type RowKey, rowKinds } from "../../operators/index.ts";
@@ -211,7 +213,7 @@ export class JdbcLookUp implements LookUp {
         await this.#disconnect();
         this.#session = null;
         if (retry >= this.#options.lookUpRetriesMax) throw error;
-        await new Promise<void>((resolve) => this.#host.timers.after(retryMs, resolve));
+        await sleep(this.#host.timers, retryMs);
       }
     }
   }

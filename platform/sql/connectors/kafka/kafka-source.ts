@@ -8,10 +8,9 @@ import {
   type MessageBatch,
   type TopicPartitionInput,
 } from "@blumfeld/client";
-import type { TimerHandle } from "@blumfeld/core/base";
+import { type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
-import { atMost, unlessAborted } from "../waiting.ts";
 import type { Alignment } from "../watermark-options.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
@@ -82,7 +81,7 @@ export class KafkaSource implements Source {
       hasEnded = true;
       this.#consumer = null;
       (search as TimerHandle | null)?.cancel();
-      await atMost(this.#committing, lastCommitMsMax, this.#host.timers);
+      await within(this.#host.timers, lastCommitMsMax, this.#committing);
     }
   }
 

@@ -1,8 +1,8 @@
 // KafkaStreams: runs a topology on a cluster, in one thread or several.
 import type { StreamsEndpoint } from "@blumfeld/client";
-import { type Logger, randomUuid } from "@blumfeld/core/base";
+import { type Logger, randomUuid, sleep, timedOut, within } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
-import { systemRandom, temporaryDirectory } from "@blumfeld/host/process";
+import { systemRandom, systemTimers, temporaryDirectory } from "@blumfeld/host/process";
 import { StreamsError } from "../../errors.ts";
 import type { ReadOnlyKeyValueStore, StateStore, ValueAndTimestamp } from "../../stores/api.ts";
 import type { DroppedRecords } from "../../task/dropped-records.ts";
@@ -16,7 +16,6 @@ import {
   resolveOptions,
   type UncaughtErrorDecision,
 } from "../options.ts";
-import { isSettledWithin, pause } from "../pause.ts";
 import { QueryServer, type StoreAnswer, type StoreQuestion } from "../query-server.ts";
 import { StateDirectory } from "../state-directory.ts";
 import {
@@ -307,11 +306,11 @@ export class KafkaStreams implements AsyncDisposable {
     if (this.#state !== "error" && this.#state !== "closed") this.#setState("stopping");
     this.#ending ??= this.#end();
     if (timeoutMs === undefined) await this.#ending;
-    else if (!(await isSettledWithin(this.#ending, timeoutMs))) {
+    else if ((await within(systemTimers, timeoutMs, this.#ending)) === timedOut) {
       const text = `close did not end within ${timeoutMs} ms: the records since the last commit are processed again`;
       this.#logger.warn(alert, text);
       this.#threads.giveUp();
-      await isSettledWithin(this.#ending, giveUpMsMax + 500);
+      await within(systemTimers, giveUpMsMax + 500, this.#ending);
     }
     if (this.#state === "stopping") this.#setState("closed");
   }
@@ -405,7 +404,7 @@ export class KafkaStreams implements AsyncDisposable {
 
   async #replace(thread: ApplicationThread): Promise<void> {
     await this.#threads.remove(thread);
-    await pause(replaceAfterMs, this.#stop.signal);
+    await sleep(systemTimers, replaceAfterMs, this.#stop.signal);
     // If the new thread cannot start, `#onFailure` decides about that error, so it is ignored here.
     if (this.#isRunning)
       await this.#newThread(thread.name)

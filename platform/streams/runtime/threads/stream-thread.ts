@@ -1,7 +1,7 @@
 // A thread of an application: a member of the group, and the loop that runs its tasks.
 import type { StreamsStatus } from "@blumfeld/client";
-import type { Clock, Logger } from "@blumfeld/core/base";
-import { systemClock } from "@blumfeld/host/process";
+import { type Clock, type Logger, settledOrAborted, sleep } from "@blumfeld/core/base";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { StreamsError, TopologyError } from "../../errors.ts";
 import type { StateStore } from "../../stores/api.ts";
 import { openedStore } from "../../stores/custom-store.ts";
@@ -13,7 +13,6 @@ import { inputTopics } from "../group-topology.ts";
 import { droppedTotal, metricsOf, type StreamsMetric, ThreadMeter } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
 import { DamagedFiles, mayPass } from "../passing-errors.ts";
-import { pause, settledOrAborted } from "../pause.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 import { type RunningTask, taskName } from "../running-task.ts";
 import { storeMetrics } from "../store-metrics.ts";
@@ -266,7 +265,7 @@ export class StreamThread implements ApplicationThread {
         await commits.ready(signal);
         if (await globalTables.isTooOld(retention)) await this.#refillGlobalTables();
         if (await globalTables.update(signal)) hasMore = true;
-        if (this.#isPaused) await pause(pollMs, signal);
+        if (this.#isPaused) await sleep(systemTimers, pollMs, signal);
         else hasMore = await this.#processTurn(hasMore);
         await commits.output.room();
         this.#givenUp.signal.throwIfAborted();
@@ -311,7 +310,7 @@ export class StreamThread implements ApplicationThread {
     meter.processed(processMs, running.processedCount - before);
     if (meter.now() - processMs < slowTurnMs) return isReady || (running.isHeld && running.oneEnded(waitingPollMs));
     // A heartbeat needs several rounds of the event loop, and each further turn would delay one of them.
-    if (group.lease.isValid) await pause(1, signal);
+    if (group.lease.isValid) await sleep(systemTimers, 1, signal);
     else await settledOrAborted(group.lease.renewed(), AbortSignal.timeout(heartbeatWaitMsMax));
     return isReady;
   }
@@ -381,7 +380,7 @@ export class StreamThread implements ApplicationThread {
     const { signal } = this.#stop;
     const missing = missingSchemaOf(error);
     // If a schema was missing, wait until it has been fetched. If it cannot be fetched, this throws, and the application ends with that error.
-    await (missing === null ? pause(retryMs, signal) : settledOrAborted(missing.fetched, signal));
+    await (missing === null ? sleep(systemTimers, retryMs, signal) : settledOrAborted(missing.fetched, signal));
   }
 
   #onStatus(status: readonly StreamsStatus[]): void {

@@ -79,8 +79,7 @@ function tablesOf(site: Site, { name, query }: Job): string[] {
 
 /** Runs statements in a new session, and returns the first field of the last one's result. */
 async function run(site: Site, settings: Record<string, string>, statements: readonly string[]): Promise<string> {
-  const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
-  const client = await GatewayClient.open({ url: site.urlOf("sql"), fetch, sleep }, settings);
+  const client = await GatewayClient.open({ url: site.urlOf("sql"), fetch }, settings);
   let field = "";
   for (const statement of statements)
     for await (const { rows } of client.run(statement)) field = rows[0]?.fields[0] ?? field;

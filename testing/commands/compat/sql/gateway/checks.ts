@@ -87,7 +87,7 @@ async function movedScriptsCheck(flinkUrl: string): Promise<Check> {
 
 /** What Ctrl+C does at the prompt: the client stops reading, while its session goes on. */
 async function stoppedQueryCheck(flink: FlinkGateway): Promise<Check> {
-  const client = await GatewayClient.open({ url: flink.url, fetch, sleep });
+  const client = await GatewayClient.open({ url: flink.url, fetch });
   const table = "CREATE TABLE endless (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '10')";
   let id = "";
   for (const statement of [table, "SELECT n FROM endless"]) {
