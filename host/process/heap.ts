@@ -58,3 +58,11 @@ export const systemHeap: Heap = {
 export function limitHeapGrowth(percent: number): void {
   setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
+
+/**
+ * Keeps the space for new objects at its first size of one megabyte, where it would grow to 32. Only for a process that
+ * mostly waits: a busy one would need much more CPU time. Call this once, when the process starts.
+ */
+export function holdYoungGeneration(): void {
+  setFlagsFromString("--semi-space-growth-factor=1");
+}

@@ -2,7 +2,7 @@
 
 import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { limitHeapGrowth } from "@blumfeld/host/process";
+import { holdYoungGeneration, limitHeapGrowth } from "@blumfeld/host/process";
 import type { BesideBroker } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import {
@@ -89,6 +89,7 @@ async function run(
   // may come at once: it must not find this process still working beside its own.
   onParentGone(io, () => io.exit(exitCode.ok));
   const beside = io.environment[besideVariable];
+  if (row.isMostlyIdle === true) holdYoungGeneration();
   if (row.heapGrowthPercent !== undefined) limitHeapGrowth(row.heapGrowthPercent);
   const [service, { startService }, { MetricRegistry, measureProcess }] = await Promise.all([
     row.load(),

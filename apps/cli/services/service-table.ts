@@ -49,7 +49,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "console",
     title: "Web console",
-    heapGrowthPercent: 20,
+    isMostlyIdle: true,
     listenerPrefix: "listeners.https.",
     secured: (folder) => ({
       ...registryLoginIn(folder),
