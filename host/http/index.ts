@@ -6,7 +6,6 @@ import { isProbePath, PageGuard } from "./page-guard.ts";
 
 export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
-export { freeChunk } from "./free-chunk.ts";
 export * from "./http-server.ts";
 export * from "./page-guard.ts";
 export { type HttpProxy, proxiedFetch } from "./proxied-fetch.ts";

@@ -2,7 +2,7 @@
 // client is limited.
 
 import type { Timers } from "@blumfeld/core/base";
-import { freeChunk, type IncomingMessage, type ServerResponse } from "@blumfeld/host/http";
+import type { IncomingMessage, ServerResponse } from "@blumfeld/host/http";
 import { BodyMemory, lentBytesMin } from "./body-memory.ts";
 import { ByteCollector } from "./byte-collector.ts";
 import { HttpError } from "./http-error.ts";
@@ -62,7 +62,6 @@ export class BodyReader {
         else received.push(chunk);
         size += chunk.length;
         this.heldBytes += chunk.length;
-        if (target !== null) freeChunk(chunk);
         if (size > bytesMax) end(tooLarge(bytesMax));
         else if (this.heldBytes > bodiesBytesMax)
           end(
