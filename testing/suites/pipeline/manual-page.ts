@@ -10,9 +10,11 @@ export function fileOfPage(name: string): string {
   return found[2]!;
 }
 
-/** The arguments of the page's `blum` command that begins with these words. */
-export function commandOfPage(start: string): string[] {
-  const found = page.split("\n").find((line) => line.startsWith(`npx blum ${start}`));
-  if (found === undefined) throw new Error(`docs/pipeline.md has no command blum ${start}`);
-  return found.split(" ").slice(2);
+/** The arguments of the page's `blum` commands that begin with these words. */
+export function commandsOfPage(start: string): string[][] {
+  const found = page.split("\n").filter((line) => line.startsWith(`npx blum ${start}`));
+  if (found.length === 0) throw new Error(`docs/pipeline.md has no command blum ${start}`);
+  return found.map((line) => line.replaceAll("'", "").split(" ").slice(2));
 }
+
+export const commandOfPage = (start: string): string[] => commandsOfPage(start)[0]!;

@@ -17,8 +17,14 @@ import {
 } from "../../commands/compat/connect/databases.ts";
 import { openPage, startBrowser } from "../../support/console/browser.ts";
 import { installedProject, installMsMax } from "../../support/installed-packages.ts";
-import { type Ending, isAlive, type StartedCommand, startCommand } from "../../support/service/started-command.ts";
-import { commandOfPage, fileOfPage } from "./manual-page.ts";
+import {
+  type Ending,
+  isAlive,
+  newUsersPassword,
+  type StartedCommand,
+  startCommand,
+} from "../../support/service/started-command.ts";
+import { commandOfPage, commandsOfPage, fileOfPage } from "./manual-page.ts";
 import { ShopLoad } from "./shop-load.ts";
 
 const patiently = { timeout: 150_000, interval: 250 };
@@ -86,14 +92,26 @@ class Pipeline {
       writeFileSync(join(project, name), text);
     }
     await this.start();
+    const login = this.#flags.includes("--secure") ? await this.#addUser() : [];
+    const run = (start: string) => this.command.blum(...commandOfPage(start), ...login);
     this.load.resume();
-    await this.command.blum(...commandOfPage("connector create"));
+    await run("connector create");
     await expect
-      .poll(() => this.command.blum(...commandOfPage("schema list")), patiently)
+      .poll(() => run("schema list"), patiently)
       .toMatch(/shop\.public\.customers-value.*shop\.public\.orders-value/s);
-    await this.command.blum(...commandOfPage("sql --detach"));
-    expect(await this.command.blum(...commandOfPage("sql jobs"))).toContain("RUNNING");
+    await run("sql --detach");
+    expect(await run("sql jobs")).toContain("RUNNING");
     await this.#changeMore();
+  }
+
+  /** Creates the manual's user with few rights, and returns the flags with which commands log in as that user. */
+  async #addUser(): Promise<string[]> {
+    for (const words of ["user set", "role grant", "acl add"].flatMap(commandsOfPage))
+      await this.command.blum(...words.map((word) => word.replace("5432", `${this.#server.port}`)));
+    const app = readFileSync(join(project, "blumfeld-data-secure", "app.properties"), "utf8");
+    const own = app.replace('"app"', '"shop"').replace(/(?<=password\\?=")[^"]+/, newUsersPassword);
+    writeFileSync(join(project, "login.properties"), own);
+    return ["--command-config", "login.properties"];
   }
 
   async start(): Promise<void> {
@@ -163,7 +181,7 @@ class Pipeline {
     const { close, faults, page } = await openPage(browser, url, { ignoreHTTPSErrors: password !== null });
     await page.goto(`${url}/#/sql`);
     if (password !== null) {
-      await page.getByLabel("User", { exact: true }).fill("admin");
+      await page.getByLabel("User", { exact: true }).fill("shop");
       await page.getByLabel("Password").fill(password);
       await page.keyboard.press("Enter");
     }
@@ -223,17 +241,16 @@ test("--brokers 3", { timeout: testMsMax }, async () => {
   await pipeline.end("SIGKILL");
 });
 
-test("--secure", { timeout: testMsMax }, async () => {
+test("--secure, as a user with few rights", { timeout: testMsMax }, async () => {
   const pipeline = await Pipeline.begin(["--secure"], 3);
   await pipeline.restart("SIGKILL");
   await pipeline.restart("Ctrl+C");
-  const login = readFileSync(join(project, "blumfeld-data-secure", "admin.librdkafka"), "utf8");
-  await pipeline.expectSameInConsole(/^sasl\.password=(.*)$/m.exec(login)![1]!);
+  await pipeline.expectSameInConsole(newUsersPassword);
   // A session reads topics with its user's permissions, not with those of the gateway.
   const asApp = ["sql", "--detach", "--command-config", "blumfeld-data-secure/app.properties"];
   const describe = (table: string) => pipeline.command.blum(...asApp, `DESCRIBE \`shop.public.${table}\``);
   await pipeline.command.blum("acl", "add", "deny", "User:app", "all", "topic:shop.public.orders");
   expect(await describe("customers")).toContain("city");
-  await expect(describe("orders")).rejects.toThrow(/no table or view/i);
+  await expect(describe("orders")).rejects.toThrow("User:app has no read permission on topic shop.public.orders");
   await pipeline.end("SIGTERM");
 });

@@ -7,6 +7,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
 
+/** The password that `blum user set` gives. */
+export const newUsersPassword = "password-of-a-new-user";
+
 const titles = {
   registry: "Schema Registry",
   connect: "Kafka Connect",
@@ -45,6 +48,7 @@ export interface StartedCommand {
  */
 export async function startCommand(blum: string, folder: string, args: readonly string[]): Promise<StartedCommand> {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("BLUM_")));
+  env.BLUM_PASSWORD = newUsersPassword;
   env.XDG_CONFIG_HOME = join(folder, ".config");
   const child = spawn(process.execPath, [blum, "start", ...args], { cwd: folder, env, detached: true });
   const ended = new Promise<number | null>((resolve) => child.once("close", resolve));
