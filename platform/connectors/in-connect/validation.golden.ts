@@ -1,12 +1,13 @@
 // Compares the checks of connector configurations with those of Java's Connect worker: both must describe each setting in the same way, and find the same
 // mistakes.
-import { connectors } from "@blumfeld/connectors";
+
+import type { Config } from "@blumfeld/connect/api/connector.ts";
+import { builtInPlugins, PluginTable } from "@blumfeld/connect/plugins/index.ts";
+import type { ConfigValidation, SettingFacts } from "@blumfeld/connect/service/parts.ts";
+import { pluginLibrary } from "@blumfeld/connect/validation/plugin-library.ts";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import type { Config } from "../api/connector.ts";
-import { builtInPlugins, PluginTable } from "../plugins/index.ts";
-import type { ConfigValidation, SettingFacts } from "../service/parts.ts";
-import { pluginLibrary } from "./plugin-library.ts";
+import { connectors } from "../index.ts";
 
 interface Line {
   readonly n: number;

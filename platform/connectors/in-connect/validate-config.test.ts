@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connectors } from "@blumfeld/connectors";
+import type { Config } from "@blumfeld/connect/api/connector.ts";
+import { builtInPlugins, PluginTable } from "@blumfeld/connect/plugins/index.ts";
+import { validateConfig } from "@blumfeld/connect/validation/validate-config.ts";
 import { afterAll, describe, expect, test } from "vitest";
-import type { Config } from "../api/connector.ts";
-import { builtInPlugins, PluginTable } from "../plugins/index.ts";
-import { validateConfig } from "./validate-config.ts";
+import { connectors } from "../index.ts";
 
 const table = new PluginTable([...connectors, ...builtInPlugins]);
 

@@ -2,11 +2,11 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connectors } from "@blumfeld/connectors";
+import { PluginTable } from "@blumfeld/connect/plugins/index.ts";
+import { AllowedPlaces } from "@blumfeld/connect/settings/allowed-places.ts";
+import { validateConfig } from "@blumfeld/connect/validation/validate-config.ts";
 import { afterAll, expect, test } from "vitest";
-import { PluginTable } from "../plugins/index.ts";
-import { validateConfig } from "../validation/validate-config.ts";
-import { AllowedPlaces } from "./allowed-places.ts";
+import { connectors } from "../index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "places-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,10 +1,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connectors } from "@blumfeld/connectors";
+import type { SinkConnector, SourceConnector } from "@blumfeld/connect/api/connector.ts";
+import { runSink, runSource } from "@blumfeld/connect/harness/index.ts";
 import { expect, test } from "vitest";
-import type { SinkConnector, SourceConnector } from "../api/connector.ts";
-import { runSink, runSource } from "./index.ts";
+import { connectors } from "../index.ts";
 
 const source = connectors.find(({ name }) => name.startsWith("FileStreamSource")) as SourceConnector;
 const sink = connectors.find(({ name }) => name.startsWith("FileStreamSink")) as SinkConnector;
