@@ -1,8 +1,8 @@
 // Tests the value `auto` of advertised.listeners: the broker advertises to each client the address that this client connected to.
 import { hostname } from "node:os";
 import { ApiKey } from "@blumfeld/core/protocol";
+import { WireConnection } from "@blumfeld/testing/support/wire";
 import { expect, test } from "vitest";
-import { WireConnection } from "../../testing/support/wire/index.ts";
 import { startBroker } from "./index.ts";
 
 async function advertisedHosts(port: number, host: string): Promise<(string | undefined)[]> {

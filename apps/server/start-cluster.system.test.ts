@@ -1,8 +1,8 @@
 // Tests a cluster of three nodes in this process, on real sockets, as clients see it.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { WireConnection } from "@blumfeld/testing/support/wire";
 import { afterEach, expect, test } from "vitest";
-import { WireConnection } from "../../testing/support/wire/index.ts";
 import { type RunningCluster, startCluster } from "./start-cluster.ts";
 
 let cluster: RunningCluster | null = null;

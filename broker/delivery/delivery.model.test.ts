@@ -17,9 +17,9 @@ import {
   RecordCursor,
 } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
+import { CommittedReader, LatestOfKeys, type SeenRecord } from "@blumfeld/testing/support/log/committed-reader.ts";
+import { type LogWorld, logWorld, manualTimers, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
-import { CommittedReader, LatestOfKeys, type SeenRecord } from "../../testing/support/log/committed-reader.ts";
-import { type LogWorld, logWorld, manualTimers, quietLogger } from "../../testing/support/log/fixtures.ts";
 import { Partition, type PartitionContext } from "../partition/partition.ts";
 import { noReplication } from "../partition/partition-replication.ts";
 import { TopicTraffic } from "../partition/topic-traffic.ts";

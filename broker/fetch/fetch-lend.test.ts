@@ -7,8 +7,8 @@ import { seededRandom } from "@blumfeld/core/base";
 import { controlKey, endTxnMarkerValue, type Offset, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, type FetchRequestInit } from "@blumfeld/core/protocol";
 import { FileDisk } from "@blumfeld/host/disk";
+import { readBatches } from "@blumfeld/testing/support/wire/batches.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { readBatches } from "../../testing/support/wire/batches.ts";
 import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 import { lentBytesMin } from "./fetch-lend.ts";
 

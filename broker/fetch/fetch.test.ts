@@ -6,8 +6,8 @@ import { controlKey, endTxnMarkerValue, RecordBatchBuilder } from "@blumfeld/cor
 import { ApiKey, ErrorCode, type FetchRequestInit, type FetchResponse } from "@blumfeld/core/protocol";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { smallReadBytesMax, turnReadBytesMax } from "@blumfeld/host/process";
+import { readBatches } from "@blumfeld/testing/support/wire/batches.ts";
 import { afterEach, describe, expect, it } from "vitest";
-import { readBatches } from "../../testing/support/wire/batches.ts";
 import { BrokerFixture, type FixtureClient, type FixtureOptions } from "../test-support/broker-fixture.ts";
 import { FetchItem } from "./fetch-item.ts";
 import { FetchSessionCache, nextSessionEpoch, sessionEvictionMs } from "./fetch-session.ts";

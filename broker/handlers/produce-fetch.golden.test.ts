@@ -3,8 +3,8 @@
 import type { Uuid } from "@blumfeld/core/base";
 import { uuidFromBytes } from "@blumfeld/core/base";
 import { ApiKey, decodeResponseFrame } from "@blumfeld/core/protocol";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 const recording = "protocol/transcripts/errors-produce-fetch.jsonl";

@@ -2,8 +2,8 @@
 // ApiVersions requests. The answers must have the same bytes as Kafka's, except for random values and values that differ between clusters.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { type ApiKey, decodeRequestHead, decodeResponseFrame, type ProduceRequest } from "@blumfeld/core/protocol";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 
 interface Line {

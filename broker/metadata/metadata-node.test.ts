@@ -16,8 +16,8 @@ import {
 } from "@blumfeld/core/protocol";
 import { listSnapshots, parseQuorumState } from "@blumfeld/core/quorum";
 import { FileDisk } from "@blumfeld/host/disk";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
 import { afterAll, describe, expect, test } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../testing/golden/index.ts";
 import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import { type MetadataFixture, startMetadata, tryMetadata } from "../test-support/metadata-fixture.ts";
 

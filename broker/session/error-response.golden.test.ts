@@ -1,8 +1,8 @@
 // Checks that any request that Kafka's codecs wrote can be refused as a whole: each API has an error response in the request's version.
 import { ByteReader, ByteWriter } from "@blumfeld/core/base";
 import { apis, ErrorCode } from "@blumfeld/core/protocol";
+import { goldenObjects, isOwnGolden, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, isOwnGolden, missingGolden } from "../../testing/golden/index.ts";
 import { errorResponseOf } from "./error-response.ts";
 
 const recording = "protocol/messages.jsonl";

@@ -1,8 +1,8 @@
 // Tests that the consumer hands out the records of fetch answers in the old formats (magic 0 and 1), which Apache Kafka still serves if clients before 0.11
 // wrote them.
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { oldMessages } from "@blumfeld/testing/support/log/old-messages.ts";
 import { describe, expect, test } from "vitest";
-import { oldMessages } from "../../testing/support/log/old-messages.ts";
 import { ModelCluster } from "../test-support/model-cluster.ts";
 import { Consumer } from "./consumer.ts";
 import type { Message } from "./message.ts";

@@ -1,6 +1,7 @@
 // Checks that keys of every length get the partition that Kafka's own producer chooses by its murmur2 hash.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../testing/golden/index.ts";
 import { partitionOf } from "./partitioner.ts";
 
 const recording = "protocol/murmur2.tsv";

@@ -1,6 +1,7 @@
 // Tests that impossible ranges of acquired records, from a faulty broker, are refused at once.
+
+import { costOfCalls } from "@blumfeld/testing/support/counted-work.ts";
 import { expect, test } from "vitest";
-import { costOfCalls } from "../../testing/support/counted-work.ts";
 import { acquiredOffsets } from "./acquired-records.ts";
 
 const range = (firstOffset: bigint, lastOffset: bigint) => ({ firstOffset, lastOffset, deliveryCount: 1 });

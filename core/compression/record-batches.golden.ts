@@ -1,7 +1,8 @@
 // Tests the codecs with compressed batches that Kafka wrote: each must decompress to the records that Kafka reports, and keep them when it is recompressed with
 // every codec.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import { batchDamage, type LogRecord, RecordBatchBuilder, RecordBatchView } from "../model/index.ts";
 import {
   batchRecordsBytesLater,

@@ -1,6 +1,7 @@
 // Tests the controller with a quorum that commits only when the test tells it to.
+
+import { manualTimers, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
-import { manualTimers, quietLogger } from "../../testing/support/log/fixtures.ts";
 import { seededRandom } from "../base/index.ts";
 import { parseBrokerSettings } from "../model/settings/index.ts";
 import { type AppendedRecords, type MetadataQuorum, NotLeader, type QuorumListener } from "../quorum/index.ts";

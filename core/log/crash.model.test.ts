@@ -1,7 +1,8 @@
 // Tests a log with random sequences of operations, such as appends, flushes and compactions, that are interrupted by power failures. `npm run fuzz -- log` runs
 // thousands more.
+
+import { runCrashHistory } from "@blumfeld/testing/support/log/crash-run.ts";
 import { describe, expect, test } from "vitest";
-import { runCrashHistory } from "../../testing/support/log/crash-run.ts";
 
 describe("a log that loses power", () => {
   test("keeps what was flushed and serves nothing else than what was written", async () => {

@@ -5,9 +5,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { manualTimers, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../testing/golden/index.ts";
-import { manualTimers, quietLogger } from "../../testing/support/log/fixtures.ts";
 import { seededRandom } from "../base/index.ts";
 import {
   batchBaseOffset,

@@ -2,8 +2,7 @@
 // tests group commit, where records count as written only once they are on the device.
 
 import { FaultyDisk } from "@blumfeld/host/simulated";
-import { describe, expect, test } from "vitest";
-import { servedRecords } from "../../testing/support/log/crash-run.ts";
+import { servedRecords } from "@blumfeld/testing/support/log/crash-run.ts";
 import {
   asClient,
   batchOf,
@@ -11,7 +10,8 @@ import {
   manualTimers,
   plainBatch,
   quietLogger,
-} from "../../testing/support/log/fixtures.ts";
+} from "@blumfeld/testing/support/log/fixtures.ts";
+import { describe, expect, test } from "vitest";
 import { type DiskError, seededRandom } from "../base/index.ts";
 import { controlKey, endTxnMarkerValue, type Offset, partitionIndexOf, RecordBatchBuilder } from "../model/index.ts";
 import { type LogConfig, LogManager, type LogManagerOptions, logConfigDefaults, type PartitionLog } from "./index.ts";

@@ -1,6 +1,7 @@
 // Tests logs with damaged files: a sample of the cases that `npm run fuzz -- log` tries at every byte.
+
+import { cutEverywhere, flipBits, makeDamageSubject, staleSectors } from "@blumfeld/testing/support/log/file-damage.ts";
 import { describe, expect, test } from "vitest";
-import { cutEverywhere, flipBits, makeDamageSubject, staleSectors } from "../../testing/support/log/file-damage.ts";
 
 describe("a directory with a damaged file", () => {
   test("opens wherever a file is cut, with all before the cut", async () => {

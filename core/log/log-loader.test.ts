@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileDisk, MemoryDisk } from "@blumfeld/host/disk";
+import { asClient, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
-import { asClient, type LogWorld, logWorld, plainBatch } from "../../testing/support/log/fixtures.ts";
 import type { Offset } from "../model/index.ts";
 import type { PartitionLog } from "./index.ts";
 

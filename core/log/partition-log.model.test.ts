@@ -1,8 +1,9 @@
 // Compares the log with a simple model, a list of batches. Each test does random appends, rolls, truncations, deletions and restarts, and reads every offset
 // after each step.
+
+import { asClient, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { asClient, type LogWorld, logWorld, plainBatch } from "../../testing/support/log/fixtures.ts";
 import { batchBaseOffset, type Offset } from "../model/index.ts";
 import type { PartitionLog } from "./index.ts";
 

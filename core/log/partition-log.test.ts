@@ -1,6 +1,6 @@
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { asClient, batchOf, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test, vi } from "vitest";
-import { asClient, batchOf, type LogWorld, logWorld, plainBatch } from "../../testing/support/log/fixtures.ts";
 import { DiskError } from "../base/index.ts";
 import { codecByName, readBatchRecords } from "../compression/index.ts";
 import { batchSetBaseOffset, iterateBatches, type Offset, type RecordBatchView } from "../model/index.ts";

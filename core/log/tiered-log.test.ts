@@ -1,6 +1,6 @@
 import { FaultyDisk } from "@blumfeld/host/simulated";
+import { asClient, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
-import { asClient, type LogWorld, logWorld, plainBatch } from "../../testing/support/log/fixtures.ts";
 import type { Offset } from "../model/index.ts";
 import { closedSegmentFiles, closedSegments, type LogConfig, localBytesFrom, type PartitionLog } from "./index.ts";
 

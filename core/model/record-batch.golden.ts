@@ -1,7 +1,8 @@
 // Tests record batches written by Kafka: every uncompressed one must decode to the records that Kafka reports, and the builder must produce the same bytes. The
 // tests of core/compression have the compressed ones.
+
+import { goldenObjects, isOwnGolden, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, isOwnGolden, missingGolden } from "../../testing/golden/index.ts";
 import {
   batchDamage,
   batchProduceProblem,

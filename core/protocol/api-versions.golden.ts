@@ -1,6 +1,7 @@
 // Compares the ApiVersions response byte for byte with the responses of Kafka 4.3's broker and controller.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import {
   ApiKey,
   apiVersionsRefusal,

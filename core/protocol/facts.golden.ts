@@ -1,6 +1,7 @@
 // Compares core/protocol's tables of APIs and errors, and the choice of a record's partition, with data read from Kafka 4.3's classes.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../testing/golden/index.ts";
 import { apis, errorOf, errorRows, hashPositive, murmur2, partitionOfKey } from "./index.ts";
 
 function rowsOf(file: string): string[][] {

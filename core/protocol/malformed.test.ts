@@ -1,6 +1,7 @@
 // Checks that every kind of malformed message is refused with the same error, and that a value which cannot be written causes an error that names it.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import { ByteReader, ByteWriter, limits, MalformedMessage, seededRandom, type Uuid } from "../base/index.ts";
 import * as protocol from "./index.ts";
 import {

@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../testing/golden/index.ts";
 import { iterateBatches, iterateRecords } from "../model/index.ts";
 import {
   decodeControlRecord,

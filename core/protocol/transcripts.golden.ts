@@ -2,8 +2,8 @@
 // bytes.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { goldenPath, isOwnGoldenFolder, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenPath, isOwnGoldenFolder, missingGolden } from "../../testing/golden/index.ts";
 import {
   type Api,
   ApiKey,

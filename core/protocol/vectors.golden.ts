@@ -1,7 +1,8 @@
 // Compares this project's codecs with Kafka's own. The test data has values of every message at every version, and the bytes that Kafka's codecs encoded them
 // to. Decoding the bytes must give the same value, and encoding the value the same bytes.
+
+import { goldenObjects, isOwnGolden, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, isOwnGolden, missingGolden } from "../../testing/golden/index.ts";
 import { ByteReader, ByteWriter } from "../base/index.ts";
 import * as protocol from "./index.ts";
 

@@ -1,8 +1,8 @@
 // Compares this quorum byte for byte with recorded traffic between Apache Kafka 4.3 controllers: a replica in the place of one of them must send the
 // same requests and answers.
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { goldenObjects, isOwnGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, isOwnGolden } from "../../testing/golden/index.ts";
 import type { Logger, Timers, Uuid } from "../base/index.ts";
 import { seededRandom } from "../base/index.ts";
 import { createLog, loadLog, logConfigDefaults, standaloneEnvironment } from "../log/index.ts";

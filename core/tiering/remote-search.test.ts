@@ -1,8 +1,9 @@
 // Tests searches in segments in remote storage: messages of magic 0 and 1 are found like batches, and damaged bytes cause an error instead of being taken for
 // the segment's end.
+
+import { plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
+import { oldMessages } from "@blumfeld/testing/support/log/old-messages.ts";
 import { describe, expect, test } from "vitest";
-import { plainBatch } from "../../testing/support/log/fixtures.ts";
-import { oldMessages } from "../../testing/support/log/old-messages.ts";
 import type { Uuid } from "../base/index.ts";
 import { DamagedSegment } from "../log/index.ts";
 import type { Offset } from "../model/index.ts";

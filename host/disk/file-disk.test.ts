@@ -14,8 +14,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { diskCompliance } from "../../testing/support/compliance/disk.ts";
 import { FileDisk } from "./index.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 

@@ -1,6 +1,6 @@
 import { DiskError } from "@blumfeld/core/base";
+import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { describe, expect, test } from "vitest";
-import { diskCompliance } from "../../testing/support/compliance/disk.ts";
 import { MemoryDisk } from "./index.ts";
 
 diskCompliance("memory", () => {

@@ -1,6 +1,6 @@
 import type { DiskError } from "@blumfeld/core/base";
+import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { describe, expect, test } from "vitest";
-import { diskCompliance } from "../../testing/support/compliance/disk.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 
 diskCompliance("a faulty disk on a good day", () => {

@@ -2,8 +2,8 @@
 // itself.
 import net, { type LookupFunction } from "node:net";
 import type { Connection, ConnectionHandler, TlsMaterial } from "@blumfeld/core/base";
+import { authority, materialDefaults } from "@blumfeld/testing/suites/security/certificates.ts";
 import { afterEach, describe, expect, test } from "vitest";
-import { authority, materialDefaults } from "../../testing/suites/security/certificates.ts";
 import { listenOn } from "./listening.ts";
 import { TcpNetwork } from "./tcp-network.ts";
 

@@ -1,8 +1,8 @@
 // Tests TcpNetwork: with the tests that every implementation of the Network interface has to pass, and with further ones for deadlines, memory limits and
 // speed.
 import net from "node:net";
+import { frameOf, networkCompliance } from "@blumfeld/testing/support/compliance/network.ts";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { frameOf, networkCompliance } from "../../testing/support/compliance/network.ts";
 import { systemClock } from "../process/system-clock.ts";
 import { onAccepted } from "./accepted.ts";
 import { ownBufferBytesMax, type TcpLimits } from "./tcp-limits.ts";

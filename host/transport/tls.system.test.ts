@@ -4,9 +4,9 @@ import net from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectSecurely } from "node:tls";
 import type { Connection, ConnectionHandler, Network, TlsIdentity, TlsMaterial } from "@blumfeld/core/base";
+import { authority, materialDefaults } from "@blumfeld/testing/suites/security/certificates.ts";
+import { frameOf, networkCompliance } from "@blumfeld/testing/support/compliance/network.ts";
 import { afterEach, describe, expect, it } from "vitest";
-import { authority, materialDefaults } from "../../testing/suites/security/certificates.ts";
-import { frameOf, networkCompliance } from "../../testing/support/compliance/network.ts";
 import { addressHandshakesAtFirst } from "./tcp-limits.ts";
 import { TcpNetwork } from "./tcp-network.ts";
 

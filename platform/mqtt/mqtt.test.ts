@@ -1,8 +1,7 @@
 // Tests the gateway on a running cluster through sockets: what the standards ask of a server, and how messages become records and back.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import {
   ack,
   disconnect,
@@ -10,8 +9,9 @@ import {
   publish,
   subscribe,
   unsubscribe,
-} from "../../testing/support/mqtt/client-packets.ts";
-import { SocketClient } from "../../testing/support/mqtt/socket-client.ts";
+} from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { SocketClient } from "@blumfeld/testing/support/mqtt/socket-client.ts";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { startMqtt } from "./index.ts";
 import { packetType, type Version } from "./packets/packet.ts";
 import { reason } from "./packets/reason-codes.ts";

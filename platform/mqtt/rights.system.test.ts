@@ -1,9 +1,13 @@
 // Tests the rights of MQTT clients on a cluster with SCRAM users, ACLs and the audit log.
 import type { RunningService } from "@blumfeld/service";
+import { disconnect, publish, subscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { SocketClient } from "@blumfeld/testing/support/mqtt/socket-client.ts";
+import {
+  passwordOf,
+  type SecuredCluster,
+  startSecuredCluster,
+} from "@blumfeld/testing/support/service/secured-cluster.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { disconnect, publish, subscribe } from "../../testing/support/mqtt/client-packets.ts";
-import { SocketClient } from "../../testing/support/mqtt/socket-client.ts";
-import { passwordOf, type SecuredCluster, startSecuredCluster } from "../../testing/support/service/secured-cluster.ts";
 import { startMqtt } from "./index.ts";
 import { reason } from "./packets/reason-codes.ts";
 

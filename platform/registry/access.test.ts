@@ -1,8 +1,8 @@
 // Tests users of the registry on a cluster with logins and ACLs: what a user may do with a topic, the user may also do with the topic's subjects.
 import { Admin } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
+import { type Subject, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startSubject } from "../../testing/suites/client/subject.ts";
 import { startRegistry } from "./index.ts";
 
 const loginModule = "org.apache.kafka.common.security.plain.PlainLoginModule";

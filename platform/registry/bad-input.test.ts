@@ -3,8 +3,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Producer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
 import { startRegistry } from "./index.ts";
 
 let broker: Subject;

@@ -2,9 +2,9 @@
 import { Admin } from "@blumfeld/client";
 import { startRegistry } from "@blumfeld/registry";
 import type { RunningService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { type RestAnswer, RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
-import { type RestAnswer, RestClient } from "../../testing/support/service/rest-client.ts";
 import { startRestProxy } from "./index.ts";
 
 const loginModule = "org.apache.kafka.common.security.plain.PlainLoginModule";

@@ -4,9 +4,9 @@ import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { Admin, Consumer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { answersIn, RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
-import { answersIn, RestClient } from "../../testing/support/service/rest-client.ts";
 import { restLimits } from "./base/limits.ts";
 import { startRestProxy } from "./index.ts";
 

@@ -4,15 +4,15 @@ import { request } from "node:http";
 import { text } from "node:stream/consumers";
 import { startRegistry } from "@blumfeld/registry";
 import type { RunningService } from "@blumfeld/service";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { WebSocket } from "ws";
-import { RestClient } from "../../testing/support/service/rest-client.ts";
+import { RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import {
   basicOf,
   passwordOf,
   type SecuredCluster,
   startSecuredCluster,
-} from "../../testing/support/service/secured-cluster.ts";
+} from "@blumfeld/testing/support/service/secured-cluster.ts";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { WebSocket } from "ws";
 import { startRestProxy } from "./index.ts";
 
 let cluster: SecuredCluster;

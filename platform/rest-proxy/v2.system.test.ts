@@ -7,9 +7,9 @@ import { Admin, Consumer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { startRegistry } from "@blumfeld/registry";
 import type { RunningService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
-import { RestClient } from "../../testing/support/service/rest-client.ts";
 import { startRestProxy } from "./index.ts";
 
 let broker: Subject;

@@ -4,11 +4,11 @@ import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { startRegistry } from "@blumfeld/registry";
 import { avro } from "@blumfeld/registry/serdes";
+import { encrypting } from "@blumfeld/registry/test-support/tagged-schemas.ts";
 import type { RunningService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { answersIn, RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
-import { answersIn, RestClient } from "../../testing/support/service/rest-client.ts";
-import { encrypting } from "../registry/test-support/tagged-schemas.ts";
 import { startRestProxy } from "./index.ts";
 
 let broker: Subject;

@@ -2,9 +2,9 @@
 // killed process.
 import { createServer, type Server } from "node:net";
 import { Admin, ClassicGroupMember } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { echoService } from "@blumfeld/testing/support/service/echo-service.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
-import { echoService } from "../../testing/support/service/echo-service.ts";
 import { type BesideBroker, type ServiceOptions, startService } from "./index.ts";
 
 let broker: Subject;

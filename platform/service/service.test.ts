@@ -1,9 +1,9 @@
 // Tests a small service through real sockets: clients get what its author declared, and bad input gets quick and clear responses.
 import { connect, type Socket } from "node:net";
 import { Consumer } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { echoService, endlessStreams, slowRequests } from "@blumfeld/testing/support/service/echo-service.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../testing/suites/client/subject.ts";
-import { echoService, endlessStreams, slowRequests } from "../../testing/support/service/echo-service.ts";
 import { type RunningService, startService } from "./index.ts";
 
 let broker: Subject;

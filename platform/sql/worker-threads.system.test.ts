@@ -1,8 +1,8 @@
 // Runs a job in real worker threads, on topics of a real broker.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { expect, test } from "vitest";
-import { startSubject } from "../../testing/suites/client/subject.ts";
 import { countAll, declareTable, TableEnvironment } from "./api/table/index.ts";
 import { sql } from "./functions/user/index.ts";
 import { SqlEngine } from "./session/engine.ts";

@@ -1,6 +1,6 @@
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../testing/golden/index.ts";
 import type { GoldenCase } from "./test-support/golden-case.ts";
 import { comparable, runCase, runCaseWith } from "./test-support/run-case.ts";
 import { isBuilt } from "./test-support/unbuilt.ts";

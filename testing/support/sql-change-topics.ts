@@ -1,13 +1,13 @@
 // For tests of change topics: a broker and a registry, and a writer of Debezium's messages through Connect's converters.
 import { Admin, Producer } from "@blumfeld/client";
 import { type Schema, schemaOf, struct } from "@blumfeld/connect";
+import { converterNamed } from "@blumfeld/connect/test-support/running-converters.ts";
 import { utc } from "@blumfeld/core/java";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
-import { converterNamed } from "../../platform/connect/test-support/running-converters.ts";
-import { RegistryFixture } from "../../platform/registry/test-support/registry-fixture.ts";
-import { SqlEngine, type SqlEngineOptions } from "../../platform/sql/session/engine.ts";
-import type { Execution } from "../../platform/sql/session/execution.ts";
-import { printerOf } from "../../platform/sql/values/print.ts";
+import { SqlEngine, type SqlEngineOptions } from "@blumfeld/sql/session/engine.ts";
+import type { Execution } from "@blumfeld/sql/session/execution.ts";
+import { printerOf } from "@blumfeld/sql/values/print.ts";
 import { startSubject } from "../suites/client/subject.ts";
 import { startJsonServer } from "./json-server.ts";
 

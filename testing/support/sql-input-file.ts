@@ -1,6 +1,6 @@
 // Reads the files of input that several recorded cases share, such as the events of nexmark. Each file is read once.
 
-import type { InputItem } from "../../platform/sql/plan/test-support/golden-case.ts";
+import type { InputItem } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import { goldenObjects } from "../golden/index.ts";
 
 const files = new Map<string, readonly InputItem[]>();

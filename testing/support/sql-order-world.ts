@@ -2,9 +2,9 @@
 import { seededRandom, sleep } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { VirtualTime } from "@blumfeld/host/simulated";
-import type { Connector, Sink, Source } from "../../platform/sql/connectors/connector.ts";
-import { type RowKind, rowKinds } from "../../platform/sql/operators/index.ts";
-import { SqlEngine, type SqlEngineOptions } from "../../platform/sql/session/engine.ts";
+import type { Connector, Sink, Source } from "@blumfeld/sql/connectors/connector.ts";
+import { type RowKind, rowKinds } from "@blumfeld/sql/operators/index.ts";
+import { SqlEngine, type SqlEngineOptions } from "@blumfeld/sql/session/engine.ts";
 import { simulatedThreads } from "./sql-threads.ts";
 
 export type Order = readonly [id: number, city: number, customer: string, total: number, ms: number];

@@ -1,11 +1,11 @@
 // Runs the subtasks of jobs in the calling thread, by any clock. Each message is copied and takes a random time, as between real threads.
 import type { Clock, Random, Timers } from "@blumfeld/core/base";
-import type { Connector } from "../../platform/sql/connectors/connector.ts";
-import { Connectors } from "../../platform/sql/connectors/connectors.ts";
-import type { SubtaskLink, SubtaskMessage, SubtaskThreads } from "../../platform/sql/jobs/subtask-messages.ts";
-import { serveSubtask } from "../../platform/sql/jobs/subtask-thread.ts";
-import { valueForms } from "../../platform/sql/plan/build/object-forms.ts";
-import { planOfProgram, type SubtaskProgram } from "../../platform/sql/session/subtask-program.ts";
+import type { Connector } from "@blumfeld/sql/connectors/connector.ts";
+import { Connectors } from "@blumfeld/sql/connectors/connectors.ts";
+import type { SubtaskLink, SubtaskMessage, SubtaskThreads } from "@blumfeld/sql/jobs/subtask-messages.ts";
+import { serveSubtask } from "@blumfeld/sql/jobs/subtask-thread.ts";
+import { valueForms } from "@blumfeld/sql/plan/build/object-forms.ts";
+import { planOfProgram, type SubtaskProgram } from "@blumfeld/sql/session/subtask-program.ts";
 
 export interface SimulatedThreadsOptions {
   readonly countMax: number;

@@ -3,9 +3,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Server } from "@blumfeld/cli/base/load-server.ts";
+import type { CompiledSql } from "@blumfeld/cli/load-sql.ts";
 import { loadCompiled, pathBesideBundle, storeCompiled } from "@blumfeld/host/process";
-import type { Server } from "../../apps/cli/base/load-server.ts";
-import type { CompiledSql } from "../../apps/cli/load-sql.ts";
 import { runTypicalSql } from "./typical-sql.ts";
 
 const serverPath = pathBesideBundle("server.cjs")!;

@@ -1,9 +1,9 @@
 // What people do first with `blum sql`: queries on a topic of JSON records, on the command line and through the gateway. V8 compiles a function when it is
 // first called, so the build runs this before it stores the compiled code.
 import { setTimeout as delay } from "node:timers/promises";
+import type { CompiledSql } from "@blumfeld/cli/load-sql.ts";
 import { GatewayClient } from "@blumfeld/sql/client";
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
-import type { CompiledSql } from "../../apps/cli/load-sql.ts";
 
 const writeOrders = (bootstrap: string): string => `
   CREATE TABLE written (id BIGINT, total DOUBLE, customer ROW<name STRING>) WITH (

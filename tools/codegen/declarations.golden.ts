@@ -1,6 +1,7 @@
 // Compares this project's declarations of Kafka's messages with facts taken from Kafka 4.3's own definitions, for every version of every message.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../testing/golden/index.ts";
 import { readDeclarations } from "./main.ts";
 import {
   type Field,

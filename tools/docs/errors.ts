@@ -1,6 +1,7 @@
 // Generates docs/errors.md from the protocol's error table.
+
+import { nextSteps } from "@blumfeld/client/base/next-steps.ts";
 import { errorRows } from "@blumfeld/core/protocol";
-import { nextSteps } from "../../client/base/next-steps.ts";
 
 export function errorsDocument(): string {
   const lines = errorRows.map(

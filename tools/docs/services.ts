@@ -1,7 +1,8 @@
 // Generates docs/services.md from the services' tables of settings.
+
+import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
 import type { ServiceDefinitions } from "@blumfeld/service";
 import { httpSettings } from "@blumfeld/service";
-import { serviceTable } from "../../apps/cli/services/service-table.ts";
 import { defaultText, escaped } from "./configuration.ts";
 
 const opening = `# Settings of services

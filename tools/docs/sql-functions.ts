@@ -1,7 +1,7 @@
 // Generates docs/sql/functions.md from the tables of SQL's built-in functions.
-import { aggregates } from "../../platform/sql/functions/aggregates/index.ts";
-import type { FunctionGroup } from "../../platform/sql/functions/base/definition.ts";
-import { functions } from "../../platform/sql/functions/index.ts";
+import { aggregates } from "@blumfeld/sql/functions/aggregates/index.ts";
+import type { FunctionGroup } from "@blumfeld/sql/functions/base/definition.ts";
+import { functions } from "@blumfeld/sql/functions/index.ts";
 import { escaped } from "./configuration.ts";
 
 const opening = `# Functions of SQL

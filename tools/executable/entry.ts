@@ -1,4 +1,4 @@
 // The entry point of the single-file executable.
-import { main } from "../../apps/cli/main.ts";
+import { main } from "@blumfeld/cli/main.ts";
 
 void main();

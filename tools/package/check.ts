@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { startCommand } from "../../testing/support/service/started-command.ts";
+import { startCommand } from "@blumfeld/testing/support/service/started-command.ts";
 import { consolePageFiles } from "./console-page.ts";
 import { publishedPackages } from "./packages.ts";
 

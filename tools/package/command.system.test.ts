@@ -4,10 +4,10 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { installedProject, installMsMax } from "@blumfeld/testing/support/installed-packages.ts";
+import { startCommand } from "@blumfeld/testing/support/service/started-command.ts";
+import { installedBlum, writeInto } from "@blumfeld/testing/support/user-programs.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { installedProject, installMsMax } from "../../testing/support/installed-packages.ts";
-import { startCommand } from "../../testing/support/service/started-command.ts";
-import { installedBlum, writeInto } from "../../testing/support/user-programs.ts";
 import { consolePageFiles } from "./console-page.ts";
 
 const patiently = { timeout: 120_000, interval: 200 };

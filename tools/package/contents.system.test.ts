@@ -2,11 +2,11 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
+import { projectDir } from "@blumfeld/testing/commands/compat/runner/cache.ts";
+import { installedProject, installMsMax } from "@blumfeld/testing/support/installed-packages.ts";
+import { printedBy, writeInto } from "@blumfeld/testing/support/user-programs.ts";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { projectDir } from "../../testing/commands/compat/runner/cache.ts";
-import { installedProject, installMsMax } from "../../testing/support/installed-packages.ts";
-import { printedBy, writeInto } from "../../testing/support/user-programs.ts";
 import { packageOf } from "./declarations.ts";
 import { publishedPackages } from "./packages.ts";
 

@@ -1,11 +1,11 @@
 // Tests the packages as users get them: installed by npm in a separate folder, type-checked with strict programs, and run.
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { mustRun } from "@blumfeld/testing/commands/compat/runner/process.ts";
+import { developerProject, installMsMax } from "@blumfeld/testing/support/installed-packages.ts";
+import { installed, printedBy, typeErrors, withoutTypes, writeInto } from "@blumfeld/testing/support/user-programs.ts";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { mustRun } from "../../testing/commands/compat/runner/process.ts";
-import { developerProject, installMsMax } from "../../testing/support/installed-packages.ts";
-import { installed, printedBy, typeErrors, withoutTypes, writeInto } from "../../testing/support/user-programs.ts";
 import { publishedPackages } from "./packages.ts";
 
 const program = `import { Consumer, KafkaError, Producer } from "@blumfeld/client";

@@ -1,5 +1,5 @@
 // The published packages. Each is bundled from one or more entry files of the workspaces.
-import server from "../../apps/server/package.json" with { type: "json" };
+import server from "blumfeld/package.json" with { type: "json" };
 import type { threadEntries } from "../build/bundle-options.mjs";
 
 export interface PublishedPackage {

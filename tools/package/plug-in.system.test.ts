@@ -4,10 +4,10 @@ import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mustRun } from "@blumfeld/testing/commands/compat/runner/process.ts";
+import { developerProject, installMsMax, tarballsFolder } from "@blumfeld/testing/support/installed-packages.ts";
+import { installed, installedBlum, printedBy, typeErrors, writeInto } from "@blumfeld/testing/support/user-programs.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { mustRun } from "../../testing/commands/compat/runner/process.ts";
-import { developerProject, installMsMax, tarballsFolder } from "../../testing/support/installed-packages.ts";
-import { installed, installedBlum, printedBy, typeErrors, writeInto } from "../../testing/support/user-programs.ts";
 import { version } from "./packages.ts";
 
 let folder: string;

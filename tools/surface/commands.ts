@@ -1,9 +1,9 @@
 // Lists every `blum` command and every one of Kafka's tools, with a line for each argument and option: `command topic create --partitions <count>`.
 
+import { commandTable } from "@blumfeld/cli/command-table.ts";
+import { kafkaToolTable } from "@blumfeld/cli/kafka-scripts/tool-table.ts";
+import { createProgram } from "@blumfeld/cli/main.ts";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { commandTable } from "../../apps/cli/command-table.ts";
-import { kafkaToolTable } from "../../apps/cli/kafka-scripts/tool-table.ts";
-import { createProgram } from "../../apps/cli/main.ts";
 
 type Command = Awaited<ReturnType<typeof createProgram>>;
 

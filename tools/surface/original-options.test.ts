@@ -20,6 +20,10 @@
 //    with "Accepted and without effect: " counts as without effect.
 //
 // An option that bears on encryption or on which data is sent may not be without effect: make it work, or refuse it.
+
+import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
+import { builtInPlugins } from "@blumfeld/connect/plugins/index.ts";
+import { sinkConnectorSettings, sourceConnectorSettings } from "@blumfeld/connect/settings/connector-settings.ts";
 import { connectors } from "@blumfeld/connectors";
 import {
   type Definition,
@@ -31,9 +35,6 @@ import {
 } from "@blumfeld/core/settings";
 import { httpSettings } from "@blumfeld/service";
 import { describe, expect, test } from "vitest";
-import { serviceTable } from "../../apps/cli/services/service-table.ts";
-import { builtInPlugins } from "../../platform/connect/plugins/index.ts";
-import { sinkConnectorSettings, sourceConnectorSettings } from "../../platform/connect/settings/connector-settings.ts";
 import { optionLists, weighty } from "./option-lists.ts";
 
 type Table = Readonly<Record<string, Definition & { readonly text: string }>>;

@@ -1,12 +1,13 @@
 // Lists Kafka Connect's built-in connectors, transforms, predicates and converters, with every name that selects them
 // and every option.
-import { connectors } from "@blumfeld/connectors";
-import { builtInPlugins } from "../../platform/connect/plugins/index.ts";
+
+import { builtInPlugins } from "@blumfeld/connect/plugins/index.ts";
 import {
   sinkConnectorSettings,
   sourceConnectorSettings,
   topicCreationSettings,
-} from "../../platform/connect/settings/connector-settings.ts";
+} from "@blumfeld/connect/settings/connector-settings.ts";
+import { connectors } from "@blumfeld/connectors";
 import { definitionLines } from "./definitions.ts";
 
 export function pluginLines(): string[] {

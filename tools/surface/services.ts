@@ -1,8 +1,9 @@
 // Lists what each service offers: its settings from its table, and its routes and metrics from an instance that runs
 // beside a temporary broker.
+
+import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
 import { httpSettings, type Service, type ServiceContext, startService } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
-import { serviceTable } from "../../apps/cli/services/service-table.ts";
 import { definitionLines } from "./definitions.ts";
 
 /** Routes that `startService` adds to those that a service declares. */

@@ -6,13 +6,14 @@
 //
 // 2. Read each option with `TableOptions` or `FormatOptions`, whatever the other options say, or declare it there with
 //    `refuse` or `withoutEffect`. An option that changes a result on Flink may not be without effect.
+
+import type { ConnectedTable } from "@blumfeld/sql/connectors/connector.ts";
+import { builtInConnectors } from "@blumfeld/sql/connectors/index.ts";
+import { OptionsError, type OptionsReport } from "@blumfeld/sql/connectors/table-options.ts";
+import { formatFinder } from "@blumfeld/sql/formats/index.ts";
+import { ownOptions } from "@blumfeld/sql/session/flink-rules/tables.ts";
+import { stringType } from "@blumfeld/sql/types/index.ts";
 import { describe, expect, test } from "vitest";
-import type { ConnectedTable } from "../../platform/sql/connectors/connector.ts";
-import { builtInConnectors } from "../../platform/sql/connectors/index.ts";
-import { OptionsError, type OptionsReport } from "../../platform/sql/connectors/table-options.ts";
-import { formatFinder } from "../../platform/sql/formats/index.ts";
-import { ownOptions } from "../../platform/sql/session/flink-rules/tables.ts";
-import { stringType } from "../../platform/sql/types/index.ts";
 import { optionLists, weighty } from "./option-lists.ts";
 
 /** Words in the names of options that decide which rows there are, or which values they have. */

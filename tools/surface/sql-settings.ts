@@ -1,11 +1,11 @@
 // Lists the settings of an SQL session, with their choices and defaults. They have no table, so this records which
 // settings a session looks up, and tries values on the functions that read them.
 import { isDeepStrictEqual } from "node:util";
-import { SqlError } from "../../platform/sql/errors.ts";
-import { readJobSettings } from "../../platform/sql/jobs/job-settings.ts";
-import { recordsLimitSetting } from "../../platform/sql/jobs/state-limit.ts";
-import { readPlanSettings } from "../../platform/sql/plan/base/settings.ts";
-import { SqlEngine } from "../../platform/sql/session/engine.ts";
+import { SqlError } from "@blumfeld/sql/errors.ts";
+import { readJobSettings } from "@blumfeld/sql/jobs/job-settings.ts";
+import { recordsLimitSetting } from "@blumfeld/sql/jobs/state-limit.ts";
+import { readPlanSettings } from "@blumfeld/sql/plan/base/settings.ts";
+import { SqlEngine } from "@blumfeld/sql/session/engine.ts";
 
 type Settings = ReadonlyMap<string, string>;
 

@@ -1,13 +1,13 @@
 // Lists the connectors and formats of SQL with their options. They have no tables of options: each asks a reader for
 // the options that it knows. So this lets each one check a table, and records what it asks for.
 import { connectors } from "@blumfeld/connectors";
-import type { ConnectedTable } from "../../platform/sql/connectors/connector.ts";
-import { builtInConnectors } from "../../platform/sql/connectors/index.ts";
-import { TableOptions } from "../../platform/sql/connectors/table-options.ts";
-import { SqlError } from "../../platform/sql/errors.ts";
-import { FormatOptions } from "../../platform/sql/formats/base/options.ts";
-import { formatFinder, formatsWith } from "../../platform/sql/formats/index.ts";
-import type { SqlType } from "../../platform/sql/types/type.ts";
+import type { ConnectedTable } from "@blumfeld/sql/connectors/connector.ts";
+import { builtInConnectors } from "@blumfeld/sql/connectors/index.ts";
+import { TableOptions } from "@blumfeld/sql/connectors/table-options.ts";
+import { SqlError } from "@blumfeld/sql/errors.ts";
+import { FormatOptions } from "@blumfeld/sql/formats/base/options.ts";
+import { formatFinder, formatsWith } from "@blumfeld/sql/formats/index.ts";
+import type { SqlType } from "@blumfeld/sql/types/type.ts";
 
 type Options = ReadonlyMap<string, string>;
 

@@ -1,8 +1,8 @@
 // No setting of Kafka Streams is accepted and ignored. This test converts each one of streams.options.txt, with each
 // prefix that it may have, and holds the outcome against the table in platform/streams/other-settings.ts.
 import { streamsOptionsFromProperties } from "@blumfeld/streams";
+import { otherSettings, ruleOf } from "@blumfeld/streams/other-settings.ts";
 import { expect, test } from "vitest";
-import { otherSettings, ruleOf } from "../../platform/streams/other-settings.ts";
 import { optionLists, weighty } from "./option-lists.ts";
 
 const prefixes: Readonly<Record<string, readonly string[]>> = {

@@ -1,13 +1,13 @@
 // Takes something of each kind out of the product, which the comparison with the releases must notice.
 import { fileURLToPath } from "node:url";
+import { commandTable } from "@blumfeld/cli/command-table.ts";
+import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
+import { builtInPlugins } from "@blumfeld/connect/plugins/index.ts";
 import { connectors } from "@blumfeld/connectors";
 import type { Service } from "@blumfeld/service";
+import { csvFormat } from "@blumfeld/sql/formats/csv/csv-format.ts";
+import { functions } from "@blumfeld/sql/functions/index.ts";
 import { afterEach, beforeAll, expect, test, vi } from "vitest";
-import { commandTable } from "../../apps/cli/command-table.ts";
-import { serviceTable } from "../../apps/cli/services/service-table.ts";
-import { builtInPlugins } from "../../platform/connect/plugins/index.ts";
-import { csvFormat } from "../../platform/sql/formats/csv/csv-format.ts";
-import { functions } from "../../platform/sql/functions/index.ts";
 import { brokenPromises, promisedLines } from "./releases.ts";
 import { linesWithoutExports } from "./surface.ts";
 

@@ -2,8 +2,8 @@
 // HTTP routes, environment variables, Connect's plug-ins, and the functions and options of SQL.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { aggregates } from "../../platform/sql/functions/aggregates/index.ts";
-import { functions } from "../../platform/sql/functions/index.ts";
+import { aggregates } from "@blumfeld/sql/functions/aggregates/index.ts";
+import { functions } from "@blumfeld/sql/functions/index.ts";
 import { commandLines } from "./commands.ts";
 import { pluginLines } from "./plugins.ts";
 import { serviceLines } from "./services.ts";

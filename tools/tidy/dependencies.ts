@@ -50,8 +50,8 @@ export function dependencyFindings(files: readonly SourceFile[]): Finding[] {
       const name = other?.name ?? packageOf(imported);
       if (/^(node:|\*)/.test(imported) || other === own) continue;
       own.imported.add(name);
-      // The root names the workspaces in `workspaces`. Tests reach each other's helpers by relative paths.
-      if (other !== null && (own === root || (!isShipped && /^(\.|@blumfeld\/testing\/)/.test(imported)))) continue;
+      // The root names the workspaces in `workspaces`. Every test may use the helpers of testing/.
+      if (other !== null && (own === root || (!isShipped && other.prefix === "testing/"))) continue;
       if (own.forShipping.includes(name) || (!isShipped && own.forDevelopment.includes(name))) continue;
       // All tests share the root's tools, such as Vitest.
       if (!isShipped && root.forDevelopment.includes(name)) root.imported.add(name);

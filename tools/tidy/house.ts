@@ -1,6 +1,7 @@
 // Lint rules for single files: length, file names, opening comment, markers of unfinished work, and what core may not use.
 import ts from "typescript";
 import { type Finding, isGenerated, isTest, isTypeScript, lineAt, type SourceFile } from "./finding.ts";
+import { engineFolder } from "./workspaces.ts";
 
 export const fileLinesWarn = 400;
 export const fileLinesMax = 600;
@@ -51,7 +52,7 @@ function sourceFindings({ path, text }: SourceFile, add: Add): void {
     if (comment[0].length > commentColumnsMax && !/https?:|^ *\/\/ biome-ignore/.test(comment[0]))
       add("comment-width", comment.index, `a comment of ${comment[0].length} columns: wrap it at ${commentColumnsMax}`);
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  const isPure = path.startsWith("core/") && !isTest(path);
+  const isPure = (path.startsWith("core/") || engineFolder.test(path)) && !isTest(path);
   const visit = (node: ts.Node): void => {
     if (isPure) coreFinding(node, source, add);
     functionFinding(node, source, add);
@@ -75,25 +76,25 @@ function isListOfExports(text: string): boolean {
 const forbiddenMembers = new Set(["Date.now", "Math.random", "process.env", "process.hrtime", "performance.now"]);
 const forbiddenCalls = new Set(["setTimeout", "setInterval", "setImmediate", "queueMicrotask", "fetch"]);
 const pureReason =
-  "core is a function of its input: time, chance and the world come through the ports of core/base/ports.ts";
+  "core and the stream engines are functions of their input: time, chance and the world come through ports (core/base/ports.ts)";
 
 function coreFinding(node: ts.Node, source: ts.SourceFile, add: Add): void {
   if (ts.isPropertyAccessExpression(node) && ts.isIdentifier(node.expression)) {
     const name = `${node.expression.text}.${node.name.text}`;
-    if (forbiddenMembers.has(name)) add("pure-core", node.getStart(source), `${name} in core: ${pureReason}`);
+    if (forbiddenMembers.has(name)) add("pure-core", node.getStart(source), `${name}: ${pureReason}`);
   } else if (
     ts.isCallExpression(node) &&
     ts.isIdentifier(node.expression) &&
     forbiddenCalls.has(node.expression.text)
   ) {
-    add("pure-core", node.getStart(source), `${node.expression.text} in core: ${pureReason}`);
+    add("pure-core", node.getStart(source), `${node.expression.text}: ${pureReason}`);
   } else if (
     ts.isNewExpression(node) &&
     ts.isIdentifier(node.expression) &&
     node.expression.text === "Date" &&
     !node.arguments?.length
   ) {
-    add("pure-core", node.getStart(source), `new Date() in core: ${pureReason}`);
+    add("pure-core", node.getStart(source), `new Date(): ${pureReason}`);
   }
 }
 

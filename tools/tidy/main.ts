@@ -13,6 +13,7 @@ import { houseFindings } from "./house.ts";
 import { importFindings } from "./imports.ts";
 import { projectFindings } from "./project.ts";
 import { referenceFindings } from "./reference.ts";
+import { workspaceFindings } from "./workspaces.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
@@ -39,6 +40,7 @@ const findings: Finding[] = [
   ...referenceFindings(files),
   ...circleFindings(files),
   ...dependencyFindings(files),
+  ...workspaceFindings(files),
 ];
 for (const { file, line, rule, message, isWarning } of findings) {
   process.stdout.write(

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { Admin, Producer } from "@blumfeld/client";
 import { defineSource, high, password, pluginSetting, startConnect } from "@blumfeld/connect";
 import { connectors } from "@blumfeld/connectors";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { startHttpServer } from "../../../testing/support/http-server.ts";
 
 vi.setConfig({ testTimeout: 300_000 });
 const soon = { timeout: 180_000, interval: 100 };

@@ -7,10 +7,10 @@ import { seededRandom } from "@blumfeld/core/base";
 import { LogManager, logConfigDefaults } from "@blumfeld/core/log";
 import { partitionIndexOf } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { manualTimers, plainBatch, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../../testing/golden/index.ts";
-import { manualTimers, plainBatch, quietLogger } from "../../../testing/support/log/fixtures.ts";
 
 let folder: string;
 beforeEach(() => {

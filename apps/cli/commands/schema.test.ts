@@ -5,10 +5,10 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { schemaFormats } from "@blumfeld/schemas";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { RegistryFixture } from "../../../platform/registry/test-support/registry-fixture.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-schema-"));
 const order = (fields: readonly object[]) => ({ type: "record", name: "Order", fields });

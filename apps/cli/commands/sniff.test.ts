@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import type { CliIo } from "@blumfeld/terminal/io";
+import { authority } from "@blumfeld/testing/suites/security/certificates.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from "blumfeld";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { authority } from "../../../testing/suites/security/certificates.ts";
 import { runBlum } from "../main.ts";
 
 interface Sniffing {

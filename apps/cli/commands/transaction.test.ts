@@ -1,10 +1,10 @@
 // Runs `blum transaction` against a broker in this process, with an open transaction that its coordinator knows.
 import { ApiKey } from "@blumfeld/core/protocol";
+import { SetupClient } from "@blumfeld/testing/suites/transcripts/setup.ts";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { makeBatch, WireConnection } from "@blumfeld/testing/support/wire";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { SetupClient } from "../../../testing/suites/transcripts/setup.ts";
-import { makeBatch, WireConnection } from "../../../testing/support/wire/index.ts";
 
 let broker: RunningBroker;
 let producerId = 0;

@@ -3,9 +3,9 @@
 
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { startBroker } from "blumfeld";
 import { expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 
 interface Line {
   readonly method: string;

@@ -1,8 +1,8 @@
 // Tests the console on a cluster with logins and ACLs: users log in with their password for the cluster, and see only what its ACLs allow.
 import { Admin } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { ConsoleClient } from "../../../testing/support/console/console-client.ts";
 import type { Session } from "../contract/index.ts";
 import { startConsole } from "../index.ts";
 

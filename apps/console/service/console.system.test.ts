@@ -1,8 +1,8 @@
 // Tests the lists and the pages of the cluster with a real broker. The requests are those that the page sends.
 
+import { isKafka } from "@blumfeld/testing/suites/client/subject.ts";
+import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { expect, test } from "vitest";
-import { isKafka } from "../../../testing/suites/client/subject.ts";
-import { startConsoleFixture } from "../../../testing/support/console/console-fixture.ts";
 
 const { admin, page } = await startConsoleFixture();
 

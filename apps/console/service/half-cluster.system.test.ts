@@ -1,9 +1,9 @@
 // Tests the console on a cluster that has lost one of its three brokers.
 
 import { Admin, Producer } from "@blumfeld/client";
+import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
 import { startCluster } from "blumfeld";
 import { expect, test } from "vitest";
-import { ConsoleClient } from "../../../testing/support/console/console-client.ts";
 import type { GetRoutes } from "../contract/index.ts";
 import { startConsole } from "../index.ts";
 

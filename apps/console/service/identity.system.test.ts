@@ -7,16 +7,16 @@ import type { HttpFetch } from "@blumfeld/host/http";
 import { startRegistry } from "@blumfeld/registry";
 import { fetchWith } from "@blumfeld/registry/client";
 import type { RunningService } from "@blumfeld/service";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { authority } from "../../../testing/suites/security/certificates.ts";
-import { ConsoleClient } from "../../../testing/support/console/console-client.ts";
-import { startIdentityProvider } from "../../../testing/support/console/identity-provider.ts";
+import { authority } from "@blumfeld/testing/suites/security/certificates.ts";
+import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
+import { startIdentityProvider } from "@blumfeld/testing/support/console/identity-provider.ts";
 import {
   basicOf,
   passwordOf,
   type SecuredCluster,
   startSecuredCluster,
-} from "../../../testing/support/service/secured-cluster.ts";
+} from "@blumfeld/testing/support/service/secured-cluster.ts";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Change } from "../contract/index.ts";
 import { startConsole } from "../index.ts";
 

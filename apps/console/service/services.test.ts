@@ -6,9 +6,9 @@ import { connectors } from "@blumfeld/connectors";
 import { startRegistry } from "@blumfeld/registry";
 import { avro, RegistryClient } from "@blumfeld/registry/serdes";
 import { type RunningService, startService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { ConsoleClient } from "../../../testing/support/console/console-client.ts";
 import { startConsole } from "../index.ts";
 
 const running: { close(): Promise<unknown> }[] = [];

@@ -2,9 +2,9 @@
 import { Producer } from "@blumfeld/client";
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { ConsoleClient } from "../../../testing/support/console/console-client.ts";
 import type { Failure, QueryChange, QueryRequest } from "../contract/index.ts";
 import { startConsole } from "../index.ts";
 

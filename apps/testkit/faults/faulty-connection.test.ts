@@ -2,7 +2,7 @@
 import type { Network } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
-import { networkCompliance } from "../../../testing/support/compliance/network.ts";
+import { networkCompliance } from "@blumfeld/testing/support/compliance/network.ts";
 import { FaultyConnection } from "./faulty-connection.ts";
 
 networkCompliance("TCP, watched for faults", () => {

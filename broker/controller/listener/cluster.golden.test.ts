@@ -8,8 +8,8 @@ import {
   type RequestInitOf,
   type RequestOf,
 } from "@blumfeld/core/protocol";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { FixtureClient } from "../../test-support/broker-fixture.ts";
 import { ControllerFixture } from "../../test-support/controller-fixture.ts";
 

@@ -2,9 +2,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { afterAll, describe, expect, it } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../../testing/golden/index.ts";
-import { unpack } from "../../../testing/suites/data-dirs/untar.ts";
 import { readConsumerAssignment } from "../../protocol/index.ts";
 import { ClassicGroup } from "./classic/classic-group.ts";
 import type { ConsumerGroup } from "./consumer/consumer-group.ts";

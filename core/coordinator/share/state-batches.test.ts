@@ -1,7 +1,8 @@
 // Compares merged ranges of delivery states with a model that has one entry for each offset.
+
+import { costOfCalls, ReadCounter } from "@blumfeld/testing/support/counted-work.ts";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { costOfCalls, ReadCounter } from "../../../testing/support/counted-work.ts";
 import { combinedBatches, type StateBatch } from "./state-batches.ts";
 
 const offsetMax = 40;

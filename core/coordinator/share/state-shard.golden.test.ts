@@ -1,7 +1,7 @@
 // Replays the logs of `__share_group_state` that Apache Kafka wrote: the state must match their last records.
 import { readFileSync } from "node:fs";
+import { goldenPath, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenPath, missingGolden } from "../../../testing/golden/index.ts";
 import type { Uuid } from "../../base/index.ts";
 import type { ShareCoordinatorRecord } from "../../protocol/index.ts";
 import { UndoLog } from "../runtime/index.ts";

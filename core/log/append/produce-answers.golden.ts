@@ -1,7 +1,8 @@
 // Tests a log with recorded produce requests, valid and invalid ones. The log must return the error codes and offsets that Kafka returned for them.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
+import { asClient, logWorld } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
-import { asClient, logWorld } from "../../../testing/support/log/fixtures.ts";
 import {
   ApiKey,
   decodeProduceRequest,

@@ -1,9 +1,16 @@
 // Compares compaction with a simple model of Kafka's rules that searches lists of batches and records. Each test writes random batches of plain, idempotent and
 // transactional producers. Between them, segments are rolled, time passes and the log is restarted. After each compaction, every record, header and aborted
 // transaction is compared.
+
+import {
+  asClient,
+  type LogWorld,
+  logWorld,
+  manualTimers,
+  quietLogger,
+} from "@blumfeld/testing/support/log/fixtures.ts";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { asClient, type LogWorld, logWorld, manualTimers, quietLogger } from "../../../testing/support/log/fixtures.ts";
 import { codecById, readBatchRecords } from "../../compression/index.ts";
 import {
   batchDamage,

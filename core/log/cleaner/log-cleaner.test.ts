@@ -1,7 +1,7 @@
 // Tests when the cleaner compacts a log, how it works with little memory and a limited rate, and what happens if the log is truncated, damaged or on a full
 // device during the compaction.
-import { beforeEach, describe, expect, test } from "vitest";
-import { MemoryDisk } from "../../../host/disk/index.ts";
+
+import { MemoryDisk } from "@blumfeld/host/disk";
 import {
   asClient,
   batchOf,
@@ -9,7 +9,8 @@ import {
   logWorld,
   manualTimers,
   quietLogger,
-} from "../../../testing/support/log/fixtures.ts";
+} from "@blumfeld/testing/support/log/fixtures.ts";
+import { beforeEach, describe, expect, test } from "vitest";
 import { type Disk, seededRandom } from "../../base/index.ts";
 import { iterateBatches, iterateRecords, type Offset, partitionIndexOf } from "../../model/index.ts";
 import { type LogConfig, LogManager, logConfigDefaults, type PartitionLog } from "../index.ts";

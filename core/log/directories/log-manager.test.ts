@@ -1,7 +1,7 @@
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { FaultyDisk } from "@blumfeld/host/simulated";
+import { asClient, logWorld, manualTimers, plainBatch, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
-import { asClient, logWorld, manualTimers, plainBatch, quietLogger } from "../../../testing/support/log/fixtures.ts";
 import { type Disk, DiskError, parseUuid, seededRandom, type Uuid } from "../../base/index.ts";
 import type { Offset, TopicPartition } from "../../model/index.ts";
 import {

@@ -1,9 +1,9 @@
 // Tests how a replica moves to another directory while it is written to or truncated, and across restarts, crashes and device failures.
 
 import { FaultyDisk } from "@blumfeld/host/simulated";
+import { servedRecords } from "@blumfeld/testing/support/log/crash-run.ts";
+import { manualTimers, plainBatch, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
-import { servedRecords } from "../../../testing/support/log/crash-run.ts";
-import { manualTimers, plainBatch, quietLogger } from "../../../testing/support/log/fixtures.ts";
 import { seededRandom } from "../../base/index.ts";
 import { type Offset, partitionIndexOf } from "../../model/index.ts";
 import { LogManager, type LogManagerOptions, logConfigDefaults, type PartitionLog } from "../index.ts";

@@ -1,5 +1,5 @@
+import { asClient, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
-import { asClient, type LogWorld, logWorld, plainBatch } from "../../../testing/support/log/fixtures.ts";
 import { controlKey, endTxnMarkerValue, type Offset, RecordBatchBuilder } from "../../model/index.ts";
 import { ErrorCode } from "../../protocol/index.ts";
 import type { PartitionLog } from "../index.ts";

@@ -1,6 +1,7 @@
 // Tests lookups by timestamp in a log with a batch that this node cannot decompress, as if the codec's package were missing.
+
+import { asClient, batchOf, logWorld } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
-import { asClient, batchOf, logWorld } from "../../../testing/support/log/fixtures.ts";
 import { crc32c } from "../../model/index.ts";
 
 const codecIdAt = 22;

@@ -1,6 +1,6 @@
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
-import { quietLogger } from "../../../testing/support/log/fixtures.ts";
 import { DelayedRemoval } from "./delayed-removal.ts";
 
 // The log must close its own descriptor of the file before the file is removed. In the opposite order, closing this last descriptor would make the file system

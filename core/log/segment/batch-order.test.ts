@@ -1,5 +1,5 @@
+import { plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
-import { plainBatch } from "../../../testing/support/log/fixtures.ts";
 import { BatchOrder } from "./batch-order.ts";
 
 /** A batch of ten records whose first one has this offset. */

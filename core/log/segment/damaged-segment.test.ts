@@ -1,5 +1,5 @@
 // Tests damage in a closed segment: a reader gets an error instead of the next segment's records. Gaps that compaction leaves are not damage.
-import { describe, expect, test } from "vitest";
+
 import {
   asClient,
   batchOf,
@@ -8,7 +8,8 @@ import {
   manualTimers,
   plainBatch,
   quietLogger,
-} from "../../../testing/support/log/fixtures.ts";
+} from "@blumfeld/testing/support/log/fixtures.ts";
+import { describe, expect, test } from "vitest";
 import type { Offset } from "../../model/index.ts";
 import {
   checkClosedSegment,

@@ -1,6 +1,6 @@
 // Tests logs that begin with a segment of old messages (magic 0 and 1), followed by a segment of record batches. Such logs must be opened, searched, replicated
 // and deleted as in Apache Kafka 4.
-import { describe, expect, test } from "vitest";
+
 import {
   asClient,
   type LogWorld,
@@ -8,8 +8,9 @@ import {
   manualTimers,
   plainBatch,
   quietLogger,
-} from "../../../testing/support/log/fixtures.ts";
-import { type OldMessages, oldMessages, recordsFrom } from "../../../testing/support/log/old-messages.ts";
+} from "@blumfeld/testing/support/log/fixtures.ts";
+import { type OldMessages, oldMessages, recordsFrom } from "@blumfeld/testing/support/log/old-messages.ts";
+import { describe, expect, test } from "vitest";
 import type { Offset } from "../../model/index.ts";
 import { cleanerSettingsDefault, type LoadOptions, LogCleaner, type PartitionLog } from "../index.ts";
 

@@ -1,6 +1,6 @@
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { batchOf } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
-import { batchOf } from "../../../testing/support/log/fixtures.ts";
 import { seededRandom } from "../../base/index.ts";
 import { checkBatches, type Reading, readLater, readNow } from "./segment-reader.ts";
 

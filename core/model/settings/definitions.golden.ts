@@ -1,6 +1,7 @@
 // Compares the tables of settings with those of Kafka 4.3, which were read from its classes: every name, type, default, valid range and importance.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import type { Definition, Definitions } from "../../settings/index.ts";
 import { checkValue } from "../../settings/index.ts";
 import {

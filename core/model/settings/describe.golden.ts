@@ -1,6 +1,7 @@
 // Compares DescribeConfigs with the answers of a Kafka 4.3 broker: the values, their sources, and every synonym in order.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import { ApiKey, type DescribeConfigsRequest, decodeRequestHead, decodeResponseFrame } from "../../protocol/index.ts";
 import { type DescribedSetting, settingSource, settingTypeCode } from "../../settings/index.ts";
 import { type BrokerSettings, parseBrokerSettings } from "./broker-settings.ts";

@@ -1,7 +1,7 @@
 // Tests the messages for wrong settings, and which value applies when a setting is set in several places.
 import { readFileSync } from "node:fs";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../../testing/golden/index.ts";
 import { javaDoubleText, nearestName, parseProperties, parseSettings } from "../../settings/index.ts";
 import { actedOn, namesActedOn } from "./acted-on.ts";
 import { type BrokerSettings, parseBrokerSettings } from "./broker-settings.ts";

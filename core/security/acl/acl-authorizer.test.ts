@@ -1,8 +1,9 @@
 // Compares the authorizer with a slow, simple implementation of the ACL rules. The test adds random ACLs, removes some of them, and then authorizes random
 // requests.
+
+import { ReadCounter } from "@blumfeld/testing/support/counted-work.ts";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ReadCounter } from "../../../testing/support/counted-work.ts";
 import type { Uuid } from "../../base/index.ts";
 import type { AclEntry } from "../../controller/index.ts";
 import { AclAuthorizer, type AclSubject, parseSuperUsers } from "./acl-authorizer.ts";

@@ -1,6 +1,7 @@
 // Compares the converters with Java's: the same bytes for the same data, and the same data from the same bytes.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { RunningConverter } from "../api/conversion.ts";
 import { builtInPlugins } from "../plugins/built-in.ts";
 import { readConverterSettings } from "../plugins/plugin-settings.ts";

@@ -2,11 +2,11 @@
 // projects' clients have written are read too.
 
 import { Decimal } from "@blumfeld/core/java";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { protobufFormat } from "@blumfeld/schemas";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
+import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import type { RunningConverter } from "../api/conversion.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
 import { converterNamed, throughKafka } from "../test-support/running-converters.ts";

@@ -2,10 +2,10 @@
 // registers.
 
 import { Decimal } from "@blumfeld/core/java";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
+import { encrypting } from "@blumfeld/registry/test-support/tagged-schemas.ts";
+import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
-import { encrypting } from "../../registry/test-support/tagged-schemas.ts";
 import type { RunningConverter } from "../api/conversion.ts";
 import { arrayOf, date, decimal, mapOf, type Schema, schemaOf, struct, time, timestamp } from "../data/schema.ts";
 import { converterNamed, throughKafka } from "../test-support/running-converters.ts";

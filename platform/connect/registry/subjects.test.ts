@@ -2,11 +2,11 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Decimal } from "@blumfeld/core/java";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
+import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
 import { Type } from "avsc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import type { Config } from "../api/connector.ts";
 import type { SchemaAndValue } from "../api/conversion.ts";
 import { arrayOf, decimal, mapOf, type Schema, schemaOf, struct, timestamp } from "../data/schema.ts";

@@ -1,8 +1,8 @@
 // Tests sink tasks on a running broker: what a sink gets, in which order it is called, and which offsets its group has.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { MetricRegistry } from "@blumfeld/host/metrics";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { RetriableError } from "../api/connector.ts";
 import { ListSink } from "./test-support/list-connectors.ts";
 import { TestWorker } from "./test-support/test-worker.ts";

@@ -1,7 +1,7 @@
 // Tests source tasks on a running broker, by what is in their topics afterwards.
 import { Admin, Consumer } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { RetriableError } from "../api/connector.ts";
 import { TaskSuperseded } from "./base/task-control.ts";
 import { ListSource } from "./test-support/list-connectors.ts";

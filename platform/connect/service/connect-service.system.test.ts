@@ -1,7 +1,7 @@
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { type ServiceOptions, startService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { PretendedRuntime, pretendedPlugins } from "../test-support/pretended-runtime.ts";
 import { connectServiceWith } from "./connect-service.ts";
 

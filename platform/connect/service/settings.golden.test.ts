@@ -1,9 +1,9 @@
 // Compares the worker's settings with those of Java Connect: every name is known, and types and defaults are the same but for the differences listed here.
 import { adminDefinitions } from "@blumfeld/core/model/settings";
 import { httpSettings, type ServiceDefinitions } from "@blumfeld/service";
+import { readSettings } from "@blumfeld/service/settings/read-settings.ts";
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
-import { readSettings } from "../../service/settings/read-settings.ts";
 import { connectServiceOf } from "./index.ts";
 import { connectSettings } from "./settings.ts";
 

@@ -1,6 +1,7 @@
 // Compares our records of the config and the status topic with those that Java Connect wrote (testing/golden/connect/rest.topics.jsonl).
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import { decodeConfigRecord, encodeConfigRecord } from "./config-records.ts";
 import type { TopicRecord } from "./json-records.ts";
 import { decodeStatusRecord, encodeStatusRecord } from "./status-records.ts";

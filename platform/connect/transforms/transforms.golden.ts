@@ -1,6 +1,7 @@
 // Compares the transforms and predicates with Java's: the same record must come out.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { SinkRecord } from "../api/record.ts";
 import { builtInPlugins } from "../plugins/built-in.ts";
 import { readPluginSettings } from "../plugins/plugin-settings.ts";

@@ -1,5 +1,5 @@
+import { recordMaker } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
-import { recordMaker } from "../../../testing/support/connect/connector-lab.ts";
 import { WrittenOffsets } from "./written-offsets.ts";
 
 test("no offset is committed before a record that is not written, also when the topic was made again meanwhile", () => {

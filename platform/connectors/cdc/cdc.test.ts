@@ -2,8 +2,8 @@
 // are Debezium's.
 import { Decimal, struct } from "@blumfeld/connect";
 import { refusedOptions, withPresentNames } from "@blumfeld/core/settings";
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import { ColumnRules } from "./choice/column-rules.ts";
 import { textRuleOf } from "./choice/masks.ts";
 import { splitPatterns } from "./choice/patterns.ts";

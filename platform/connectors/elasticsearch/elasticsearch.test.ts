@@ -1,9 +1,9 @@
 import { type SinkRecord, schemaOf, struct } from "@blumfeld/connect";
 import { plainFromJson, UnparsedJson } from "@blumfeld/connect/data";
+import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { SearchDouble } from "@blumfeld/testing/support/connect/search-double.ts";
+import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, test } from "vitest";
-import { recordMaker, startSink } from "../../../testing/support/connect/connector-lab.ts";
-import { SearchDouble } from "../../../testing/support/connect/search-double.ts";
-import { startHttpServer } from "../../../testing/support/http-server.ts";
 import { fateOf } from "./answer.ts";
 import { BulkQueue } from "./bulk-queue.ts";
 import { elasticsearchSink, openSearchSink } from "./index.ts";

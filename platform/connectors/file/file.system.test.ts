@@ -2,9 +2,9 @@
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { TestWorker } from "@blumfeld/connect/runtime/test-support/test-worker.ts";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { TestWorker } from "../../connect/runtime/test-support/test-worker.ts";
 import { connectors } from "../index.ts";
 import { LineReader } from "./lines.ts";
 

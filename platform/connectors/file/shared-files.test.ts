@@ -2,9 +2,9 @@
 import { appendFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { recordMaker, startSink, startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { costOfCalls } from "@blumfeld/testing/support/counted-work.ts";
 import { afterAll, expect, test } from "vitest";
-import { recordMaker, startSink, startSource } from "../../../testing/support/connect/connector-lab.ts";
-import { costOfCalls } from "../../../testing/support/counted-work.ts";
 import { fileStreamSink } from "./file-sink.ts";
 import { fileStreamSource } from "./file-source.ts";
 import { LineReader } from "./lines.ts";

@@ -10,9 +10,9 @@ import {
   struct,
   timestamp,
 } from "@blumfeld/connect";
+import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, test } from "vitest";
-import { recordMaker, startSink } from "../../../testing/support/connect/connector-lab.ts";
-import { startHttpServer } from "../../../testing/support/http-server.ts";
 import { httpSink } from "./index.ts";
 import { parseStatusCodes } from "./status-codes.ts";
 import { checkTemplate } from "./template.ts";

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { checkDatabase } from "@blumfeld/testing/suites/connect/jdbc-checks.ts";
 import Database from "libsql";
 import { afterAll } from "vitest";
-import { checkDatabase } from "../../../testing/suites/connect/jdbc-checks.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-jdbc-"));
 const file = join(folder, "shop.db");

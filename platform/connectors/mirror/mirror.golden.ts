@@ -1,6 +1,7 @@
 // Compares the mirror's decisions and records with what MirrorMaker 2 left on two clusters, `a` and `b` (testing/golden/connect/mirror.jsonl).
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { Checkpoints, offsetsToCommit } from "./checkpoints.ts";
 import { isMirrored, type TopicChoice } from "./chosen-topics.ts";
 import { nameFilter } from "./name-filter.ts";

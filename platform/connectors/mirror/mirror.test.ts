@@ -1,11 +1,11 @@
 // Mirrors between two brokers: records, settings and groups of the first one arrive at the second, and a group that moves there misses nothing.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
+import { createPipelines } from "@blumfeld/connect/pipeline/index.ts";
+import { builtInPlugins } from "@blumfeld/connect/plugins/built-in.ts";
+import { PluginTable } from "@blumfeld/connect/plugins/index.ts";
+import { TestWorker } from "@blumfeld/connect/runtime/test-support/test-worker.ts";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
-import { createPipelines } from "../../connect/pipeline/index.ts";
-import { builtInPlugins } from "../../connect/plugins/built-in.ts";
-import { PluginTable } from "../../connect/plugins/index.ts";
-import { TestWorker } from "../../connect/runtime/test-support/test-worker.ts";
 import { connectors } from "../index.ts";
 
 let east: Subject;

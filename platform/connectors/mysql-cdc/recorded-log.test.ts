@@ -2,8 +2,8 @@
 // tables are rebuilt from the records, and must equal those that the server printed. `record-binlog.ts` in testing/commands/compat/cdc makes the recordings.
 import { readFileSync } from "node:fs";
 import { type Position, type SourceRecord, struct } from "@blumfeld/connect";
+import { TestLogger } from "@blumfeld/connect/harness/test-logger.ts";
 import { describe, expect, test } from "vitest";
-import { TestLogger } from "../../connect/harness/test-logger.ts";
 import {
   ChangeRecords,
   type ChunkSource,

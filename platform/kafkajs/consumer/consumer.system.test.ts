@@ -1,8 +1,8 @@
 // Tests groups of kafkajs consumers against a broker in this process. When members join and leave, no message is lost and none that was handled is delivered
 // again.
 import { Producer } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import { Kafka, logLevel } from "../index.ts";
 import type { Consumer, ConsumerRunConfig } from "../types/consumer.ts";
 

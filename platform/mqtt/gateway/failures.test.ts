@@ -1,8 +1,9 @@
 // Tests the gateway in virtual time when something is late, gone or refused: no message may get lost or come twice, and no client may wait forever.
+
+import { ack, connect, disconnect, publish, subscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { PacketClient } from "@blumfeld/testing/support/mqtt/packet-client.ts";
+import { SimulatedCluster } from "@blumfeld/testing/support/mqtt/simulated-cluster.ts";
 import { expect, test, vi } from "vitest";
-import { ack, connect, disconnect, publish, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
-import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
-import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
 import { limits } from "../base/limits.ts";
 import { packetType } from "../packets/packet.ts";
 import { reason } from "../packets/reason-codes.ts";

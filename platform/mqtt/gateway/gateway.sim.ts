@@ -1,8 +1,9 @@
 // Simulates two gateways, their clients and Kafka with virtual time. Connections break and gateways are killed at any moment, and clients come back to either
 // gateway. Each seed is another course of events; a failure names its seed.
+
+import { SimulatedClient } from "@blumfeld/testing/support/mqtt/simulated-client.ts";
+import { SimulatedCluster } from "@blumfeld/testing/support/mqtt/simulated-cluster.ts";
 import { expect, test } from "vitest";
-import { SimulatedClient } from "../../../testing/support/mqtt/simulated-client.ts";
-import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
 
 function simulate(seed: number): void {
   const cluster = new SimulatedCluster(seed);

@@ -1,8 +1,9 @@
 // Tests the gateway in virtual time, with sequences of events that would occur only by chance with sockets and a real Kafka.
+
+import { ack, disconnect, publish, subscribe, unsubscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { PacketClient } from "@blumfeld/testing/support/mqtt/packet-client.ts";
+import { SimulatedCluster } from "@blumfeld/testing/support/mqtt/simulated-cluster.ts";
 import { expect, test } from "vitest";
-import { ack, disconnect, publish, subscribe, unsubscribe } from "../../../testing/support/mqtt/client-packets.ts";
-import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
-import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
 import { limits } from "../base/limits.ts";
 import { packetType } from "../packets/packet.ts";
 import { reason } from "../packets/reason-codes.ts";

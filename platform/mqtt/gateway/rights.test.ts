@@ -1,8 +1,9 @@
 // Tests in virtual time whose session a client may have, and what rights by topic name let it do.
+
+import { disconnect, publish, subscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { PacketClient } from "@blumfeld/testing/support/mqtt/packet-client.ts";
+import { SimulatedCluster } from "@blumfeld/testing/support/mqtt/simulated-cluster.ts";
 import { expect, test } from "vitest";
-import { disconnect, publish, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
-import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
-import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
 import { reason } from "../packets/reason-codes.ts";
 import type { NameRules } from "../topics/name-rights.ts";
 import type { ClientUser, Groups } from "./ports.ts";

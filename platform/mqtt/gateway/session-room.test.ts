@@ -1,8 +1,9 @@
 // Tests the limits for sessions that outlive their connections, in virtual time.
+
+import { type ConnectFields, connect, subscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { PacketClient } from "@blumfeld/testing/support/mqtt/packet-client.ts";
+import { SimulatedCluster } from "@blumfeld/testing/support/mqtt/simulated-cluster.ts";
 import { expect, test } from "vitest";
-import { type ConnectFields, connect, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
-import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
-import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
 import { reason } from "../packets/reason-codes.ts";
 import type { StoredSessionLimits } from "./session-room.ts";
 

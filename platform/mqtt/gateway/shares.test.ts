@@ -1,8 +1,9 @@
 // Tests shared subscriptions in virtual time, with members that acknowledge late or never.
+
+import { ack, subscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
+import { PacketClient } from "@blumfeld/testing/support/mqtt/packet-client.ts";
+import { SimulatedCluster } from "@blumfeld/testing/support/mqtt/simulated-cluster.ts";
 import { expect, test } from "vitest";
-import { ack, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
-import { PacketClient } from "../../../testing/support/mqtt/packet-client.ts";
-import { SimulatedCluster } from "../../../testing/support/mqtt/simulated-cluster.ts";
 import { limits } from "../base/limits.ts";
 import { packetType } from "../packets/packet.ts";
 import { reason } from "../packets/reason-codes.ts";

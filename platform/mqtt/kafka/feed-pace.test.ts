@@ -1,6 +1,7 @@
 // Tests when the consumer of all messages makes a pause, in virtual time.
+
+import { VirtualClock } from "@blumfeld/testing/support/mqtt/virtual-clock.ts";
 import { expect, test } from "vitest";
-import { VirtualClock } from "../../../testing/support/mqtt/virtual-clock.ts";
 import { batchBytesMax, batchCountMin, FeedPace, pauseMs } from "./feed-pace.ts";
 
 function paced(hasSubscribers: boolean): { clock: VirtualClock; pace: FeedPace; calls: string[] } {

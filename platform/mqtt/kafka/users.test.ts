@@ -2,8 +2,8 @@
 import type { Admin } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { HttpError, type User } from "@blumfeld/service";
+import { VirtualClock } from "@blumfeld/testing/support/mqtt/virtual-clock.ts";
 import { expect, test } from "vitest";
-import { VirtualClock } from "../../../testing/support/mqtt/virtual-clock.ts";
 import type { ClientUser } from "../gateway/ports.ts";
 import { Users } from "./users.ts";
 

@@ -1,7 +1,7 @@
 // Tests what the decoder makes of good and of malformed packets of every type. The bytes are those of the standards' own examples and tables.
 import { seededRandom } from "@blumfeld/core/base";
+import { connect, publish, subscribe } from "@blumfeld/testing/support/mqtt/client-packets.ts";
 import { expect, test } from "vitest";
-import { connect, publish, subscribe } from "../../../testing/support/mqtt/client-packets.ts";
 import type { Version } from "./packet.ts";
 import { PacketStream } from "./packet-stream.ts";
 import { MqttProblem, reason } from "./reason-codes.ts";

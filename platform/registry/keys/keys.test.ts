@@ -1,7 +1,8 @@
 // Tests the registry's routes for encryption keys, with a registry in memory. Also repeats recorded requests of Confluent's own clients, and compares the
 // responses with the recorded ones.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { RegistryFixture } from "../test-support/registry-fixture.ts";
 import { type KeyRecord, readKeyRecord, writeKeyRecord } from "./key-record.ts";
 

@@ -1,8 +1,12 @@
 // The registry's rights for users with ACLs on a few topics. Their requests go to an instance that does not lead.
 import { Consumer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
+import {
+  basicOf,
+  type SecuredCluster,
+  startSecuredCluster,
+} from "@blumfeld/testing/support/service/secured-cluster.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { basicOf, type SecuredCluster, startSecuredCluster } from "../../../testing/support/service/secured-cluster.ts";
 import { startRegistry } from "../index.ts";
 import { registryRoutes } from "../routes/index.ts";
 

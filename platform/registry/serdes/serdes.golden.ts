@@ -2,8 +2,8 @@
 // got from the registry.
 import type { SerdeContext } from "@blumfeld/client";
 import { ProtobufSchema, type ResolvedReference } from "@blumfeld/schemas";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { avro, jsonSchema, protobuf, RegistryClient, type SchemaSerdeOptions } from "./index.ts";
 
 interface Call {

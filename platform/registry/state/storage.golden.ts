@@ -1,7 +1,8 @@
 // Starts a registry on whole `_schemas` topics, which were written by Karapace or in the format of Confluent's registry, and compares its answers with the
 // recorded ones.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { RegistryFixture } from "../test-support/registry-fixture.ts";
 import { guidOf } from "./fingerprint.ts";
 import { readRecord, writeRecord } from "./record-codec.ts";

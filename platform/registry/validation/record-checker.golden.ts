@@ -1,8 +1,8 @@
 // Checks batches with messages that Confluent's own clients wrote. The registry in this test returns the responses that were recorded when the clients wrote
 // them.
 import { RecordBatchBuilder } from "@blumfeld/core/model";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { RecordChecker } from "./index.ts";
 
 interface Call {

@@ -1,6 +1,7 @@
 // Tests Avro schemas and codecs: they must give the same results as Apache Avro's Java library, which are recorded in the golden data.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../testing/golden/index.ts";
 import { type ResolvedReference, ValueError } from "../schema.ts";
 import { type AvroSchema, parseAvro } from "./index.ts";
 import { type Json, type JsonObject, parseJson, writeJson } from "./json.ts";

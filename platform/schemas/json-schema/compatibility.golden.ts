@@ -1,6 +1,7 @@
 // Each line of the golden data has an old and a new schema, the differences that a registry finds, and those of them that make the schemas incompatible.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, it } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { finish } from "../steps.ts";
 import { differencesOf } from "./compare.ts";
 import { JsonSchema } from "./json-schema.ts";

@@ -1,8 +1,8 @@
 // Tests Protobuf schemas with recorded data. Descriptors, errors and bytes must be the same as those of protoc and Google's Python library. The differences
 // between two versions of a schema must follow the rules of Confluent's registry.
 import { readFileSync } from "node:fs";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { ResolvedReference } from "../schema.ts";
 import { FileDescriptorProtoSchema, toBinary } from "./base/bufbuild.ts";
 import { makeCodec } from "./codec/codec.ts";

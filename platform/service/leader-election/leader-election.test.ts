@@ -1,8 +1,9 @@
 // Tests elections in virtual time: at every moment at most one instance leads, whoever joins, leaves or loses the network, and every instance learns the
 // leader.
+
+import { ModelCluster } from "@blumfeld/client/test-support/model-cluster.ts";
+import { ModelGroup } from "@blumfeld/client/test-support/model-group.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ModelCluster } from "../../../client/test-support/model-cluster.ts";
-import { ModelGroup } from "../../../client/test-support/model-group.ts";
 import { elect, encodeCandidate, encodeResult } from "./candidates.ts";
 import { LeaderElection, type LeaderElectionOptions } from "./leader-election.ts";
 

@@ -1,8 +1,8 @@
 // Tests `TopicTable` on a running broker: each instance ends with what the records of the topic say, whatever else is in the topic and whoever writes.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { Admin, Producer } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../testing/suites/client/subject.ts";
 import type { DamagedRecord } from "./topic-reader.ts";
 import { TopicTable, type TopicTableOptions } from "./topic-table.ts";
 

@@ -1,9 +1,9 @@
 import { RegistryClient } from "@blumfeld/registry/client";
 import { avro, jsonSchema, protobuf } from "@blumfeld/registry/serdes";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
+import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type JsonServer, startJsonServer } from "../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import { formatFinder } from "../formats/index.ts";
 import { type Field, typeText } from "../types/index.ts";
 import type { Row } from "../values/value.ts";

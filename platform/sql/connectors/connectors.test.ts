@@ -6,8 +6,8 @@ import { Consumer, Producer } from "@blumfeld/client";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { expect, test } from "vitest";
-import { startSubject } from "../../../testing/suites/client/subject.ts";
 import { type Execution, SqlEngine, type StatementRunner } from "../session/index.ts";
 
 async function withEngine(

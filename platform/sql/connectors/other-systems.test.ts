@@ -6,9 +6,9 @@ import { connectors } from "@blumfeld/connectors";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { SearchDouble } from "@blumfeld/testing/support/connect/search-double.ts";
 import Database from "libsql";
 import { expect, test } from "vitest";
-import { SearchDouble } from "../../../testing/support/connect/search-double.ts";
 import { type Execution, SqlEngine } from "../session/index.ts";
 
 interface Subject {

@@ -1,7 +1,8 @@
 // Compares this project's expressions with recorded answers of Flink: each has the same type, the same values and the same printed text, or fails in the same
 // stage.
+
+import { flinkTestObjects, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { differencesIn, type ExpressionCase } from "./test-support/golden-expressions.ts";
 
 /** Differences that are allowed, because Flink's answer is wrong or depends on the order of a hash table. */

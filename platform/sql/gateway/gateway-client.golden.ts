@@ -1,8 +1,8 @@
 // Tests the client with what a real gateway of Flink has answered: a local server sends it the recorded pages.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { afterEach, describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { GatewayClient, type GatewayPage } from "./gateway-client.ts";
 
 interface Line {

@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startService } from "@blumfeld/service";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { expect, onTestFinished, test } from "vitest";
-import { startSubject } from "../../../testing/suites/client/subject.ts";
 import { listJobs } from "./gateway-client.ts";
 import { GatewayClient, sqlServiceOf } from "./index.ts";
 

@@ -3,8 +3,8 @@
 import { type Random, seededRandom } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { FaultyDisk, type TimedProcess, VirtualTime } from "@blumfeld/host/simulated";
+import { simulatedThreads } from "@blumfeld/testing/support/sql-threads.ts";
 import { expect, test } from "vitest";
-import { simulatedThreads } from "../../../testing/support/sql-threads.ts";
 import type { Connector, Sink, SinkTransaction, Source } from "../connectors/connector.ts";
 import { type RowKind, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";

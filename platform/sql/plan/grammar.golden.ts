@@ -1,6 +1,7 @@
 // Queries and INSERT statements of all kinds: each is planned, or refused at the stage where Flink refuses it.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { SqlError, type Stage } from "../errors.ts";
 import { parseScript } from "../syntax/index.ts";
 import { planInserts, planQuery } from "./index.ts";

@@ -1,9 +1,9 @@
 // Runs Flink's recorded cases with several subtasks. The order of the changes then differs from Flink's with one task, but the rows that are left at the end
 // must be the same. That is also so if the number of subtasks changes at a savepoint in the middle of the input.
 import { seededRandom } from "@blumfeld/core/base";
+import { flinkTestObjects, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
+import { inputFile } from "@blumfeld/testing/support/sql-input-file.ts";
 import { expect, test } from "vitest";
-import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { inputFile } from "../../../testing/support/sql-input-file.ts";
 import { compare } from "./test-support/compare.ts";
 import { DividedJob } from "./test-support/divided-job.ts";
 import type { GoldenCase } from "./test-support/golden-case.ts";

@@ -1,6 +1,6 @@
+import { flinkTestObjects, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
+import { inputFile } from "@blumfeld/testing/support/sql-input-file.ts";
 import { describe, expect, test } from "vitest";
-import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
-import { inputFile } from "../../../testing/support/sql-input-file.ts";
 import { compare } from "./test-support/compare.ts";
 import { disturbedDifferences } from "./test-support/disturbed.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase } from "./test-support/golden-case.ts";

@@ -1,7 +1,7 @@
 // Runs recorded cases with asynchronous functions. In Flink, timing decides after which input row a result comes, so that is not compared.
 
+import { flinkTestObjects, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { Connector } from "../connectors/connector.ts";
 import { print } from "../connectors/print.ts";
 import { asyncScalarFunction, asyncTableFunction, sql } from "../functions/user/index.ts";

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Decimal, decimal, schemaOf } from "@blumfeld/connect";
 import { seededRandom } from "@blumfeld/core/base";
+import { type Change, type ChangeTopics, startChangeTopics } from "@blumfeld/testing/support/sql-change-topics.ts";
 import Database from "libsql";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { type Change, type ChangeTopics, startChangeTopics } from "../../../testing/support/sql-change-topics.ts";
 import { scalarFunction, sql } from "../functions/user/index.ts";
 import type { SqlEngine, SqlEngineOptions } from "./engine.ts";
 

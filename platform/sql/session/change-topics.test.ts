@@ -1,12 +1,12 @@
 // Tests that a topic with Debezium's messages is a table of the rows that they describe.
 import { arrayOf, Decimal, decimal, type Schema, schemaOf, struct } from "@blumfeld/connect";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   type Change,
   type ChangeTopics,
   finalRows,
   startChangeTopics,
-} from "../../../testing/support/sql-change-topics.ts";
+} from "@blumfeld/testing/support/sql-change-topics.ts";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SqlEngine } from "./engine.ts";
 
 let topics: ChangeTopics;

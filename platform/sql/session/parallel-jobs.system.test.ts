@@ -1,7 +1,7 @@
 // Tests jobs with several subtasks in simulated time. Messages between the subtasks take random times, so each seed has another order of rows and checkpoints.
 
+import { type Order, orderOf, World } from "@blumfeld/testing/support/sql-order-world.ts";
 import { expect, test } from "vitest";
-import { type Order, orderOf, World } from "../../../testing/support/sql-order-world.ts";
 import { scalarFunction, sql } from "../functions/user/index.ts";
 import type { RunningJob } from "../jobs/jobs.ts";
 import { isRemoval, unacknowledgedBytesMax } from "../operators/index.ts";

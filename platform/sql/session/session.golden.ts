@@ -1,7 +1,8 @@
 // Repeats whole sessions of DDL, SHOW and DESCRIBE that Flink has run: here each statement must be accepted, or refused at the same stage, and return the same
 // rows.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { SqlError, type Stage } from "../errors.ts";
 import { parseScript } from "../syntax/index.ts";
 import type { StatementResult } from "./result.ts";

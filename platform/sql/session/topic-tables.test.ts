@@ -1,9 +1,9 @@
 // Tests topics that are read and written without CREATE TABLE, and the options of Kafka tables, with a real broker.
 import { createServer } from "node:net";
 import { Admin, Producer, type ProducerRecord } from "@blumfeld/client";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { finalRows } from "@blumfeld/testing/support/sql-change-topics.ts";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { startSubject } from "../../../testing/suites/client/subject.ts";
-import { finalRows } from "../../../testing/support/sql-change-topics.ts";
 import { slicesOf } from "../catalog/topic-sample.ts";
 import { type Execution, SqlEngine } from "./index.ts";
 

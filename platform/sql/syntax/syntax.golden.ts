@@ -1,6 +1,7 @@
 // Parses all statements and expressions that Flink was given for the recording: each must be accepted or refused as by Flink, and refused at the same place.
+
+import { flinkTestObjects, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { flinkTestObjects, goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { SqlError } from "../errors.ts";
 import { parseScript } from "./index.ts";
 

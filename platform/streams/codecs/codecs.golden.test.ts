@@ -1,8 +1,8 @@
 // Each codec writes the bytes that Kafka Streams writes, and reads them back. Damaged bytes are refused.
 import { MalformedMessage } from "@blumfeld/core/base";
 import { partitionOfKey } from "@blumfeld/core/protocol";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import * as codecs from "./index.ts";
 
 type Line = Readonly<Record<string, unknown>> & { readonly codec: string; readonly hex: string };

@@ -2,8 +2,8 @@
 import { nullable, string } from "@blumfeld/client";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { MemoryStore } from "@blumfeld/state";
+import { goldenObjects } from "@blumfeld/testing/golden";
 import { expect, expectTypeOf, test } from "vitest";
-import { goldenObjects } from "../../../testing/golden/index.ts";
 import {
   type BytesStore,
   type DifferencesOption,

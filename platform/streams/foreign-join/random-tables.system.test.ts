@@ -2,8 +2,8 @@
 // partitions, and brokers refuse records.
 import { Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
+import { until, World } from "@blumfeld/testing/suites/streams/world.ts";
 import { expect, test } from "vitest";
-import { until, World } from "../../../testing/suites/streams/world.ts";
 import { StreamsBuilder } from "../index.ts";
 import { resultsOf } from "../test-support/random-run.ts";
 import { text } from "../test-support/random-tables.ts";

@@ -1,6 +1,6 @@
 import type { InternalTopic } from "@blumfeld/client";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import { Language, type Operation } from "../test-support/language/operations.ts";
 import { isBuilt } from "../test-support/unbuilt.ts";
 import { groupTopology, taskParts } from "./group-topology.ts";

@@ -1,8 +1,8 @@
 // The stores read and write as those of Kafka Streams: the same entries in the same order, and the same ones left out.
 import { string } from "@blumfeld/client";
 import { MemoryStore } from "@blumfeld/state";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type {
   KeyValueStore,
   SessionStore,

@@ -2,8 +2,8 @@
 import { int32, type Serde, string } from "@blumfeld/client";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { MemoryStore, openDiskStore } from "@blumfeld/state";
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../testing/golden/index.ts";
 import type { ChangelogRecord, StoreContext, StoreUpdate } from "./context.ts";
 import { openStore } from "./open-store.ts";
 import type { WindowStoreOptions } from "./options.ts";

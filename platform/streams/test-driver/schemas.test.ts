@@ -1,7 +1,7 @@
 import { list, type Serde, string, wrapSerde } from "@blumfeld/client";
 import { avro, RegistryClient } from "@blumfeld/registry/serdes";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { describe, expect, test } from "vitest";
-import { RegistryFixture } from "../../registry/test-support/registry-fixture.ts";
 import { JoinWindows, StreamsBuilder } from "../index.ts";
 import { TopologyTestDriver } from "./index.ts";
 

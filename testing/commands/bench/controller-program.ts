@@ -1,6 +1,8 @@
 // A controller's work for a cluster of a million partitions, in a process of its own. `make DIRECTORY` creates the partitions, fences a broker and writes a
 // snapshot; `load DIRECTORY` starts on the files that `make` left. It runs one node of the quorum on real files; the brokers exist only in the metadata. Prints
 // one line of JSON.
+
+import { startMetadata } from "@blumfeld/broker/test-support/metadata-fixture.ts";
 import type { Uuid } from "@blumfeld/core/base";
 import {
   createTopics,
@@ -15,7 +17,6 @@ import {
 } from "@blumfeld/core/controller";
 import { readMetadataBatches, writeSnapshotNow } from "@blumfeld/core/quorum";
 import { FileDisk } from "@blumfeld/host/disk";
-import { startMetadata } from "../../../broker/test-support/metadata-fixture.ts";
 
 const brokerCount = 100;
 const topicsPerRequest = 10;

@@ -2,11 +2,11 @@
 // survive a power loss that drops or reorders all unsynced writes. Without group commit, the same losses do lose acknowledged records, which shows that the
 // simulated disk works.
 import { setTimeout as delay } from "node:timers/promises";
+import { BrokerFixture } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { type Disk, seededRandom } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { FaultyDisk } from "@blumfeld/host/simulated";
-import { BrokerFixture } from "../../../broker/test-support/broker-fixture.ts";
 import { servedRecords } from "../../support/log/crash-run.ts";
 
 export interface PowerLossReport {

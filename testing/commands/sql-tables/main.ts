@@ -1,10 +1,10 @@
 // Sends random changing tables through the joins and aggregates of SQL, also with restarts and with the state on disk.
 // The exit code is 0 only if each final result is what SQLite computes from the final rows of the tables.
 import { seededRandom } from "@blumfeld/core/base";
+import { disturbedCases } from "@blumfeld/sql/plan/test-support/disturbed.ts";
+import type { GoldenCase, InputItem } from "@blumfeld/sql/plan/test-support/golden-case.ts";
+import { runCase } from "@blumfeld/sql/plan/test-support/run-case.ts";
 import Database from "libsql";
-import { disturbedCases } from "../../../platform/sql/plan/test-support/disturbed.ts";
-import type { GoldenCase, InputItem } from "../../../platform/sql/plan/test-support/golden-case.ts";
-import { runCase } from "../../../platform/sql/plan/test-support/run-case.ts";
 import { readCommandLine } from "../../support/command-line.ts";
 import { Choices } from "../compat/sql/random/choices.ts";
 import { miniBatch } from "../compat/sql/random/queries.ts";

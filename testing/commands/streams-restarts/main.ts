@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
-import type { GoldenCase } from "../../../platform/streams/test-support/golden-case.ts";
-import { compareWays } from "../../../platform/streams/test-support/other-runs.ts";
+import type { GoldenCase } from "@blumfeld/streams/test-support/golden-case.ts";
+import { compareWays } from "@blumfeld/streams/test-support/other-runs.ts";
 import { goldenObjects } from "../../golden/index.ts";
 import { readCommandLine } from "../../support/command-line.ts";
 

@@ -1,7 +1,7 @@
 // Sends random records through random joins and aggregates of Streams. The exit code is 0 only if each result equals a
 // plain computation.
 import { isDeepStrictEqual } from "node:util";
-import { runRandom } from "../../../platform/streams/test-support/random-run.ts";
+import { runRandom } from "@blumfeld/streams/test-support/random-run.ts";
 import { readCommandLine } from "../../support/command-line.ts";
 
 const usage = `npm run check -- streams-tables

@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import type { Config, ConnectRecord, Schema } from "@blumfeld/connect";
 import { seededRandom } from "@blumfeld/core/base";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
 import { startBroker } from "blumfeld";
-import { RegistryFixture } from "../../../platform/registry/test-support/registry-fixture.ts";
 import { BucketDouble } from "../../support/connect/bucket-double.ts";
 import { startJsonServer } from "../../support/json-server.ts";
 import { startOpenSearch } from "../compat/connect/search.ts";

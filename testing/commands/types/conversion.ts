@@ -1,8 +1,8 @@
 // Does what a worker does between a source and a sink: transforms, and a converter to bytes and back.
 import type { Config, ConnectRecord, RunningConverter, SchemaAndValue, SinkRecord } from "@blumfeld/connect";
 import { runTransform, startConverter } from "@blumfeld/connect";
-import { checkValue } from "../../../platform/connect/data/check-value.ts";
-import { builtInPlugins, PluginTable } from "../../../platform/connect/plugins/index.ts";
+import { checkValue } from "@blumfeld/connect/data/check-value.ts";
+import { builtInPlugins, PluginTable } from "@blumfeld/connect/plugins/index.ts";
 
 export const converterNames = ["JsonConverter", "AvroConverter", "ProtobufConverter", "JsonSchemaConverter"] as const;
 export type ConverterName = (typeof converterNames)[number];

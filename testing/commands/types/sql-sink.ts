@@ -1,10 +1,10 @@
 // The sink "SQL table": writes the records to a topic, and queries the table that the topic is without any DDL.
 import { Admin, Producer } from "@blumfeld/client";
 import { utc } from "@blumfeld/core/java";
-import { SqlEngine } from "../../../platform/sql/session/engine.ts";
-import type { SqlType } from "../../../platform/sql/types/index.ts";
-import { printerOf } from "../../../platform/sql/values/print.ts";
-import type { MapValue, Value } from "../../../platform/sql/values/value.ts";
+import { SqlEngine } from "@blumfeld/sql/session/engine.ts";
+import type { SqlType } from "@blumfeld/sql/types/index.ts";
+import { printerOf } from "@blumfeld/sql/values/print.ts";
+import type { MapValue, Value } from "@blumfeld/sql/values/value.ts";
 import { type Found, type FoundFields, Numeral } from "./meaning.ts";
 import type { Sink } from "./sinks.ts";
 

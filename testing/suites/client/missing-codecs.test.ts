@@ -1,10 +1,10 @@
 // Without the optional packages, client and broker lack some codecs. They must say so and keep working with everything else.
 import Module from "node:module";
 import { Admin, Consumer, KafkaError, Producer } from "@blumfeld/client";
+import { ClusterClient } from "@blumfeld/client/connection/cluster-client.ts";
+import { ModelCluster } from "@blumfeld/client/test-support/model-cluster.ts";
+import { ApiKey } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ClusterClient } from "../../../client/connection/cluster-client.ts";
-import { ModelCluster } from "../../../client/test-support/model-cluster.ts";
-import { ApiKey } from "../../../core/protocol/index.ts";
 import { type Subject, startMsMax, startSubject } from "./subject.ts";
 
 /** By codec: the npm package, and a batch with one record as Kafka's client compresses it. */

@@ -1,9 +1,9 @@
 // Tests members of a streams group with a broker: tasks are divided among members and handed over when a member leaves. Each task belongs to one member at a
 // time.
 import { Admin, ClassicStreamsMember, StreamsMember, type StreamsStatus, type StreamsTasks } from "@blumfeld/client";
+import { ClusterClient } from "@blumfeld/client/connection/cluster-client.ts";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterAll, test as anyTest, beforeAll, expect } from "vitest";
-import { ClusterClient } from "../../../client/connection/cluster-client.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);

@@ -1,7 +1,9 @@
 // Tests client telemetry (KIP-714) in virtual time: a broker's code, which throttles, refuses and decompresses as Kafka's does, checks what a client pushes.
 // The metrics are decoded with the field numbers of OpenTelemetry's .proto files.
 
+import { ClientTelemetry } from "@blumfeld/broker/telemetry";
 import { Consumer, Producer } from "@blumfeld/client";
+import { ModelCluster } from "@blumfeld/client/test-support/model-cluster.ts";
 import { seededRandom } from "@blumfeld/core/base";
 import { MetadataDelta, MetadataImage } from "@blumfeld/core/controller";
 import {
@@ -11,8 +13,6 @@ import {
   type PushTelemetryRequest,
 } from "@blumfeld/core/protocol";
 import { beforeEach, expect, test } from "vitest";
-import { ClientTelemetry } from "../../../broker/telemetry/index.ts";
-import { ModelCluster } from "../../../client/test-support/model-cluster.ts";
 
 type Field = { readonly number: number; readonly value: Buffer | number };
 

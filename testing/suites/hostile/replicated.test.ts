@@ -1,9 +1,10 @@
 // Tests hostile inputs for a partition with followers: rows of section 2 of docs/design/hostile-inputs.md. The test sets the metadata itself, so that the
 // in-sync replicas shrink exactly between two requests. Each test has the name of its row in that document.
+
+import { BrokerFixture, type FixtureClient } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { partitionIndexOf } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { BrokerFixture, type FixtureClient } from "../../../broker/test-support/broker-fixture.ts";
 import { makeBatch } from "../../support/wire/index.ts";
 
 const topic = "followed";

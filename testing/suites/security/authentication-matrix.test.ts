@@ -3,7 +3,9 @@
 import { pbkdf2Sync } from "node:crypto";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
+import { brokerConfigDefaults } from "@blumfeld/broker/broker-config.ts";
 import { ListenerSecurity } from "@blumfeld/broker/security";
+import { BrokerFixture, FixtureClient, silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import type { Clock, TlsMaterial } from "@blumfeld/core/base";
 import { scramMechanismCode } from "@blumfeld/core/controller";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";
@@ -13,8 +15,6 @@ import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { type Credentials, LoginRefused, logIn } from "@blumfeld/host/security";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { brokerConfigDefaults } from "../../../broker/broker-config.ts";
-import { BrokerFixture, FixtureClient, silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 import { authority, materialDefaults } from "./certificates.ts";
 
 const mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] as const;

@@ -2,12 +2,12 @@
 // compat -- gssapi`.
 import { createRequire } from "node:module";
 import { ListenerSecurity } from "@blumfeld/broker/security";
+import { silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { Admin, adminOptionsFromProperties } from "@blumfeld/client";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { credentialsFrom } from "@blumfeld/host/security";
 import { expect, test } from "vitest";
-import { silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 
 const setting = "listener.name.plaintext.gssapi.sasl.jaas.config";
 const module = "com.sun.security.auth.module.Krb5LoginModule";

@@ -5,11 +5,11 @@ import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { systemClock } from "@blumfeld/host/process";
 import { credentialsFrom, TlsSource } from "@blumfeld/host/security";
 import { jwtVerify } from "jose";
 import { afterAll, describe, expect, test } from "vitest";
-import { silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 import { authority, type CertificateOptions } from "./certificates.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-renewal-"));

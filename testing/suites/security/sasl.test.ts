@@ -2,6 +2,7 @@
 // docs/design/hostile-inputs.md).
 import { pbkdf2Sync } from "node:crypto";
 import { ListenerSecurity, type SecurityProblem } from "@blumfeld/broker/security";
+import { BrokerFixture, type FixtureClient, silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { Admin, type SaslOptions } from "@blumfeld/client";
 import { scramMechanismCode } from "@blumfeld/core/controller";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";
@@ -9,7 +10,6 @@ import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { plainToken, scramKeysOf } from "@blumfeld/core/security";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { BrokerFixture, type FixtureClient, silentLogger } from "../../../broker/test-support/broker-fixture.ts";
 
 const jaas =
   'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="alice-secret" user_bob="bob-secret";';

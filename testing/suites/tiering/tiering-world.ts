@@ -2,6 +2,11 @@
 // like the log and the partition, and runs in virtual time. Random numbers from a seed decide when the remote storage and `__remote_log_metadata` are slow,
 // late or fail.
 
+import type { Partition } from "@blumfeld/broker/partition/partition.ts";
+import { PartitionManager } from "@blumfeld/broker/partition/partition-manager.ts";
+import type { Peers } from "@blumfeld/broker/peers/peers.ts";
+import { noMeter } from "@blumfeld/broker/test-support/broker-fixture.ts";
+import { TieredStorage } from "@blumfeld/broker/tiering/tiered-storage.ts";
 import { type Random, randomUuid, type Uuid } from "@blumfeld/core/base";
 import { readBatchRecords } from "@blumfeld/core/compression";
 import { MetadataDelta, MetadataImage } from "@blumfeld/core/controller";
@@ -24,11 +29,6 @@ import {
   remoteLogMetadataTopic,
 } from "@blumfeld/core/tiering";
 import { FaultyDisk } from "@blumfeld/host/simulated";
-import type { Partition } from "../../../broker/partition/partition.ts";
-import { PartitionManager } from "../../../broker/partition/partition-manager.ts";
-import type { Peers } from "../../../broker/peers/peers.ts";
-import { noMeter } from "../../../broker/test-support/broker-fixture.ts";
-import { TieredStorage } from "../../../broker/tiering/tiered-storage.ts";
 import type { SimProcess, SimWorld } from "../../commands/sim/world.ts";
 
 export const topic = "t";

@@ -2,11 +2,11 @@
 // and fail, and with a broker that is killed. Every committed record from the log start offset on must be readable, and only DeleteRecords and the retention of
 // the whole log may move that offset.
 
+import { stalledWriteMs } from "@blumfeld/broker/partition/write-pace.ts";
 import type { LogConfig } from "@blumfeld/core/log";
 import { batchBaseOffset, batchStamp, iterateBatches, type Offset } from "@blumfeld/core/model";
 import { remoteKey } from "@blumfeld/core/tiering";
 import { expect, test } from "vitest";
-import { stalledWriteMs } from "../../../broker/partition/write-pace.ts";
 import { SimWorld } from "../../commands/sim/world.ts";
 import { plainBatch } from "../../support/log/fixtures.ts";
 import { recordCountOf, TieringWorld } from "./tiering-world.ts";

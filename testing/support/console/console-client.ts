@@ -9,8 +9,8 @@ import type {
   RecordRow,
   RecordsLine,
   RecordsRequest,
-} from "../../../apps/console/contract/index.ts";
-import { recordsDefault } from "../../../apps/console/service/records/records-answer.ts";
+} from "@blumfeld/console/contract";
+import { recordsDefault } from "@blumfeld/console/service/records/records-answer.ts";
 
 interface Records {
   readonly lines: RecordsLine[];

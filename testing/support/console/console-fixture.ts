@@ -1,7 +1,7 @@
 // A broker, the console's service and clients for both, which the tests of one file share.
 import { Admin, Producer } from "@blumfeld/client";
+import { startConsole } from "@blumfeld/console";
 import { afterAll } from "vitest";
-import { startConsole } from "../../../apps/console/index.ts";
 import { startSubject } from "../../suites/client/subject.ts";
 import { ConsoleClient } from "./console-client.ts";
 

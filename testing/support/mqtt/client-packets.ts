@@ -1,13 +1,8 @@
 // The client's side of MQTT for tests: makes the packets that clients send, and reads those that servers send.
-import { ByteReader } from "../../../platform/mqtt/packets/byte-reader.ts";
-import { ByteWriter } from "../../../platform/mqtt/packets/byte-writer.ts";
-import { packetType, type Version } from "../../../platform/mqtt/packets/packet.ts";
-import {
-  noProperties,
-  type Properties,
-  readProperties,
-  writeProperties,
-} from "../../../platform/mqtt/packets/properties.ts";
+import { ByteReader } from "@blumfeld/mqtt/packets/byte-reader.ts";
+import { ByteWriter } from "@blumfeld/mqtt/packets/byte-writer.ts";
+import { packetType, type Version } from "@blumfeld/mqtt/packets/packet.ts";
+import { noProperties, type Properties, readProperties, writeProperties } from "@blumfeld/mqtt/packets/properties.ts";
 
 const writer = new ByteWriter();
 

@@ -1,6 +1,6 @@
 // A simulated MQTT client that sends exactly the packets that a test gives it, and returns the packets that it got.
-import type { Client } from "../../../platform/mqtt/gateway/client.ts";
-import type { Version } from "../../../platform/mqtt/packets/packet.ts";
+import type { Client } from "@blumfeld/mqtt/gateway/client.ts";
+import type { Version } from "@blumfeld/mqtt/packets/packet.ts";
 import { type ConnectFields, connect, type ServerPacket, ServerPackets } from "./client-packets.ts";
 import { simulatedChannel } from "./simulated-channel.ts";
 import type { SimulatedCluster } from "./simulated-cluster.ts";

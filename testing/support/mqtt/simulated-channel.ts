@@ -1,5 +1,5 @@
 // The connection of a simulated MQTT client, as the gateway sees it.
-import type { Channel } from "../../../platform/mqtt/gateway/ports.ts";
+import type { Channel } from "@blumfeld/mqtt/gateway/ports.ts";
 import type { Process, VirtualClock } from "./virtual-clock.ts";
 
 interface Receiver {

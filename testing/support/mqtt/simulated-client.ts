@@ -1,8 +1,8 @@
 // A simulated MQTT client with a session that outlives its connections. It does what the standard asks of clients: it sends again what was not acknowledged,
 // and delivers each message of QoS 2 once.
-import type { Client } from "../../../platform/mqtt/gateway/client.ts";
-import type { Gateway } from "../../../platform/mqtt/gateway/gateway.ts";
-import { packetType } from "../../../platform/mqtt/packets/packet.ts";
+import type { Client } from "@blumfeld/mqtt/gateway/client.ts";
+import type { Gateway } from "@blumfeld/mqtt/gateway/gateway.ts";
+import { packetType } from "@blumfeld/mqtt/packets/packet.ts";
 import { ack, connect, publish, type ServerPacket, ServerPackets, subscribe } from "./client-packets.ts";
 import { simulatedChannel } from "./simulated-channel.ts";
 import type { Process, VirtualClock } from "./virtual-clock.ts";

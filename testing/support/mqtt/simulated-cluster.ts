@@ -1,11 +1,11 @@
 // A simulated cluster of MQTT gateways, with a simulated Kafka and virtual time.
 import { seededRandom } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
-import { Places } from "../../../platform/mqtt/base/places.ts";
-import { Gateway } from "../../../platform/mqtt/gateway/gateway.ts";
-import type { ClientUser, GatewayPorts, Groups } from "../../../platform/mqtt/gateway/ports.ts";
-import type { StoredSessionLimits } from "../../../platform/mqtt/gateway/session-room.ts";
-import { TopicRules } from "../../../platform/mqtt/topics/topic-rules.ts";
+import { Places } from "@blumfeld/mqtt/base/places.ts";
+import { Gateway } from "@blumfeld/mqtt/gateway/gateway.ts";
+import type { ClientUser, GatewayPorts, Groups } from "@blumfeld/mqtt/gateway/ports.ts";
+import type { StoredSessionLimits } from "@blumfeld/mqtt/gateway/session-room.ts";
+import { TopicRules } from "@blumfeld/mqtt/topics/topic-rules.ts";
 import { SimulatedKafka } from "./simulated-kafka.ts";
 import { type Process, VirtualClock } from "./virtual-clock.ts";
 

@@ -3,8 +3,8 @@
 import type { ProducerRecord, RecordMetadata } from "@blumfeld/client";
 import type { seededRandom } from "@blumfeld/core/base";
 import { RecordBatchBuilder, RecordCursor } from "@blumfeld/core/model";
-import type { Places } from "../../../platform/mqtt/base/places.ts";
-import type { History, Ledger, MessageLog, RecordBatch } from "../../../platform/mqtt/gateway/ports.ts";
+import type { Places } from "@blumfeld/mqtt/base/places.ts";
+import type { History, Ledger, MessageLog, RecordBatch } from "@blumfeld/mqtt/gateway/ports.ts";
 import type { Process, VirtualClock } from "./virtual-clock.ts";
 
 export interface StoredRecord {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect as connectSocket, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import type { Version } from "../../../platform/mqtt/packets/packet.ts";
+import type { Version } from "@blumfeld/mqtt/packets/packet.ts";
 import { type ConnectFields, connect, type ServerPacket, ServerPackets } from "./client-packets.ts";
 
 const waitMsMax = 15_000;

@@ -1,10 +1,10 @@
 // The `blum` command with the echo service among its services, for tests of `blum start --with`.
 
+import { createStartCommand } from "@blumfeld/cli/commands/start.ts";
+import { createServiceCommand } from "@blumfeld/cli/services/service-command.ts";
+import type { ServiceRow } from "@blumfeld/cli/services/service-table.ts";
 import { printFailure } from "@blumfeld/terminal/failure";
 import { processIo } from "@blumfeld/terminal/io";
-import { createStartCommand } from "../../../apps/cli/commands/start.ts";
-import { createServiceCommand } from "../../../apps/cli/services/service-command.ts";
-import type { ServiceRow } from "../../../apps/cli/services/service-table.ts";
 
 const row: ServiceRow = {
   name: "echo",

@@ -1,6 +1,7 @@
 // Tests changes of topics and settings with a real broker: their plans, and how the console tells what was changed.
+
+import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { expect, test } from "vitest";
-import { startConsoleFixture } from "../../../../testing/support/console/console-fixture.ts";
 
 const { admin, page, producer } = await startConsoleFixture();
 

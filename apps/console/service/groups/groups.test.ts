@@ -1,7 +1,7 @@
 // Tests the pages of groups, and moving their offsets, with a real broker.
 import { Consumer } from "@blumfeld/client";
+import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { expect, test } from "vitest";
-import { startConsoleFixture } from "../../../../testing/support/console/console-fixture.ts";
 
 const { admin, broker, page, producer } = await startConsoleFixture();
 

@@ -1,7 +1,7 @@
 // Tests downloads of records with a real broker.
 import { Admin, KafkaError } from "@blumfeld/client";
+import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { afterEach, expect, test, vi } from "vitest";
-import { startConsoleFixture } from "../../../../testing/support/console/console-fixture.ts";
 import type { DownloadRequest } from "../../contract/index.ts";
 
 const { admin, page, producer, web } = await startConsoleFixture();

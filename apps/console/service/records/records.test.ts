@@ -1,7 +1,7 @@
 // Tests reading and searching records with a real broker. The requests are those that the page sends.
 import { Producer } from "@blumfeld/client";
+import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { expect, test } from "vitest";
-import { startConsoleFixture } from "../../../../testing/support/console/console-fixture.ts";
 import type { RecordRow } from "../../contract/index.ts";
 
 const { admin, broker, page, producer, web } = await startConsoleFixture();

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import * as consumers from "node:stream/consumers";
+import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { expect, test } from "vitest";
-import { startConsoleFixture } from "../../../../testing/support/console/console-fixture.ts";
 import { startConsole } from "../../index.ts";
 
 const { broker, web } = await startConsoleFixture();

@@ -3,9 +3,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { describe, expect, test } from "vitest";
-import { dataDirs, goldenPath, missingDataDirs } from "../../../../testing/golden/index.ts";
-import { unpack } from "../../../../testing/suites/data-dirs/untar.ts";
 import type { Uuid } from "../../../base/index.ts";
 import type { GroupTopic, GroupTopics } from "../base/group-topics.ts";
 import { TestShard } from "../test-support/test-shard.ts";

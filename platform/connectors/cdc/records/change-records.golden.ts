@@ -1,10 +1,10 @@
 // Compares the records made here with records of Debezium for PostgreSQL and MySQL: recorded rows go in as changes, and Debezium's records have to come out.
 // Log positions and times are not compared, because the recordings do not have them. `npm run compat -- cdc` compares each database's connector as a whole.
 import { type Schema, type SourceRecord, schemaOf, startConverter } from "@blumfeld/connect";
+import { jsonConverter } from "@blumfeld/connect/converters/json-converter.ts";
 import { plainFromJson, plainToJson } from "@blumfeld/connect/data";
+import { goldenLines, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenLines, goldenObjects, missingGolden } from "../../../../testing/golden/index.ts";
-import { jsonConverter } from "../../../connect/converters/json-converter.ts";
 import type { Row, Table } from "../table.ts";
 import { ChangeRecords, type Operation } from "./change-records.ts";
 import type { Fields } from "./fields.ts";

@@ -1,9 +1,10 @@
 // Looks up each setting that Debezium's connectors list. Blumfeld's connectors must support the setting, refuse it, or report that it has no effect, so that no
 // user relies on it in vain.
+
+import { sourceConnectorSettings } from "@blumfeld/connect/settings/connector-settings.ts";
 import { optionRuleFor, optionRulesOf } from "@blumfeld/core/settings";
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../../testing/golden/index.ts";
-import { sourceConnectorSettings } from "../../../connect/settings/connector-settings.ts";
 import { unusedMysqlSettings } from "../../mysql-cdc/reader/other-options.ts";
 import { mariadbSettings } from "../../mysql-cdc/reader/settings.ts";
 import { postgresSettings, unusedPostgresSettings } from "../../postgres-cdc/base/settings.ts";

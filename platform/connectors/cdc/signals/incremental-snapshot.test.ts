@@ -1,8 +1,8 @@
 // Takes incremental snapshots of tables in memory. A snapshot writes a mark to the database's log before and after it reads a chunk. In this test there is no
 // log: the snapshot gets each mark back immediately.
 import { type Config, struct } from "@blumfeld/connect";
+import { TestLogger } from "@blumfeld/connect/harness/test-logger.ts";
 import { expect, test } from "vitest";
-import { TestLogger } from "../../../connect/harness/test-logger.ts";
 import { TableFormats } from "../records/table-format.ts";
 import type { Row, Table } from "../table.ts";
 import { plainType } from "../types/plain-types.ts";

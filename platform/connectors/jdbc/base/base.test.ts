@@ -1,5 +1,5 @@
+import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
-import { silentLogger } from "../../../../testing/support/connect/connector-lab.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { refused, tlsModeOf } from "../dialect/mysql-client.ts";
 import { tlsChoices } from "../dialect/shared.ts";

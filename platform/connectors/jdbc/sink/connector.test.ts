@@ -1,7 +1,7 @@
 // Tests the JDBC sink's task with a stand-in for the database, which can lose the connection at any statement.
 import { schemaOf, struct } from "@blumfeld/connect";
+import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test, vi } from "vitest";
-import { recordMaker, startSink } from "../../../../testing/support/connect/connector-lab.ts";
 import { type Column, DatabaseError, type Session, type SqlParameter } from "../dialect/dialect.ts";
 import { jdbcSink } from "./connector.ts";
 

@@ -1,7 +1,7 @@
 // Tests what the JDBC source asks a database, with a stand-in for the connection.
 import { parseSettings } from "@blumfeld/core/settings";
+import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
-import { silentLogger } from "../../../../testing/support/connect/connector-lab.ts";
 import { parseInstant, utc, zoneOf } from "../base/instant.ts";
 import type { Column, Session, SqlValue } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";

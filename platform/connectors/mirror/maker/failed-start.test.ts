@@ -1,6 +1,6 @@
 import type { RunningService } from "@blumfeld/service";
+import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test, vi } from "vitest";
-import { silentLogger } from "../../../../testing/support/connect/connector-lab.ts";
 import { startMirror } from "./index.ts";
 
 const { startConnect } = vi.hoisted(() => ({ startConnect: vi.fn() }));

@@ -1,8 +1,8 @@
 // Runs a whole mirror between two brokers, as `blum mirror start` does, and asks at the target what has arrived.
 import { Admin, Producer } from "@blumfeld/client";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Subject, startMsMax, startSubject } from "../../../../testing/suites/client/subject.ts";
-import { silentLogger } from "../../../../testing/support/connect/connector-lab.ts";
 import { planMirror, remoteClusters, startMirror, translatedOffsets } from "./index.ts";
 
 let east: Subject;

@@ -1,6 +1,7 @@
 // Applies the statements of a recorded schema history of Debezium, and compares the resulting tables with those that Debezium has stored for each statement.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../../testing/golden/index.ts";
 import { historyText, parseHistory } from "../history/history-record.ts";
 import { Catalog } from "../tables/catalog.ts";
 import { applyStatement } from "./statements.ts";

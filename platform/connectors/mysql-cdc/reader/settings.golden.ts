@@ -1,6 +1,7 @@
 // Compares the connector's settings with those of Debezium's MariaDB connector, which were recorded in a file.
+
+import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenLines, missingGolden } from "../../../../testing/golden/index.ts";
 import { mariadbSettings, type mysqlSettings } from "./settings.ts";
 
 const file = "connect/plugin-settings.tsv";

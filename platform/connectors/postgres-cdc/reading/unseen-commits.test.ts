@@ -1,5 +1,5 @@
+import { TestLogger } from "@blumfeld/connect/harness/test-logger.ts";
 import { expect, test } from "vitest";
-import { TestLogger } from "../../../connect/harness/test-logger.ts";
 import type { Session } from "../base/database.ts";
 import { UnseenCommits } from "./unseen-commits.ts";
 

@@ -4,9 +4,9 @@ import { plainFromJson, UnparsedJson } from "@blumfeld/connect/data";
 import { seededRandom } from "@blumfeld/core/base";
 // The connector loads this module when its first task starts. It is loaded here already, so that it takes no time of the first test.
 import "@blumfeld/host/remote";
+import { BucketDouble } from "@blumfeld/testing/support/connect/bucket-double.ts";
+import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
-import { BucketDouble } from "../../../../testing/support/connect/bucket-double.ts";
-import { recordMaker, startSink } from "../../../../testing/support/connect/connector-lab.ts";
 import { s3Sink } from "../index.ts";
 import { type PartitionerOptions, partitionerFor } from "./partitioner.ts";
 import { pathFormat } from "./path-format.ts";

@@ -11,9 +11,9 @@ import {
 } from "@blumfeld/connect";
 // The connector loads this module when its first task starts. It is loaded here already, so that it takes no time of the first test.
 import "@blumfeld/host/remote";
+import { BucketDouble } from "@blumfeld/testing/support/connect/bucket-double.ts";
+import { recordMaker, startSink, startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
-import { BucketDouble } from "../../../../testing/support/connect/bucket-double.ts";
-import { recordMaker, startSink, startSource } from "../../../../testing/support/connect/connector-lab.ts";
 import { s3Sink, s3Source } from "../index.ts";
 import { backupNames, taskOf } from "./object-names.ts";
 

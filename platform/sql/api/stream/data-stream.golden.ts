@@ -1,7 +1,8 @@
 // Computes queries that were recorded with Flink SQL, but with data streams instead of SQL. Windows and joins by time must give the rows that Flink gave, also
 // when rows are late.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { afterAll, expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../../testing/golden/index.ts";
 import type { GoldenCase } from "../../plan/test-support/golden-case.ts";
 import {
   type DataStream,

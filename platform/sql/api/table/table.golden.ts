@@ -1,6 +1,7 @@
 // Takes SQL queries for which Flink's answers were recorded, and builds the same queries with the Table API. Both forms must have the same plans and results.
+
+import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
-import { goldenObjects, missingGolden } from "../../../../testing/golden/index.ts";
 import { describeQuery, planQuery } from "../../plan/index.ts";
 import { compare } from "../../plan/test-support/compare.ts";
 import type { GoldenCase } from "../../plan/test-support/golden-case.ts";

@@ -2,8 +2,8 @@
 import { Admin, Producer } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { expect, test } from "vitest";
-import { startSubject } from "../../../../testing/suites/client/subject.ts";
 import { formatFinder } from "../../formats/index.ts";
 import { stringType } from "../../types/index.ts";
 import type { ConnectedTable, SinkHost, SourceOutput } from "../connector.ts";

@@ -2,9 +2,9 @@
 import { Producer, topic } from "@blumfeld/client";
 import { startRegistry } from "@blumfeld/registry";
 import { avro, jsonSchema, protobuf } from "@blumfeld/registry/serdes";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { finalRows } from "@blumfeld/testing/support/sql-change-topics.ts";
 import { expect, onTestFinished, test } from "vitest";
-import { startSubject } from "../../../../testing/suites/client/subject.ts";
-import { finalRows } from "../../../../testing/support/sql-change-topics.ts";
 import { SqlEngine } from "../../session/index.ts";
 
 const formats = [

@@ -1,8 +1,8 @@
 import { RegistryClient } from "@blumfeld/registry/client";
+import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
+import { encrypting } from "@blumfeld/registry/test-support/tagged-schemas.ts";
+import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { type JsonServer, startJsonServer } from "../../../../testing/support/json-server.ts";
-import { RegistryFixture } from "../../../registry/test-support/registry-fixture.ts";
-import { encrypting } from "../../../registry/test-support/tagged-schemas.ts";
 import {
   arrayType,
   bigintType,

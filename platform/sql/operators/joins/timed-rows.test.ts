@@ -1,5 +1,5 @@
+import { ReadCounter } from "@blumfeld/testing/support/counted-work.ts";
 import { expect, test } from "vitest";
-import { ReadCounter } from "../../../../testing/support/counted-work.ts";
 import { TimedRows } from "./timed-rows.ts";
 
 test("rows are found by their times, and returned in the order of their arrival", () => {

@@ -1,6 +1,7 @@
 // Compares our Avro codec with avsc, on the same schemas and values.
+
+import { parseAvro } from "@blumfeld/schemas/avro/index.ts";
 import avsc from "avsc";
-import { parseAvro } from "../../../../platform/schemas/avro/index.ts";
 import type { CodecContest } from "./codec-times.ts";
 
 const record = (name: string, fields: Readonly<Record<string, unknown>>) => ({

@@ -1,8 +1,9 @@
 // Compares our Protobuf codec with protobufjs and @bufbuild/protobuf on the same record, and with avsc on that record in Avro.
+
+import { ProtobufSchema } from "@blumfeld/schemas/protobuf/index.ts";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import avsc from "avsc";
 import protobufjs from "protobufjs";
-import { ProtobufSchema } from "../../../../platform/schemas/protobuf/index.ts";
 import type { CodecContest } from "./codec-times.ts";
 
 const proto = `syntax = "proto3";

@@ -1,8 +1,8 @@
 // Compares the throughput of producers whose records the broker checks by their schemas with that of producers whose records it does not check. All write the
 // same Avro records of 1 KiB to the same broker, in turn.
 
-import { startRegistry } from "../../../../platform/registry/index.ts";
-import { parseAvro } from "../../../../platform/schemas/avro/index.ts";
+import { startRegistry } from "@blumfeld/registry";
+import { parseAvro } from "@blumfeld/schemas/avro/index.ts";
 import { freePort } from "../../compat/runner/process.ts";
 import { createTopic, deleteTopic, produce } from "../load/drive.ts";
 import { readyBatchOf } from "../load/frames.ts";

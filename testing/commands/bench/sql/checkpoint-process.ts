@@ -2,8 +2,8 @@
 // another. The process prints the peak of its memory in percent above what it had before, and the longest turn of its loop.
 
 import { SqlEngine } from "@blumfeld/sql";
-import { type Connector, sinkOnly } from "../../../../platform/sql/connectors/connector.ts";
-import { rowKinds } from "../../../../platform/sql/operators/index.ts";
+import { type Connector, sinkOnly } from "@blumfeld/sql/connectors/connector.ts";
+import { rowKinds } from "@blumfeld/sql/operators/index.ts";
 
 export interface CheckpointPlan {
   readonly keyCount: number;

@@ -8,9 +8,9 @@ import {
   type SourceRecord,
   type SourceTask,
 } from "@blumfeld/connect";
+import { startConnector } from "@blumfeld/connect/embedded";
 import type { Connection } from "mysql2/promise";
 import { expect } from "vitest";
-import { startConnector } from "../../../../platform/connect/harness/start-connector.ts";
 import { silentLogger } from "../../../support/connect/connector-lab.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { type Config, runSource, type SourceOffset } from "@blumfeld/connect";
+import { sourceSamples } from "@blumfeld/connect/service/sample-records.ts";
 import { mariadbCdc } from "@blumfeld/connectors/mysql-cdc";
 import { startBroker } from "blumfeld";
 import mysql from "mysql2/promise";
 import { expect, test } from "vitest";
-import { sourceSamples } from "../../../../platform/connect/service/sample-records.ts";
 import { silentLogger } from "../../../support/connect/connector-lab.ts";
 import { databasePassword, startMariadb } from "../connect/databases.ts";
 

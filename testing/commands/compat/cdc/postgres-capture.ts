@@ -2,9 +2,9 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Config, type Position, RetriableError, type SourceRecord, type SourceTask } from "@blumfeld/connect";
+import { checkValue } from "@blumfeld/connect/data/check-value.ts";
 import { postgresCdc } from "@blumfeld/connectors/postgres-cdc";
 import type pg from "pg";
-import { checkValue } from "../../../../platform/connect/data/check-value.ts";
 import { silentLogger } from "../../../support/connect/connector-lab.ts";
 import type { Fields } from "./postgres-runs.ts";
 

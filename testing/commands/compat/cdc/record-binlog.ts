@@ -3,8 +3,8 @@
 //   npx tsx testing/commands/compat/cdc/record-binlog.ts [mariadb | mysql]
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { binlogEvents, register } from "../../../../platform/connectors/mysql-cdc/protocol/binlog-request.ts";
-import { logIn } from "../../../../platform/connectors/mysql-cdc/protocol/login.ts";
+import { binlogEvents, register } from "@blumfeld/connectors/mysql-cdc/protocol/binlog-request.ts";
+import { logIn } from "@blumfeld/connectors/mysql-cdc/protocol/login.ts";
 import { type DatabaseServer, databasePassword, startMariadb, startMysql } from "../connect/databases.ts";
 import { projectDir } from "../runner/cache.ts";
 

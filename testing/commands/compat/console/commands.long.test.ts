@@ -1,7 +1,8 @@
 // Tests the command that each sheet shows. The console applies a change to one cluster, a shell runs the sheet's command against a second cluster, and the two
 // clusters must then be alike. `npm run compat -- console` runs this test.
+
+import type { AccessEntry, Change } from "@blumfeld/console/contract";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import type { AccessEntry, Change } from "../../../../apps/console/contract/index.ts";
 import { ConsoleClient } from "../../../support/console/console-client.ts";
 import { LabCluster } from "../../../support/console/lab-cluster.ts";
 import { markup } from "../../../support/console/shop.ts";

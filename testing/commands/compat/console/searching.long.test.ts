@@ -1,7 +1,8 @@
 // Tests searches in the console: in a topic with a million records, and in several topics at once. `npm run compat -- console` runs this test.
+
+import type { RecordsRequest } from "@blumfeld/console/contract";
 import type { Page, Request } from "playwright-core";
 import { describe, expect, test } from "vitest";
-import type { RecordsRequest } from "../../../../apps/console/contract/index.ts";
 import { ConsoleClient } from "../../../support/console/console-client.ts";
 import { keys, labFor, patiently, testMsMax } from "./suite.ts";
 

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startRegistry } from "@blumfeld/registry";
 import { RegistryClient } from "@blumfeld/registry/client";
-import { encrypting, taggedFormats } from "../../../../platform/registry/test-support/tagged-schemas.ts";
+import { encrypting, taggedFormats } from "@blumfeld/registry/test-support/tagged-schemas.ts";
 import { startTarget, type Target } from "../runner/broker.ts";
 import { cached, compatDir } from "../runner/cache.ts";
 import { type Check, judge, parseChecks } from "../runner/checks.ts";

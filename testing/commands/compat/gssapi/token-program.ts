@@ -1,12 +1,12 @@
 // Checks that a broker refuses GSSAPI tokens that no normal client sends, such as a token that was used before, a token for another service, or one that
 // chooses a security layer that was not offered. Runs with Blumfeld's broker and with Apache Kafka's. Usage: token-program.ts SPECIFICATION
 import { peerSecurityFrom } from "@blumfeld/broker/security";
+import { silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { gssapiChoice } from "@blumfeld/core/security";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { kerberosInitiator } from "@blumfeld/host/security";
-import { silentLogger } from "../../../../broker/test-support/broker-fixture.ts";
 import { WireConnection } from "../../../support/wire/index.ts";
 import { check, runProgram, same, specOfProgram } from "./spec.ts";
 

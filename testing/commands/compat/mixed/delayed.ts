@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer, type ProducerRecord } from "@blumfeld/client";
-import { moveLeader } from "../../../../apps/testkit/cluster/leaders.ts";
+import { moveLeader } from "@blumfeld/testkit/cluster/leaders.ts";
 import { Checklist } from "../members/cluster.ts";
 import { sleep, until } from "../members/member.ts";
 import { untilCheckpointed } from "../runner/checkpoints.ts";

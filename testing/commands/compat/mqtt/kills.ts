@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Consumer } from "@blumfeld/client";
-import { packetType } from "../../../../platform/mqtt/packets/packet.ts";
+import { packetType } from "@blumfeld/mqtt/packets/packet.ts";
 import { ack, publish } from "../../../support/mqtt/client-packets.ts";
 import { SocketClient } from "../../../support/mqtt/socket-client.ts";
 import { projectDir } from "../runner/cache.ts";

@@ -5,13 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { seededRandom } from "@blumfeld/core/base";
-import {
-  differencesIn,
-  type ExpressionCase,
-} from "../../../../platform/sql/expressions/test-support/golden-expressions.ts";
-import { compare } from "../../../../platform/sql/plan/test-support/compare.ts";
-import type { GoldenCase } from "../../../../platform/sql/plan/test-support/golden-case.ts";
-import { runCase } from "../../../../platform/sql/plan/test-support/run-case.ts";
+import { differencesIn, type ExpressionCase } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
+import { compare } from "@blumfeld/sql/plan/test-support/compare.ts";
+import type { GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
+import { runCase } from "@blumfeld/sql/plan/test-support/run-case.ts";
 import { goldenPath } from "../../../golden/index.ts";
 import { cacheDir } from "../runner/cache.ts";
 import { type Check, judge } from "../runner/checks.ts";

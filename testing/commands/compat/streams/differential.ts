@@ -3,8 +3,8 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { differencesOfCase } from "../../../../platform/streams/test-support/differences-of-case.ts";
-import type { GoldenCase } from "../../../../platform/streams/test-support/golden-case.ts";
+import { differencesOfCase } from "@blumfeld/streams/test-support/differences-of-case.ts";
+import type { GoldenCase } from "@blumfeld/streams/test-support/golden-case.ts";
 import { goldenPath } from "../../../golden/index.ts";
 import { cacheDir } from "../runner/cache.ts";
 import { type Check, judge } from "../runner/checks.ts";

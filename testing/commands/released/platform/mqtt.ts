@@ -1,6 +1,6 @@
 // What the MQTT gateway stores: sessions with their subscriptions, the messages that wait for them, and retained
 // messages.
-import { packetType, type Version } from "../../../../platform/mqtt/packets/packet.ts";
+import { packetType, type Version } from "@blumfeld/mqtt/packets/packet.ts";
 import {
   ack,
   disconnect,

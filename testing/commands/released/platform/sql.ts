@@ -3,8 +3,8 @@
 // again.
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { GatewayClient, GatewayFailure } from "@blumfeld/sql/client";
 import avro from "avsc";
-import { GatewayClient, GatewayFailure } from "../../../../platform/sql/gateway/gateway-client.ts";
 import { differencesOf } from "../differences.ts";
 import type { Site, Stored } from "./site.ts";
 import { changesOf, customersOf, orderGapMs, ordersOf, type Query, queries } from "./sql-data.ts";

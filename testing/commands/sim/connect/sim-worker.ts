@@ -1,12 +1,12 @@
 // A simulated Connect worker. Its herder, the part that decides which worker runs what, is the real one, and everything around it is simulated. Each method
 // does one thing that a real worker does by itself. It returns a description of what it has done, or null if there is nothing to do.
 
-import type { GroupAssignment, WorkerState } from "../../../../platform/connect/group/worker-protocol.ts";
-import { ClusterConfig } from "../../../../platform/connect/herder/cluster-config.ts";
-import { Membership } from "../../../../platform/connect/herder/membership.ts";
-import { planWork, type Running } from "../../../../platform/connect/herder/plan.ts";
-import type { WorkItem } from "../../../../platform/connect/herder/work.ts";
-import type { ConfigRecord } from "../../../../platform/connect/topics/config-records.ts";
+import type { GroupAssignment, WorkerState } from "@blumfeld/connect/group/worker-protocol.ts";
+import { ClusterConfig } from "@blumfeld/connect/herder/cluster-config.ts";
+import { Membership } from "@blumfeld/connect/herder/membership.ts";
+import { planWork, type Running } from "@blumfeld/connect/herder/plan.ts";
+import type { WorkItem } from "@blumfeld/connect/herder/work.ts";
+import type { ConfigRecord } from "@blumfeld/connect/topics/config-records.ts";
 
 export class SimWorker {
   readonly name: string;

@@ -1,11 +1,12 @@
 // Runs Connect's herder, the part of a worker that decides which worker runs what, in a simulated group of workers. Workers join, vanish and are taken for dead
 // while users create, change and delete connectors. At no time may two workers run the same connector or task. When the faults have ended, every one must run
 // on exactly one worker, with its newest configuration.
+
+import * as changes from "@blumfeld/connect/herder/changes.ts";
+import { ClusterConfig } from "@blumfeld/connect/herder/cluster-config.ts";
+import { isTask, taskOf, type WorkItem } from "@blumfeld/connect/herder/work.ts";
+import type { ConfigRecord } from "@blumfeld/connect/topics/config-records.ts";
 import { seededRandom } from "@blumfeld/core/base";
-import * as changes from "../../../../platform/connect/herder/changes.ts";
-import { ClusterConfig } from "../../../../platform/connect/herder/cluster-config.ts";
-import { isTask, taskOf, type WorkItem } from "../../../../platform/connect/herder/work.ts";
-import type { ConfigRecord } from "../../../../platform/connect/topics/config-records.ts";
 import { Trace } from "../trace.ts";
 import { SimWorker } from "./sim-worker.ts";
 

@@ -1,7 +1,7 @@
 // Who may do what in the console. What it passes on to other services is tried with the rows of those.
 import { Producer } from "@blumfeld/client";
+import type { Change, ChangeKind, Plan } from "@blumfeld/console/contract";
 import { onTestFinished } from "vitest";
-import type { Change, ChangeKind, Plan } from "../../../../apps/console/contract/index.ts";
 import { type Actor, who } from "../actors.ts";
 import { each, type Operation, type Table } from "../table.ts";
 import type { Response, World } from "../world.ts";

@@ -1,5 +1,5 @@
 // Who may do what in the MQTT gateway. Its reason codes are told as statuses of HTTP.
-import { reason } from "../../../../platform/mqtt/packets/reason-codes.ts";
+import { reason } from "@blumfeld/mqtt/packets/reason-codes.ts";
 import { type ConnectFields, connect, publish, subscribe } from "../../../support/mqtt/client-packets.ts";
 import { SocketClient } from "../../../support/mqtt/socket-client.ts";
 import { type Actor, who } from "../actors.ts";

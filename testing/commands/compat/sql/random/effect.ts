@@ -1,7 +1,7 @@
 // Decides whether two changelogs differ only in changes that cancel each other out, such as a row that is withdrawn and sent again at once. Flink sends more or
 // fewer of these, depending on its plan.
 import { isDeepStrictEqual } from "node:util";
-import type { ChangeItem, GoldenAnswer } from "../../../../../platform/sql/plan/test-support/golden-case.ts";
+import type { ChangeItem, GoldenAnswer } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 
 /**
  * For each item of the input and each row: how often this item has added the row to the result, minus how often it has withdrawn it. Rows with the difference 0

@@ -1,5 +1,5 @@
 // The columns and rows over which random expressions are computed: a column for most types, with values at the edge of what the type holds.
-import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
+import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import type { Choices } from "./choices.ts";
 
 interface ColumnValues {

@@ -1,5 +1,5 @@
 // Makes random expressions over the columns of `expression-tables.ts`.
-import type { ExpressionCase } from "../../../../../platform/sql/expressions/test-support/golden-expressions.ts";
+import type { ExpressionCase } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
 import type { Choices } from "./choices.ts";
 import { forms } from "./expression-forms.ts";
 import { randomTable } from "./expression-tables.ts";

@@ -1,7 +1,8 @@
 // Tests that a fault of Flink excuses only the rows in which its cause occurs.
+
+import { differencesIn } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
+import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import { expect, test } from "vitest";
-import { differencesIn } from "../../../../../platform/sql/expressions/test-support/golden-expressions.ts";
-import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
 import { isAllowed, withTrueSamples } from "./flinks-faults.ts";
 
 /** How many differences are left if Flink gives `flinks` for an expression of the column `x`. */

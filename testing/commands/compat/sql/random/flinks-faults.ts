@@ -2,27 +2,14 @@
 // docs/sql/language.md lists them for users. A rule names the cause of a difference, so that it does not hide a fault of Blumfeld in the same function.
 import { isDeepStrictEqual } from "node:util";
 import { dateOf, dayMs, utc } from "@blumfeld/core/java";
-import type {
-  Difference,
-  DifferingRow,
-} from "../../../../../platform/sql/expressions/test-support/golden-expressions.ts";
-import type { Step } from "../../../../../platform/sql/expressions/test-support/steps.ts";
-import { casterOf } from "../../../../../platform/sql/functions/cast/caster.ts";
-import type {
-  ChangeItem,
-  GoldenAnswer,
-  GoldenCase,
-} from "../../../../../platform/sql/plan/test-support/golden-case.ts";
-import {
-  isBinary,
-  isCharacter,
-  isConstructed,
-  isNumeric,
-  isTimestamp,
-} from "../../../../../platform/sql/types/index.ts";
-import { distanceMsMax, msOf } from "../../../../../platform/sql/values/calendar.ts";
-import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
-import type { MapValue, Value, Whole } from "../../../../../platform/sql/values/value.ts";
+import type { Difference, DifferingRow } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
+import type { Step } from "@blumfeld/sql/expressions/test-support/steps.ts";
+import { casterOf } from "@blumfeld/sql/functions/cast/caster.ts";
+import type { ChangeItem, GoldenAnswer, GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
+import { isBinary, isCharacter, isConstructed, isNumeric, isTimestamp } from "@blumfeld/sql/types/index.ts";
+import { distanceMsMax, msOf } from "@blumfeld/sql/values/calendar.ts";
+import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
+import type { MapValue, Value, Whole } from "@blumfeld/sql/values/value.ts";
 
 /** Faults that are known by the description of the difference. */
 const described: readonly RegExp[] = [

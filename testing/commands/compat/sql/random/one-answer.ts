@@ -1,5 +1,5 @@
 // Changes a random query so that it has only one correct answer, and so that Flink finds it. docs/sql/language.md tells users about these cases.
-import type { GoldenCase } from "../../../../../platform/sql/plan/test-support/golden-case.ts";
+import type { GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import { orderedCalls } from "./values.ts";
 
 /** In batch mode, Flink does not keep the order in which rows come, and processing time does not tell it. Queries that need this order run as streams. */

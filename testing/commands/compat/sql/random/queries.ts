@@ -1,5 +1,5 @@
 // Makes random queries with small tables, for a comparison with Apache Flink. The same seed gives the same queries.
-import type { GoldenCase } from "../../../../../platform/sql/plan/test-support/golden-case.ts";
+import type { GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import type { Choices } from "./choices.ts";
 import { groupQueries } from "./group-queries.ts";
 import { joinQueries } from "./join-queries.ts";

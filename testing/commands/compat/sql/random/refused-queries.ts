@@ -1,6 +1,6 @@
 // Random queries with a fault: a word is missing, doubled, misplaced or replaced. Flink refuses most of them. The queries that it accepts are run and compared
 // like any other.
-import type { GoldenCase } from "../../../../../platform/sql/plan/test-support/golden-case.ts";
+import type { GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import type { Choices } from "./choices.ts";
 import { randomQuery } from "./queries.ts";
 

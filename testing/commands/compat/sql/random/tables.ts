@@ -1,6 +1,6 @@
 // Tables with random rows for random queries. All have the same columns: a number and a text to group and join by, some more values, and a time.
-import type { GoldenCase, InputItem } from "../../../../../platform/sql/plan/test-support/golden-case.ts";
-import type { PlainJson } from "../../../../../platform/sql/values/plain-json.ts";
+import type { GoldenCase, InputItem } from "@blumfeld/sql/plan/test-support/golden-case.ts";
+import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import type { Choices } from "./choices.ts";
 
 /**
