@@ -6,10 +6,10 @@ import { isProbePath, PageGuard } from "./page-guard.ts";
 
 export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
+export * from "./http-call.ts";
+export * from "./http-client.ts";
 export * from "./http-server.ts";
 export * from "./page-guard.ts";
-export { type HttpProxy, proxiedFetch } from "./proxied-fetch.ts";
-export { type HttpFetch, securedFetch } from "./secured-fetch.ts";
 export { takeUpgrade } from "./upgraded.ts";
 
 export interface HttpPage {

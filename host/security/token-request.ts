@@ -1,5 +1,6 @@
 // Builds a client's request for an access token from its identity provider, as Kafka's own clients do. The client authenticates with a secret or an assertion
 // (RFC 6749 section 4.4, RFC 7523 section 2.2), or the assertion itself is the grant (RFC 7523 section 2.1, KIP-1139).
+import { basicAuthorization } from "../http/http-call.ts";
 
 export interface TokenRequest {
   /** The value of the Authorization header. Null if the request has none, because its body identifies the client. */
@@ -24,7 +25,7 @@ export function requestBySecret({ clientId, clientSecret, isUrlEncoded, scope }:
   const credentials = `${written(clientId.trim())}:${written(clientSecret.trim())}`;
   const asked = scope?.trim() ?? "";
   return {
-    authorization: `Basic ${Buffer.from(credentials).toString("base64")}`,
+    authorization: basicAuthorization(credentials),
     body: `grant_type=client_credentials${asked === "" ? "" : `&scope=${written(asked)}`}`,
   };
 }

@@ -4,7 +4,7 @@ import { Admin, type ClientOptions } from "@blumfeld/client";
 import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
 import { problem, type Settings, SettingsRefused } from "@blumfeld/core/model/settings";
 import { parseSuperUsers } from "@blumfeld/core/security";
-import { type HttpFetch, HttpServer, securedFetch } from "@blumfeld/host/http";
+import { HttpClient, type HttpFetch, HttpServer } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
@@ -360,11 +360,11 @@ function peerFetchFrom(
   parts: { readonly clock: Clock; readonly logger: Logger },
 ): HttpFetch {
   const names = ["ssl.keystore.location", "ssl.keystore.key", "ssl.truststore.location", "ssl.truststore.certificates"];
-  if (names.every((name) => !settings.isGiven(name as keyof HttpSettings & string))) return fetch;
+  if (names.every((name) => !settings.isGiven(name as keyof HttpSettings & string))) return new HttpClient().fetch;
   const text = tlsTextOf(settings, "");
   const tls = TlsSource.from({ ...parts, text, side: "client", what: "the connection to other instances" });
   if ("problem" in tls) throw new SettingsRefused([problem(tls.setting, null, tls.problem, tls.nextStep)]);
-  return securedFetch(() => tls.now());
+  return new HttpClient({ tls: () => tls.now() }).fetch;
 }
 
 /** Declares the routes that every service has, unless the service has declared them itself. */

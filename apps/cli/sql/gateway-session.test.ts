@@ -1,6 +1,8 @@
 // Tests `blum sql` with a gateway. No statement here uses a topic, so no cluster has to be there.
+
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { plainFetch } from "@blumfeld/host/http";
 import { startService } from "@blumfeld/service";
 import { sqlServiceOf } from "@blumfeld/sql/gateway";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
@@ -35,8 +37,8 @@ test("SHOW CREATE TABLE prints a statement that can be run, and DESCRIBE whole t
 
 test("A session that runs no statement is kept alive", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-  const requests = vi.spyOn(globalThis, "fetch");
-  const session = await openGatewaySession(gateway.url);
+  const requests = vi.fn(plainFetch);
+  const session = await openGatewaySession(gateway.url, {}, requests);
   vi.advanceTimersByTime(heartbeatMs);
   expect(requests.mock.lastCall?.[0]).toMatch(/\/heartbeat$/);
   expect((await requests.mock.results.at(-1)!.value).status).toBe(200);

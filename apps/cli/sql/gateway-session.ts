@@ -26,7 +26,7 @@ const shown = ({ columns, hasContent, isQueryResult, jobId, rows }: GatewayPage)
 export async function openGatewaySession(
   url: string,
   settings: Readonly<Record<string, string>> = {},
-  fetch: HttpFetch = globalThis.fetch,
+  fetch?: HttpFetch,
 ): Promise<ShellSession> {
   const client = await GatewayClient.open({ url, fetch }, settings);
   // A failed heartbeat is not reported in the middle of the user's typing. If the session is lost, the next statement says so.

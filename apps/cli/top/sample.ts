@@ -1,6 +1,8 @@
 // Takes a sample for `blum top`: the offsets of a cluster's partitions and groups at one moment. Two samples give a rate. Sends only requests that any Kafka
 // cluster answers.
+
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
+import { callHttp } from "@blumfeld/host/http";
 import { offsetsAt } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
@@ -160,7 +162,7 @@ async function readBytes(pages: readonly string[]): Promise<Map<string, TopicByt
   const texts = await Promise.all(
     pages.map(async (address) => {
       const url = /^https?:/.test(address) ? address : `http://${address}/metrics`;
-      return fetch(url, { signal: AbortSignal.timeout(pageMsMax) }).then(
+      return callHttp(url, { timeoutMs: pageMsMax }).then(
         (answer) => answer.text(),
         () => "",
       );

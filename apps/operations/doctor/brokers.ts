@@ -1,7 +1,9 @@
 // Checks that every broker can be reached at its advertised address, has enough free disk space, and is not close to its limit of open files.
+
 import type { Admin, ClusterDescription } from "@blumfeld/client";
 import { version } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
+import { callHttp } from "@blumfeld/host/http";
 import { type Finding, ok, problem, someOf, warning } from "./finding.ts";
 
 const answerMsMax = 5000;
@@ -96,8 +98,7 @@ export async function checkOpenFiles(pages: readonly string[]): Promise<Finding[
       const url = /^https?:/.test(address) ? address : `http://${address}/metrics`;
       let text: string;
       try {
-        const answer = await fetch(url, { signal: AbortSignal.timeout(answerMsMax) });
-        text = await answer.text();
+        text = (await callHttp(url, { timeoutMs: answerMsMax })).text();
       } catch (error) {
         return problem(
           check,

@@ -1,6 +1,6 @@
 // Logs in to a service with the login of the cluster's properties file or profile. That fits where the service and the
 // cluster have the same certificate authority and the same users, as with `blum start --secure`.
-import type { HttpFetch } from "@blumfeld/host/http";
+import { basicAuthorization, type HttpFetch, plainFetch } from "@blumfeld/host/http";
 import { fetchWith, RegistryCallError, registryFromProperties } from "@blumfeld/registry/client";
 import { CliFailure } from "../failure.ts";
 import { type CliIo, exitCode } from "../io.ts";
@@ -28,20 +28,20 @@ export function sameAsCluster(properties: ReadonlyMap<string, string>, url: stri
  * there were no properties file.
  */
 export function serviceFetch(io: CliIo, flags: ConnectionFlags, url: string): HttpFetch {
-  if (!url.startsWith("https:")) return fetch;
+  if (!url.startsWith("https:")) return plainFetch;
   const settings = sameAsCluster(commandConfig(io, flags), url);
   if (!/^(PLAIN|SCRAM-)/.test(settings.get("sasl.mechanism") ?? "")) settings.delete("basic.auth.credentials.source");
   try {
     const { login, tls } = registryFromProperties(settings);
-    if (tls === undefined) return fetch;
+    if (tls === undefined) return plainFetch;
     const secured = fetchWith(tls);
     const basic = login && {
-      authorization: `Basic ${Buffer.from(`${login.user}:${login.password}`).toString("base64")}`,
+      authorization: basicAuthorization(`${login.user}:${login.password}`),
     };
     return (address, init) =>
       secured(address, { ...init, headers: { ...basic, ...init.headers } }).catch((error: unknown) => {
         if (!isUnknownAuthority(error)) throw error;
-        return fetch(address, init);
+        return plainFetch(address, init);
       });
   } catch (error) {
     if (!(error instanceof RegistryCallError)) throw error;

@@ -1,5 +1,5 @@
 // Calls the REST API of a Connect worker: this project's, or one written in Java.
-import type { HttpFetch } from "@blumfeld/host/http";
+import { basicAuthorization, callHttp, type HttpFetch } from "@blumfeld/host/http";
 
 export interface ConnectConnection {
   /** The address of any worker of the Connect cluster, such as `http://127.0.0.1:8083`. */
@@ -57,16 +57,24 @@ export class ConnectClient {
   constructor({ fetch, login, token, url }: ConnectConnection) {
     this.#fetch = fetch;
     this.#url = url.replace(/\/+$/, "");
-    const basic = login === undefined ? null : `Basic ${Buffer.from(login).toString("base64")}`;
+    const basic = login === undefined ? null : basicAuthorization(login);
     const authorization = token === undefined ? basic : `Bearer ${token}`;
     this.#headers = { accept: "application/json", ...(authorization === null ? {} : { authorization }) };
   }
 
   /** Sends any request. Resolves with the parsed answer; null if it has no body. Rejects with a ConnectCallError. */
   async call(method: string, path: string, body?: unknown): Promise<unknown> {
-    const response = await this.#send(method, path, body);
-    const text = await response.text();
-    const answered = parsed(text);
+    const response = await callHttp(this.#url + path, {
+      fetch: this.#fetch,
+      method,
+      headers: { ...this.#headers, ...(body === undefined ? {} : { "content-type": "application/json" }) },
+      body: body === undefined ? null : JSON.stringify(body),
+      timeoutMs: callMsMax,
+    }).catch(({ message }: Error) => {
+      const nextStep = "start a worker with `blum start --with connect` or `blum connect start`";
+      throw new ConnectCallError(`no Connect worker responds at ${this.#url}: ${message}`, 0, nextStep);
+    });
+    const answered = response.body.length === 0 ? null : (response.json() ?? response.text());
     if (response.ok) return answered;
     const { message } = (answered ?? {}) as { readonly message?: string };
     throw new ConnectCallError(message ?? `${this.#url} responded with ${response.status}`, response.status);
@@ -81,35 +89,7 @@ export class ConnectClient {
   async status(connector: string): Promise<ShownStatus> {
     return (await this.call("GET", `${pathOf(connector)}/status`)) as ShownStatus;
   }
-
-  async #send(method: string, path: string, body: unknown): Promise<Response> {
-    const headers = { ...this.#headers, ...(body === undefined ? {} : { "content-type": "application/json" }) };
-    const signal = AbortSignal.timeout(callMsMax);
-    try {
-      return await (this.#fetch ?? fetch)(this.#url + path, {
-        method,
-        headers,
-        signal,
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      });
-    } catch (error) {
-      const { cause, message } = error as Error;
-      const reason = cause instanceof Error && cause.message !== "" ? cause.message : message;
-      const nextStep = "start a worker with `blum start --with connect` or `blum connect start`";
-      throw new ConnectCallError(`no Connect worker responds at ${this.#url}: ${reason}`, 0, nextStep);
-    }
-  }
 }
 
 /** The path of a connector in a worker's REST API. */
 export const pathOf = (connector: string): string => `/connectors/${encodeURIComponent(connector)}`;
-
-function parsed(text: string): unknown {
-  if (text === "") return null;
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return text;
-    throw error;
-  }
-}

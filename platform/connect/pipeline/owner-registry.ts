@@ -1,4 +1,5 @@
 // Lets the converters of a connector that has an owner reach the worker's Schema Registry as that owner.
+import { basicAuthorization, callHttp } from "@blumfeld/host/http";
 import { fetchWith, RegistryCallError, registryFromProperties } from "@blumfeld/registry/client";
 import type { Config } from "../api/connector.ts";
 import type { ConverterUse } from "../api/conversion.ts";
@@ -70,16 +71,15 @@ async function isBlumfeld(urls: string, settings: Config): Promise<boolean> {
     /^(schema\.registry\.)?ssl\./.test(name) ? [[name.replace(/^ssl\./, "schema.registry.ssl."), value]] : [],
   );
   const { tls } = registryFromProperties(new Map(ssl));
-  const get = tls === undefined ? fetch : fetchWith(tls);
+  const fetch = fetchWith(tls);
   const ask = async (url: string): Promise<boolean> => {
     const base = (/^https?:/.test(url) ? url : `http://${url}`).replace(/(\/contexts\/[^/]*)?\/*$/, "");
-    const response = await get(`${base}/live`, { method: "GET", headers: {}, signal: AbortSignal.timeout(probeMsMax) });
-    const text = await response.text();
+    const response = await callHttp(`${base}/live`, { fetch, timeoutMs: probeMsMax });
     if (response.status >= 500) throw new Error(`HTTP status ${response.status}`);
-    return text === "ok\n";
+    return response.text() === "ok\n";
   };
   return Promise.any(listIn(urls).map(ask)).catch(({ errors }: AggregateError) => {
-    throw new RegistryCallError(`no response from the Schema Registry at ${urls}: ${errors[0].cause ?? errors[0]}`);
+    throw new RegistryCallError(`no response from the Schema Registry at ${urls}: ${errors[0].message}`);
   });
 }
 
@@ -89,5 +89,5 @@ function workerAuthorization(settings: Config): string {
   const inUrl = percentDecoded(settings[urlSetting]!.match(loginInUrl)?.[0].slice(0, -1) ?? "");
   const { login } = info || older || inUrl ? {} : registryFromProperties(settings);
   const text = login === undefined ? info || older || inUrl : `${login.user}:${login.password}`;
-  return text === "" ? "" : `Basic ${Buffer.from(text).toString("base64")}`;
+  return text === "" ? "" : basicAuthorization(text);
 }

@@ -1,6 +1,6 @@
 // Sends requests to other workers: requests of users that only the leader can handle, and this worker's own requests to the leader, which are signed.
 import { sleep, type Timers } from "@blumfeld/core/base";
-import type { HttpFetch } from "@blumfeld/host/http";
+import { callHttp, type HttpFetch, type HttpResponse } from "@blumfeld/host/http";
 import { type Answer, answer, HttpError } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { LeaderCalls } from "../service/work-keeper.ts";
@@ -89,7 +89,7 @@ export class Forwarding {
     if (response.status < 300) await this.#parts.worker.readToEnd();
     const type = response.headers.get("content-type");
     const location = response.headers.get("location");
-    const bytes = Buffer.from(await response.arrayBuffer());
+    const bytes = response.body;
     return answer({
       status: response.status,
       headers: {
@@ -130,32 +130,18 @@ export class Forwarding {
       headers,
       body,
     );
-    const answered = await response.text();
+    const answered = response.text();
     if (response.status >= 300)
       throw new Error(`${method} ${path}: the leader responded with ${response.status} ${answered}`);
   }
 
-  async #send(
-    url: string,
-    method: string,
-    headers: Record<string, string>,
-    body: Buffer | undefined,
-  ): Promise<Response> {
-    try {
-      return await this.#parts.peerFetch(url, {
-        method,
-        headers,
-        redirect: "error",
-        signal: AbortSignal.timeout(forwardMsMax),
-        ...(body === undefined || method === "GET" ? {} : { body }),
+  #send(url: string, method: string, headers: Record<string, string>, body: Buffer | undefined): Promise<HttpResponse> {
+    const request = { method, headers, body: method === "GET" ? null : (body ?? null), timeoutMs: forwardMsMax };
+    return callHttp(url, { ...request, fetch: this.#parts.peerFetch }).catch((cause: Error) => {
+      throw new HttpError(500, `The worker at ${new URL(url).origin} could not be reached: ${cause.message}`, {
+        cause,
       });
-    } catch (error) {
-      const { cause, message } = error as Error;
-      const reason = cause instanceof Error ? cause.message : message;
-      throw new HttpError(500, `The worker at ${new URL(url).origin} could not be reached: ${reason}`, {
-        cause: error,
-      });
-    }
+    });
   }
 }
 

@@ -1,7 +1,9 @@
 // The settings that a task of the search sinks needs, in one form for Elasticsearch and OpenSearch.
+
 import { unescape as percentDecoded } from "node:querystring";
 import type { Config, ConfigProblem, SettingsOf } from "@blumfeld/connect";
 import type { TlsMaterial } from "@blumfeld/core/base";
+import { basicAuthorization } from "@blumfeld/host/http";
 import { tlsFrom } from "../base/tls.ts";
 import {
   type commonSettings,
@@ -159,7 +161,7 @@ function commonOptions(own: CommonSettings, config: Config, isCompressed: boolea
   ];
   const urls = own.get("connection.url").map(addressOf);
   const login = user === null || secret === null ? loginIn(urls) : `${user}:${secret}`;
-  const basic = login === null ? null : `Basic ${Buffer.from(login).toString("base64")}`;
+  const basic = login === null ? null : basicAuthorization(login);
   return {
     connection: {
       urls,

@@ -1,12 +1,13 @@
 // Sends requests to the nodes of an Elasticsearch or OpenSearch cluster. If a node cannot be reached, the next request goes to the next node.
+
 import { gzipSync } from "node:zlib";
-import { type HttpAnswer, HttpClient } from "../base/http-client.ts";
+import { callHttp, HttpClient } from "@blumfeld/host/http";
 import type { ConnectionOptions } from "./options.ts";
 
-export type SearchAnswer = Pick<HttpAnswer, "status" | "text">;
-
-/** A larger answer is not read to its end. An answer to 2000 refused operations has about one megabyte. */
-const answerBytesMax = 256 * 1024 * 1024;
+export interface SearchAnswer {
+  readonly status: number;
+  readonly text: string;
+}
 
 export class SearchClient {
   readonly #options: ConnectionOptions;
@@ -15,7 +16,8 @@ export class SearchClient {
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#client = new HttpClient(options.tls);
+    const { connectMsMax, silentMsMax, tls } = options;
+    this.#client = new HttpClient({ tls: () => tls, connectMsMax, silentMsMax });
   }
 
   /**
@@ -23,13 +25,13 @@ export class SearchClient {
    * the node.
    */
   async request(method: string, path: string, text?: string, type = "application/json"): Promise<SearchAnswer> {
-    const { authorization, connectMsMax, isCompressed, silentMsMax, urls } = this.#options;
+    const { authorization, isCompressed, urls } = this.#options;
     const node = urls[this.#node % urls.length]!;
     const isZipped = text !== undefined && isCompressed;
     try {
-      return await this.#client.send({
+      const { status, text: received } = await callHttp(`${node.origin}${node.pathname.replace(/\/$/, "")}${path}`, {
+        fetch: this.#client.fetch,
         method,
-        url: `${node.origin}${node.pathname.replace(/\/$/, "")}${path}`,
         headers: {
           accept: "application/json",
           ...(authorization === null ? {} : { authorization }),
@@ -37,11 +39,9 @@ export class SearchClient {
           ...(isZipped ? { "content-encoding": "gzip" } : {}),
         },
         body: isZipped ? gzipSync(text, { level: 1 }) : (text ?? null),
-        connectMsMax,
-        silentMsMax,
-        answerBytesMax,
-        isWholeNeeded: true,
+        timeoutMs: null,
       });
+      return { status, text: received() };
     } catch (error) {
       this.changeNode();
       throw new Error(`${node.origin} does not respond: ${(error as Error).message}`, { cause: error });

@@ -1,5 +1,5 @@
 // The Authorization header of requests. A token from OAuth 2 is kept until shortly before it expires, or until the server refuses it.
-import type { HttpAnswer, HttpClient } from "../base/http-client.ts";
+import { basicAuthorization, callHttp, type HttpClient } from "@blumfeld/host/http";
 import type { HttpSettings } from "./settings.ts";
 import { type Headers, parseHeaders } from "./template.ts";
 
@@ -24,7 +24,7 @@ export function loginFor(settings: HttpSettings, client: HttpClient, signal: Abo
 }
 
 function basic(user: string | null, password: string | null): string {
-  return `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
+  return basicAuthorization(`${user}:${password}`);
 }
 
 /** How long before a token expires it is replaced by a new one. */
@@ -71,9 +71,9 @@ class TokenLogin implements Login {
       form.set("client_secret", secret ?? "");
     }
     const url = settings.get("oauth2.token.url") ?? "";
-    const answer = await this.#client.send({
+    const answer = await callHttp(url, {
+      fetch: this.#client.fetch,
       method: "POST",
-      url,
       headers: {
         "Content-Type": "application/x-www-form-urlencoded",
         Accept: "application/json",
@@ -81,29 +81,17 @@ class TokenLogin implements Login {
         ...(isInBody ? {} : { Authorization: basic(id, secret) }),
       },
       body: form.toString(),
-      connectMsMax: settings.get("http.connect.timeout.ms"),
-      silentMsMax: settings.get("http.request.timeout.ms"),
-      answerMsMax: settings.get("http.request.timeout.ms"),
-      answerBytesMax: tokenBytesMax,
-      isWholeNeeded: true,
+      timeoutMs: null,
+      bytesMax: tokenBytesMax,
       signal: this.#signal,
     });
-    const { expires_in: seconds, [settings.get("oauth2.token.property")]: value } = tokenAnswer(answer);
+    const granted = ((answer.status === 200 ? answer.json() : null) ?? {}) as Record<string, unknown>;
+    const { expires_in: seconds, [settings.get("oauth2.token.property")]: value } = granted;
     if (typeof value !== "string")
       throw new Error(
         `${new URL(url).origin} gave no token: status ${answer.status}, and no ${settings.get("oauth2.token.property")}`,
       );
     const lifeMs = typeof seconds === "number" ? Math.max(0, seconds * 1000 - marginMs) : unknownLifeMs;
     return { value, endMs: performance.now() + lifeMs, isNew: true };
-  }
-}
-
-function tokenAnswer({ status, text }: HttpAnswer): Record<string, unknown> {
-  if (status !== 200) return {};
-  try {
-    return (JSON.parse(text) ?? {}) as Record<string, unknown>;
-  } catch {
-    // An answer that is not JSON counts as empty. The caller then reports that it contains no token.
-    return {};
   }
 }

@@ -10,8 +10,8 @@ import {
   type SinkTaskContext,
 } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
+import { callHttp, HttpClient, type HttpResponse } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
-import { type HttpAnswer, HttpClient } from "../base/http-client.ts";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 import { tlsFrom } from "../base/tls.ts";
@@ -90,7 +90,14 @@ class HttpSinkTask implements SinkTask {
     this.#context = context;
     this.#rules = rules;
     // The settings for TLS have Kafka's names after the prefix `https.`.
-    this.#client = new HttpClient(tlsFrom(config, "https."));
+    const tls = tlsFrom(config, "https.");
+    const requestMsMax = settings.get("http.request.timeout.ms");
+    this.#client = new HttpClient({
+      tls: () => tls,
+      connectMsMax: settings.get("http.connect.timeout.ms"),
+      silentMsMax: requestMsMax,
+      responseMsMax: requestMsMax,
+    });
     this.#login = loginFor(settings, this.#client, signal);
     this.#retryOn = parseStatusCodes(settings.get("retry.on.status.codes")) ?? [];
   }
@@ -156,34 +163,29 @@ class HttpSinkTask implements SinkTask {
   async #attempt(request: PlannedRequest): Promise<Failure | null> {
     const target = `${request.method} ${new URL(request.url).origin}`;
     try {
-      const { retryAfterMs, status, text } = await this.#call(request);
+      const { headers, status, text } = await this.#call(request);
       if (status >= 200 && status < 300) return null;
       const hint = status >= 300 && status < 400 ? " (redirects are not followed; name the final URL)" : "";
-      const message = `${target} responded with ${status}${hint}: ${text.slice(0, 500)}`;
-      return { message, askedMs: retryAfterMs, mayRetry: hasStatus(this.#retryOn, status), status };
+      const message = `${target} responded with ${status}${hint}: ${text().slice(0, 500)}`;
+      return {
+        message,
+        askedMs: retryAfterMs(headers.get("retry-after")),
+        mayRetry: hasStatus(this.#retryOn, status),
+        status,
+      };
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       return { message: `${target} failed: ${message || code}`, askedMs: null, mayRetry: true, status: null };
     }
   }
 
-  async #call(request: PlannedRequest): Promise<HttpAnswer> {
-    const { settings, signal } = this.#context;
+  async #call(request: PlannedRequest): Promise<HttpResponse> {
+    const { signal } = this.#context;
     const { body, method, url } = request;
     for (;;) {
       const headers = { ...request.headers, ...(await this.#login.headers()) };
-      const answer = await this.#client.send({
-        method,
-        url,
-        headers,
-        body,
-        connectMsMax: settings.get("http.connect.timeout.ms"),
-        silentMsMax: settings.get("http.request.timeout.ms"),
-        answerMsMax: settings.get("http.request.timeout.ms"),
-        answerBytesMax,
-        isWholeNeeded: false,
-        signal,
-      });
+      const limits = { timeoutMs: null, bytesMax: answerBytesMax, isCutOff: true };
+      const answer = await callHttp(url, { ...limits, fetch: this.#client.fetch, method, headers, body, signal });
       if (answer.status !== 401 || !this.#login.renew()) return answer;
     }
   }
@@ -222,4 +224,11 @@ class HttpSinkTask implements SinkTask {
 
 function placeOf({ original }: SinkRecord): object {
   return { topic: original.topic, partition: original.partition, offset: original.offset };
+}
+
+/** The wait that a header `Retry-After` asks for. Null: it asks for none. */
+function retryAfterMs(header: string | null): number | null {
+  if (header === null) return null;
+  const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now();
+  return Number.isNaN(ms) ? null : Math.max(0, ms);
 }

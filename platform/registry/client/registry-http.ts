@@ -3,7 +3,15 @@
 
 import type { TlsOptions } from "@blumfeld/client";
 import { backoffMs, sleep } from "@blumfeld/core/base";
-import { type HttpFetch, type HttpProxy, proxiedFetch, securedFetch } from "@blumfeld/host/http";
+import {
+  basicAuthorization,
+  callHttp,
+  HttpClient,
+  type HttpFailure,
+  type HttpFetch,
+  type HttpProxy,
+  plainFetch,
+} from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { tlsForClient } from "@blumfeld/host/security";
@@ -61,7 +69,7 @@ export class RegistryHttp {
 
   constructor(connection: RegistryConnection) {
     this.#connection = connection;
-    this.#fetch = connection.fetch ?? fetchOf(connection);
+    this.#fetch = connection.fetch ?? fetchWith(connection.tls, connection.proxy);
     const texts = typeof connection.url === "string" ? connection.url.split(",") : connection.url;
     const urls = texts.map((text) => text.trim()).filter((text) => text !== "");
     if (urls.length === 0) throw notAnAddress();
@@ -106,27 +114,27 @@ export class RegistryHttp {
     if (body !== undefined) headers["content-type"] = contentType;
     const authorization = await this.#authorization();
     if (authorization !== null) headers.authorization = authorization;
-    let status: number;
-    let text: string;
-    try {
-      const answer = await this.#fetch(`${address}${path}`, {
-        method,
-        headers,
-        body: body === undefined ? null : JSON.stringify(body),
-        signal: AbortSignal.timeout(timeoutMs),
+    const {
+      body: bytes,
+      status,
+      text,
+    } = await callHttp(`${address}${path}`, {
+      fetch: this.#fetch,
+      method,
+      headers,
+      body: body === undefined ? null : JSON.stringify(body),
+      timeoutMs,
+      bytesMax: answerBytesMax + 1,
+      isCutOff: true,
+    }).catch((failure: HttpFailure) => {
+      throw explained(failure, address);
+    });
+    if (bytes.length > answerBytesMax)
+      throw new RegistryCallError(`${address} responded with more than ${answerBytesMax} bytes`, {
+        status,
+        nextStep: "is that a Schema Registry? If it is, ask for fewer subjects, by a prefix",
       });
-      status = answer.status;
-      text = await textOf(answer, address);
-    } catch (error) {
-      if (error instanceof RegistryCallError) throw error;
-      const reason = reasonOf(error);
-      if (!isAboutCertificate(reason)) throw new RegistryCallError(`${address}: ${reason}`);
-      throw new RegistryCallError(`the certificate of ${address} is not accepted: ${reason}`, {
-        isFinal: true,
-        nextStep: "trust the authority that signed it, and ask by a name that the certificate has",
-      });
-    }
-    return read(text, status, address, `${method} ${path}`);
+    return read(text(), status, address, `${method} ${path}`);
   }
 
   async #authorization(): Promise<string | null> {
@@ -135,7 +143,7 @@ export class RegistryHttp {
     if (token !== undefined) return `Bearer ${typeof token === "string" ? token : await token()}`;
     if (this.#login === undefined) return null;
     const { password, user } = this.#login;
-    return `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
+    return basicAuthorization(`${user}:${password}`);
   }
 }
 
@@ -151,22 +159,23 @@ function addressOf(text: string): URL {
 const isWorthRetry = ({ isFinal, status }: RegistryCallError): boolean =>
   !isFinal && (status === 0 || status === 429 || status >= 500);
 
-/** Whether a request failed with one of the codes with which Node.js refuses a server's certificate. */
-const isAboutCertificate = (reason: string): boolean => /CERT|_ISSUER_|LEAF_SIGNATURE/.test(reason);
-
-function fetchOf({ proxy, tls }: RegistryConnection): HttpFetch {
-  if (proxy !== undefined) return proxiedFetch(proxy, tls === undefined ? null : materialOf(tls));
-  return tls === undefined ? globalThis.fetch : fetchWith(tls);
+function explained({ code, message }: HttpFailure, address: string): RegistryCallError {
+  // These are the codes with which Node.js refuses a server's certificate.
+  if (!/CERT|_ISSUER_|LEAF_SIGNATURE/.test(code ?? "")) return new RegistryCallError(`${address}: ${code ?? message}`);
+  return new RegistryCallError(`the certificate of ${address} is not accepted: ${code}`, {
+    isFinal: true,
+    nextStep: "trust the authority that signed it, and ask by a name that the certificate has",
+  });
 }
 
-export function fetchWith(options: TlsOptions): HttpFetch {
-  return securedFetch(materialOf(options));
-}
-
-function materialOf(options: TlsOptions): Parameters<typeof securedFetch>[0] {
+/** Returns what sends requests with these certificates and through this proxy. */
+export function fetchWith(options: TlsOptions | undefined, proxy?: HttpProxy): HttpFetch {
+  if (options === undefined) return proxy === undefined ? plainFetch : new HttpClient({ proxy }).fetch;
   const tls = tlsForClient(options, { clock: systemClock, logger: silentLogger, what: "the registry's client" });
-  if (typeof tls === "function") return tls;
-  throw new RegistryCallError(`${tls.setting} ${tls.problem}`, { nextStep: tls.nextStep });
+  if (typeof tls !== "function")
+    throw new RegistryCallError(`${tls.setting} ${tls.problem}`, { nextStep: tls.nextStep });
+  const client = new HttpClient({ tls, proxy });
+  return (url, init) => (proxy !== undefined || /^https:/i.test(url) ? client.fetch : plainFetch)(url, init);
 }
 
 const noAnswer = (failures: readonly RegistryCallError[]): RegistryCallError =>
@@ -176,30 +185,6 @@ const noAnswer = (failures: readonly RegistryCallError[]): RegistryCallError =>
       nextStep: "check the address, and whether a registry runs there",
     },
   );
-
-function reasonOf(error: unknown): string {
-  const { cause, code, message } = error as NodeJS.ErrnoException & {
-    readonly cause?: { readonly code?: string; readonly message?: string };
-  };
-  return cause?.code ?? cause?.message ?? (typeof code === "string" ? code : message);
-}
-
-async function textOf({ body, status }: Response, address: string): Promise<string> {
-  if (body === null) return "";
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of body as AsyncIterable<Uint8Array>) {
-    size += chunk.length;
-    // This error ends the loop that reads the response, which closes the connection.
-    if (size > answerBytesMax)
-      throw new RegistryCallError(`${address} responded with more than ${answerBytesMax} bytes`, {
-        status,
-        nextStep: "is that a Schema Registry? If it is, ask for fewer subjects, by a prefix",
-      });
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString("utf8");
-}
 
 function read(text: string, status: number, address: string, request: string): unknown {
   const isGood = status >= 200 && status < 300;

@@ -1,5 +1,6 @@
 // Forwards a request to the instance of the registry that leads, and returns that instance's response unchanged. The leader
 // writes it to the audit log.
+import { callHttp, type HttpFailure } from "@blumfeld/host/http";
 import { type Answer, answer, type HttpRequest, type ServiceContext } from "@blumfeld/service";
 import { refusals } from "../refusals.ts";
 
@@ -30,16 +31,17 @@ export async function forward(
   }
   const authorization = await request.user.authorization();
   if (authorization !== null) headers.authorization = authorization;
-  const body = request.body === undefined ? undefined : JSON.stringify(request.body);
+  const body = request.body === undefined ? null : JSON.stringify(request.body);
   try {
-    const response = await peerFetch(leaderUrl + target, {
+    const response = await callHttp(leaderUrl + target, {
+      fetch: peerFetch,
       method: request.method,
       headers,
-      redirect: "error",
-      signal: AbortSignal.any([request.signal, AbortSignal.timeout(forwardMsMax)]),
-      ...(body === undefined ? {} : { body }),
+      body,
+      signal: request.signal,
+      timeoutMs: forwardMsMax,
     });
-    const bytes = Buffer.from(await response.arrayBuffer());
+    const bytes = response.body;
     const type = response.headers.get("content-type");
     return answer({
       status: response.status,
@@ -48,9 +50,8 @@ export async function forward(
       body: bytes.length === 0 ? null : bytes,
     });
   } catch (error) {
-    const { cause, code, message } = error as NodeJS.ErrnoException & { readonly cause?: NodeJS.ErrnoException };
-    const reason = cause?.code ?? code;
-    if (reason === "ECONNREFUSED") return null;
-    throw refusals.forwardingFailed(`${leaderUrl}: ${reason ?? message}`);
+    const { code, message } = error as HttpFailure;
+    if (code === "ECONNREFUSED") return null;
+    throw refusals.forwardingFailed(`${leaderUrl}: ${code ?? message}`);
   }
 }

@@ -1,7 +1,7 @@
 // Sends the proxy's requests to the Schema Registry in the name of the user who asks. A Blumfeld registry of the same
 // cluster knows the user, and applies the user's rights. Any other registry gets the proxy's own login, and never a user's.
 import type { ClientOptions } from "@blumfeld/client";
-import type { HttpFetch } from "@blumfeld/host/http";
+import { basicAuthorization, type HttpFetch, type HttpFetched, readBody } from "@blumfeld/host/http";
 import { fetchWith, RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
 import { HttpError, type ServiceContext, type User } from "@blumfeld/service";
 
@@ -10,7 +10,7 @@ type Init = Parameters<HttpFetch>[1];
 async function headerOf({ sasl }: ClientOptions): Promise<string | null> {
   if (sasl?.mechanism === "OAUTHBEARER") return `Bearer ${await sasl.token()}`;
   if (sasl === undefined || !("password" in sasl)) return null;
-  return `Basic ${Buffer.from(`${sasl.username}:${sasl.password}`).toString("base64")}`;
+  return basicAuthorization(`${sasl.username}:${sasl.password}`);
 }
 
 export class RegistryAccess {
@@ -30,7 +30,7 @@ export class RegistryAccess {
     const { login, tls, token, url } = connection;
     this.own = new RegistryClient(connection);
     this.#connection = connection;
-    this.#fetch = tls === undefined ? fetch : fetchWith(tls);
+    this.#fetch = fetchWith(tls);
     this.#hasCertificate = Object.keys(tls?.settings ?? {}).some((name) =>
       /^ssl\.keystore\.(location|key)$/.test(name),
     );
@@ -55,8 +55,8 @@ export class RegistryAccess {
     return new RegistryClient({ ...this.#connection, fetch: send as typeof fetch });
   }
 
-  async #send(user: User, url: string, init: Init): Promise<Response> {
-    const sendWith = (authorization: string | null): Promise<Response> =>
+  async #send(user: User, url: string, init: Init): Promise<HttpFetched> {
+    const sendWith = (authorization: string | null): Promise<HttpFetched> =>
       this.#fetch(url, authorization === null ? init : { ...init, headers: { ...init.headers, authorization } });
     const failure = this.#knowsUsers === null ? await this.#identify(url, init) : null;
     if (failure !== null) return failure;
@@ -67,20 +67,20 @@ export class RegistryAccess {
     if (own !== null) {
       const response = await sendWith(own);
       if (response.status !== 401) return response;
-      await response.arrayBuffer();
+      await readBody(response.body);
     }
     // The registry takes delegation tokens, whichever logins it asks for. Only administrators can have none.
     return sendWith(await this.#owners.userOf(await this.#owners.of(user)).authorization());
   }
 
   /** Finds out whether the registry knows the cluster's users. Returns its response if it cannot say that now. */
-  async #identify(url: string, init: Init): Promise<Response | null> {
+  async #identify(url: string, init: Init): Promise<HttpFetched | null> {
     const address = this.own.address.split(",").find((one) => url.startsWith(`${one}/`));
     const texts: string[] = [];
     for (const name of ["version", "id"]) {
       const response = await this.#fetch(`${address}/v1/metadata/${name}`, { ...init, method: "GET", body: null });
       if (response.status === 401 || response.status === 429 || response.status >= 500) return response;
-      texts.push(await response.text());
+      texts.push((await readBody(response.body)).toString());
     }
     // Confluent's registry names a commit, and has users of its own.
     this.#knowsUsers =

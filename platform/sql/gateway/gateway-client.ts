@@ -1,7 +1,7 @@
 // A client of Flink's SQL gateway: submits statements and reads their results, page by page.
 
 import { backoffMs, sleep } from "@blumfeld/core/base";
-import type { HttpFetch } from "@blumfeld/host/http";
+import { callHttp, type HttpFetch } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
 
 export interface GatewayColumn {
@@ -41,7 +41,7 @@ export interface ListedJob extends Partial<JobFigures> {
 export interface GatewayClientOptions {
   /** The gateway's address, such as `http://localhost:8083`. */
   readonly url: string;
-  readonly fetch: HttpFetch;
+  readonly fetch?: HttpFetch | undefined;
   /** Replaces the wait between two polls of an empty result. */
   readonly sleep?: (ms: number) => Promise<void>;
 }
@@ -169,27 +169,18 @@ async function call(
   const address = url.replace(/\/+$/, "") + path;
   const headers: Record<string, string> = body === undefined ? {} : { "content-type": "application/json" };
   const sent = { method, headers, body: body === undefined ? null : JSON.stringify(body) };
-  let response: Awaited<ReturnType<HttpFetch>>;
-  try {
-    response = await fetch(address, { ...sent, signal: AbortSignal.timeout(requestMsMax) });
-  } catch (error) {
-    const { cause, message } = error as Error;
-    const reason = cause instanceof Error ? cause.message : message;
+  const response = await callHttp(address, { ...sent, fetch, timeoutMs: requestMsMax }).catch(({ message }: Error) => {
     throw new GatewayFailure(
-      `no SQL gateway responds at ${url}: ${reason}`,
+      `no SQL gateway responds at ${url}: ${message}`,
       "start one with `blum sql start`, or with `bin/sql-gateway.sh start` in Flink's folder, or name another with --gateway URL",
     );
-  }
-  const text = await response.text();
-  let answer: unknown;
-  try {
-    answer = JSON.parse(text);
-  } catch {
-    throw new GatewayFailure(`${url} does not respond like a SQL gateway: ${text.slice(0, 200)}`);
-  }
+  });
+  const answer = response.json();
+  if (answer === undefined)
+    throw new GatewayFailure(`${url} does not respond like a SQL gateway: ${response.text().slice(0, 200)}`);
   if (response.ok) return answer;
   throw new GatewayFailure(
-    causeOf((answer as { readonly errors?: readonly string[] }).errors ?? [text]),
+    causeOf((answer as { readonly errors?: readonly string[] }).errors ?? [response.text()]),
     "",
     response.status,
   );

@@ -1,6 +1,7 @@
 // Answers the questions of other instances about the stores of this one: POST /stores/NAME with the partition, the method and its arguments.
 import { createHash, timingSafeEqual } from "node:crypto";
 import {
+  basicAuthorization,
   HttpServer,
   type IncomingMessage,
   PageGuard,
@@ -40,7 +41,7 @@ export interface QueryLogin {
 
 /** The value of the header `Authorization` for a login. */
 export const authorizationOf = ({ password, username }: QueryLogin): string =>
-  `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
+  basicAuthorization(`${username}:${password}`);
 
 const digestOf = (text: string): Buffer => createHash("sha256").update(text).digest();
 

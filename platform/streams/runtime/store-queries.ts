@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from "node:events";
 import { sleep } from "@blumfeld/core/base";
+import { callHttp, HttpFailure } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
 import { StreamsError } from "../errors.ts";
 import type { KeyValue, Windowed } from "../stores/api.ts";
@@ -192,27 +193,21 @@ export class StoreQueries {
     signal: AbortSignal,
   ): Promise<StoreAnswer> {
     const { login } = this.#options;
-    let response: Response;
-    let text: string;
-    const late = AbortSignal.timeout(answerMsMax);
-    try {
-      response = await fetch(
-        `http://${host.includes(":") ? `[${host}]` : host}:${port}/stores/${encodeURIComponent(store)}`,
-        {
-          method: "POST",
-          headers: { "content-type": "application/json", ...(login && { authorization: authorizationOf(login) }) },
-          body: toPackedJson(question),
-          signal: AbortSignal.any([signal, late]),
-        },
-      );
-      text = await response.text();
-    } catch (error) {
-      // The connection was refused, or has ended before the answer was complete.
-      if (error instanceof TypeError) return null;
-      if (!late.aborted || signal.aborted) throw error;
-      throw new StreamsError(`${host}:${port} did not read the store ${store} within ${answerMsMax} ms: try again`);
-    }
-    const body = fromPackedJson(text) as { readonly result: unknown; readonly message?: string };
+    const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}/stores/${encodeURIComponent(store)}`;
+    const response = await callHttp(url, {
+      method: "POST",
+      headers: { "content-type": "application/json", ...(login && { authorization: authorizationOf(login) }) },
+      body: toPackedJson(question),
+      signal,
+      timeoutMs: answerMsMax,
+    }).catch((error: unknown) => {
+      if (!(error instanceof HttpFailure)) throw error;
+      if (error.kind === "connection") return null;
+      const nextStep = error.kind === "timeout" ? "try again" : "ask for a smaller range";
+      throw new StreamsError(`${host}:${port} did not read the store ${store}: ${error.message}; ${nextStep}`);
+    });
+    if (response === null) return null;
+    const body = fromPackedJson(response.text()) as { readonly result: unknown; readonly message?: string };
     if (response.status === 409) return null;
     if (!response.ok) throw new StreamsError(`${host}:${port} could not read the store ${store}: ${body.message}`);
     return body;

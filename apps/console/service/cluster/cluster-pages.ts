@@ -1,6 +1,8 @@
 // The answers about the cluster's machines: brokers with their disks, the metadata quorum, replicas that are being moved, transactions, features, and the
 // clients of the gateways.
+
 import type { Admin } from "@blumfeld/client";
+import { callHttp } from "@blumfeld/host/http";
 import type {
   BrokerRow,
   BrokersPage,
@@ -194,15 +196,10 @@ export async function clientsPage(ports: KeptPorts, { targets }: Neighbours): Pr
 }
 
 async function metricsOf({ fetch, url }: Target): Promise<string> {
-  const response = await fetch(`${url}/metrics`, {
-    method: "GET",
-    headers: {},
-    signal: AbortSignal.timeout(answerMsMax),
-  });
-  const text = await response.text();
+  const response = await callHttp(`${url}/metrics`, { fetch, timeoutMs: answerMsMax });
   if (!response.ok)
     throw new ConsoleError("SERVICE_AWAY", `${url} has refused its metrics with status ${response.status}`);
-  return text;
+  return response.text();
 }
 
 function figuresIn(text: string, names: Readonly<Record<string, string>>) {

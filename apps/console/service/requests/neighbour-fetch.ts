@@ -4,7 +4,7 @@
 // the users apart: it has no logins, or the console has one fixed login for it. Only administrators may use such a
 // service in full.
 import type { Clock } from "@blumfeld/core/base";
-import type { HttpFetch } from "@blumfeld/host/http";
+import { callHttp, type HttpFetch } from "@blumfeld/host/http";
 import type { ServiceContext, User } from "@blumfeld/service";
 
 export type NeighbourName = "registry" | "connect" | "sql" | "rest" | "mqtt";
@@ -79,7 +79,7 @@ export class Neighbour {
    */
   fetchFor(person: Person | null, isDecoding = false): HttpFetch {
     const { fetch, fixed, isInherited, urls } = this.#options;
-    const send = (url: string, init: Parameters<HttpFetch>[1], authorization: string | null): Promise<Response> =>
+    const send = (url: string, init: Parameters<HttpFetch>[1], authorization: string | null) =>
       fetch(url, authorization === null ? init : { ...init, headers: { ...init.headers, authorization } });
     if (person === null) return (url, init) => send(url, init, fixed);
     return async (url, init) => {
@@ -149,12 +149,11 @@ export class Neighbour {
 
   async #probe(base: string): Promise<Challenge | null> {
     const { fetch, name } = this.#options;
-    const init = { method: "GET", headers: {}, redirect: "manual", signal: AbortSignal.timeout(probeMsMax) } as const;
-    const { body, headers, status } = await fetch(base + probePaths[name], init);
-    await body?.cancel();
+    const probe = { fetch, redirect: "manual", timeoutMs: probeMsMax, bytesMax: 1024, isCutOff: true } as const;
+    const { headers, status } = await callHttp(base + probePaths[name], probe);
     if (status >= 500) throw new Error(`it responded with ${status}`);
     if (status !== 401) return null;
-    const isBlumfeld = (await (await fetch(`${base}/live`, init)).text()) === "ok\n";
+    const isBlumfeld = (await callHttp(`${base}/live`, probe)).text() === "ok\n";
     return { header: headers.get("www-authenticate") ?? "", isBlumfeld };
   }
 }

@@ -1,7 +1,7 @@
 // Clients for the services around the cluster: Schema Registry, Connect and others. Their addresses come only from the settings, never from the page.
 import { ConnectClient } from "@blumfeld/connect/client";
 import type { Settings } from "@blumfeld/core/model/settings";
-import type { HttpFetch } from "@blumfeld/host/http";
+import { basicAuthorization, type HttpFetch, plainFetch } from "@blumfeld/host/http";
 import { fetchWith, RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
 import { ServiceRefused } from "@blumfeld/service";
 import { Schemas } from "../decoding/schemas.ts";
@@ -12,7 +12,7 @@ import {
   type NeighbourParts,
   type Person,
 } from "./neighbour-fetch.ts";
-import { basicHeader, hasCertificate } from "./people.ts";
+import { hasCertificate } from "./people.ts";
 import type { ConsoleSettings } from "./settings.ts";
 
 export interface Neighbours {
@@ -48,14 +48,14 @@ export function neighboursFrom(
     const login = settings.get(`blumfeld.${name}.login`) ?? null;
     const { fixed, urls } = addressesIn((settings.get(`blumfeld.${name}.url`) ?? "").replace(/^mqtt/, "http"));
     const isInherited = login === inherited;
-    const own = login === null ? fixed : isInherited ? null : basicHeader(login);
+    const own = login === null ? fixed : isInherited ? null : basicAuthorization(login);
     return {
       name,
       urls,
       fixed: own,
       isInherited,
       hasCertificate: false,
-      fetch: (url, init) => fetch(url, init as RequestInit),
+      fetch: plainFetch,
     };
   };
   const all = [registryOptions(settings, isLoginNeeded), ...(["connect", "sql", "rest", "mqtt"] as const).map(other)];
@@ -100,14 +100,15 @@ function registryOptions(settings: Settings<ConsoleSettings>, isLoginNeeded: boo
   try {
     const { login, tls, token } = urls.length === 0 ? {} : registryFromProperties(texts);
     if (urls.length > 0) new RegistryClient({ url: urls.join() });
-    const given = token !== undefined ? `Bearer ${token}` : login && basicHeader(`${login.user}:${login.password}`);
+    const given =
+      token !== undefined ? `Bearer ${token}` : login && basicAuthorization(`${login.user}:${login.password}`);
     return {
       name: "registry",
       urls,
       fixed: isInherited ? null : (given ?? fixed),
       isInherited,
       hasCertificate: hasCertificate(tls),
-      fetch: tls === undefined ? (url, init) => fetch(url, init as RequestInit) : fetchWith(tls),
+      fetch: fetchWith(tls),
     };
   } catch (error) {
     const problem = `a setting schema.registry.… is wrong: ${(error as Error).message}`;
@@ -123,7 +124,7 @@ function addressesIn(text: string): Pick<NeighbourOptions, "urls" | "fixed"> {
     const whole = written.includes("://") ? written : `http://${written}`;
     if (written === "" || !/^https?:/.test(whole) || !URL.canParse(whole)) return written || [];
     const url = new URL(whole);
-    if (url.username !== "") fixed ??= basicHeader(decodeURIComponent(`${url.username}:${url.password}`));
+    if (url.username !== "") fixed ??= basicAuthorization(decodeURIComponent(`${url.username}:${url.password}`));
     return `${url.origin}${url.pathname}`.replace(/\/+$/, "");
   });
   return { urls, fixed };

@@ -1,6 +1,8 @@
 // Finds out who has sent a request: by a session's cookie, a password or a token in the header `Authorization`, or a
 // client certificate. The cluster checks each of them, and checks them again every 10 to 20 s.
+
 import type { TlsOptions } from "@blumfeld/client";
+import { basicAuthorization } from "@blumfeld/host/http";
 import { HttpError, type HttpRequest, type ServiceContext, type User } from "@blumfeld/service";
 import { ConsoleError } from "../base/console-error.ts";
 import type { Person } from "./neighbour-fetch.ts";
@@ -26,7 +28,6 @@ export interface Found {
 
 type Parts = Pick<ServiceContext, "clock" | "random" | "logIn" | "logInWithPassword" | "logInWithToken">;
 
-export const basicHeader = (login: string): string => `Basic ${Buffer.from(login).toString("base64")}`;
 export const isUnauthorized = (error: unknown): boolean => error instanceof HttpError && error.status === 401;
 
 export const hasCertificate = (tls: TlsOptions | boolean | undefined): boolean =>
@@ -70,7 +71,7 @@ export class People {
 
   /** A login whose password the cluster checks whenever it is used. */
   passwordLogin(name: string, password: string): SessionLogin {
-    const authorization = async (): Promise<string> => basicHeader(`${name}:${password}`);
+    const authorization = async (): Promise<string> => basicAuthorization(`${name}:${password}`);
     return {
       person: async () => {
         if (!this.#options.takesPasswords) throw new HttpError(401, "Unauthorized");

@@ -1,5 +1,6 @@
 // Passes requests of the page on to the services around the cluster, if they change nothing. Before a change, the user must see and confirm a plan, so changes
 // are not passed on here.
+import { callHttp } from "@blumfeld/host/http";
 import { type Answer, answer } from "@blumfeld/service";
 import { ConsoleError } from "../base/console-error.ts";
 import { notStored } from "../base/lines.ts";
@@ -40,14 +41,16 @@ export async function passOn(
   const address = addressAt(target, path);
   const query = asked.query.size === 0 ? "" : `?${asked.query}`;
   try {
-    const response = await target.fetch(`${address}${query}`, {
+    const response = await callHttp(`${address}${query}`, {
+      fetch: target.fetch,
       method,
       headers: {
         accept: "application/json",
         ...(method === "GET" ? {} : { "content-type": "application/json" }),
       },
       redirect: "manual",
-      signal: AbortSignal.any([asked.signal, AbortSignal.timeout(answerMsMax)]),
+      signal: asked.signal,
+      timeoutMs: answerMsMax,
       ...(method === "GET" ? {} : { body: JSON.stringify(asked.body) }),
     });
     const type = response.headers.get("content-type") ?? "application/json";
@@ -57,7 +60,7 @@ export async function passOn(
       "content-type": /json/.test(type) ? type : "text/plain; charset=utf-8",
       "x-content-type-options": "nosniff",
     };
-    return answer({ status: response.status, headers, body: Buffer.from(await response.arrayBuffer()) });
+    return answer({ status: response.status, headers, body: response.body });
   } catch (error) {
     throw new ConsoleError("SERVICE_AWAY", `${name} does not respond: ${(error as Error).message}`);
   }

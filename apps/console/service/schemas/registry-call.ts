@@ -1,4 +1,5 @@
 // Requests to the Schema Registry for which its client has no method, such as deleting a subject.
+import { callHttp } from "@blumfeld/host/http";
 import { RegistryCallError } from "@blumfeld/registry/client";
 import type { Target } from "../requests/neighbours.ts";
 
@@ -10,18 +11,16 @@ export async function registryCall(
   path: string,
   body?: object,
 ): Promise<unknown> {
-  let response: Response;
-  try {
-    response = await fetch(url + path, {
-      method,
-      headers: body === undefined ? {} : { "content-type": "application/vnd.schemaregistry.v1+json" },
-      signal: AbortSignal.timeout(callMsMax),
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    });
-  } catch (error) {
-    throw new RegistryCallError(`no Schema Registry responds at ${url}: ${(error as Error).message}`);
-  }
-  const answered = (await response.json().catch(() => null)) as {
+  const response = await callHttp(url + path, {
+    fetch,
+    method,
+    headers: body === undefined ? {} : { "content-type": "application/vnd.schemaregistry.v1+json" },
+    body: body === undefined ? null : JSON.stringify(body),
+    timeoutMs: callMsMax,
+  }).catch((error: Error) => {
+    throw new RegistryCallError(`no Schema Registry responds at ${url}: ${error.message}`);
+  });
+  const answered = (response.json() ?? null) as {
     readonly error_code?: number;
     readonly message?: string;
   } | null;

@@ -1,4 +1,5 @@
 // Requests to the SQL gateway beside the cluster.
+import { callHttp } from "@blumfeld/host/http";
 import { GatewayClient, type GatewayFailure, type GatewayPage } from "@blumfeld/sql/client";
 import { ConsoleError, refusedBy } from "../base/console-error.ts";
 import type { Target } from "../requests/neighbours.ts";
@@ -37,22 +38,15 @@ export async function asRefusal<Result>(work: () => Promise<Result>): Promise<Re
 
 /** Gets an answer of Flink's REST API for jobs. */
 export async function jobAnswer(target: Target, path: string, signal: AbortSignal): Promise<unknown> {
-  let response: Response;
-  try {
-    response = await target.fetch(addressAt(target, path), {
-      method: "GET",
-      headers: { accept: "application/json" },
-      signal: AbortSignal.any([signal, AbortSignal.timeout(answerMsMax)]),
-    });
-  } catch (error) {
-    throw new ConsoleError("SERVICE_AWAY", `the SQL gateway does not respond: ${(error as Error).message}`);
-  }
-  if (response.ok) return await response.json();
+  const call = { fetch: target.fetch, headers: { accept: "application/json" }, signal, timeoutMs: answerMsMax };
+  const response = await callHttp(addressAt(target, path), call).catch((error: Error) => {
+    throw new ConsoleError("SERVICE_AWAY", `the SQL gateway does not respond: ${error.message}`);
+  });
+  if (response.ok) return JSON.parse(response.text());
   if (response.status === 401 || response.status === 403) {
-    const { errors } = (await response.json().catch(() => ({}))) as { readonly errors?: readonly string[] };
+    const { errors } = (response.json() ?? {}) as { readonly errors?: readonly string[] };
     throw refusedBy(errors?.[0] ?? `the SQL gateway responds with status ${response.status}`, response.status);
   }
-  await response.body?.cancel();
   if (response.status !== 404)
     throw new ConsoleError("SERVICE_AWAY", `the SQL gateway responds with status ${response.status}`);
   throw path === "/jobs/overview"

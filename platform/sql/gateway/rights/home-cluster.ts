@@ -1,5 +1,7 @@
 // The gateway's own cluster and registry: by which addresses tables name them, and how a user logs in there.
+
 import type { ClientOptions } from "@blumfeld/client";
+import { basicAuthorization } from "@blumfeld/host/http";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { ServiceContext, User } from "@blumfeld/service";
 import { defaultRegistryUrl } from "../../catalog/registered-schemas.ts";
@@ -68,7 +70,7 @@ export class HomeCluster {
 async function headerOf(sasl: ClientOptions["sasl"]): Promise<string | null> {
   if (sasl?.mechanism === "OAUTHBEARER") return `Bearer ${await sasl.token()}`;
   if (sasl === undefined || !("password" in sasl)) return null;
-  return `Basic ${Buffer.from(`${sasl.username}:${sasl.password}`).toString("base64")}`;
+  return basicAuthorization(`${sasl.username}:${sasl.password}`);
 }
 
 /** Keeps only the address and whom to trust. A keystore is a login too. */
