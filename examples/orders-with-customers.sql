@@ -14,7 +14,7 @@ CREATE TABLE customers (
   'topic' = 'customers',
   'key.format' = 'json',
   'value.format' = 'json',
-  'scan.bounded.mode' = 'latest-offset' -- The script ends with what the topics hold now. Without this option it goes on with new records.
+  'scan.bounded.mode' = 'latest-offset' -- The script ends with what the topics hold now. Without this option it continues with new records.
 );
 
 CREATE TABLE orders (

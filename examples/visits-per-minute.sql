@@ -14,7 +14,7 @@ CREATE TABLE visits (
   'topic' = 'visits',
   'format' = 'json',
   'scan.startup.mode' = 'earliest-offset',
-  'scan.bounded.mode' = 'latest-offset' -- The script ends with what the topic holds now. Without this option it goes on with new visits.
+  'scan.bounded.mode' = 'latest-offset' -- The script ends with what the topic holds now. Without this option it continues with new visits.
 );
 
 CREATE TABLE visits_per_minute (

@@ -42,7 +42,7 @@ describe("the console for everybody", { timeout: testMsMax }, () => {
 
   async function overview(reducedMotion: "reduce" | "no-preference" = "reduce"): Promise<Page> {
     const { page } = await lab().open("#/", { reducedMotion });
-    await page.getByRole("heading", { name: /needs? you/ }).waitFor();
+    await page.getByRole("heading", { name: /needs? attention/ }).waitFor();
     return page;
   }
 

@@ -15,7 +15,7 @@ test("a cause is a sentence with the thing, the place and the time", () => {
   expect(causeText({ ...stuck, still: 1, partitions: 1 }, now)).toBe(standing);
   expect(causeText({ kind: "nobody", sinceMs: null }, now)).toBe("nobody is in the group");
   expect(causeText({ kind: "rebalancing", times: 9 }, now)).toContain(
-    "the console has found them so 9 times in ten minutes",
+    "the console has seen them rebalancing 9 times in ten minutes",
   );
   expect(causeText({ kind: "slow", written: 1020, done: 935, caughtUpMs: null }, now)).toContain("never catches up");
   expect(causeText({ kind: "slow", written: 10, done: 100, caughtUpMs: 60_000 }, now)).toContain("catches up in 1 min");
