@@ -141,7 +141,9 @@ export {
 } from "./group/classic-group-member.ts";
 export type { ClassicGroupMemberOptions } from "./group/options.ts";
 export type { FailureDecision, RunContext } from "./handlers/handler-run.ts";
-export { CorruptBatchError, type CorruptPlace } from "./log/corrupt-batch.ts";
+// The name under which earlier releases published this type.
+export type { CorruptBatchLocation as CorruptPlace } from "./log/corrupt-batch.ts";
+export { CorruptBatchError, type CorruptBatchLocation } from "./log/corrupt-batch.ts";
 export { LogBatch, type TransactionEnd } from "./log/log-batch.ts";
 export type { LogPart, LogReadOptions, LogRequest } from "./log/log-reading.ts";
 export { SendListError } from "./producer/calls.ts";

@@ -1,9 +1,9 @@
-// The error for damaged records, with the place where a program can continue.
+// The error for damaged records, with the offset at which a program can continue.
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { KafkaError } from "../base/errors.ts";
 
 /** Where a partition is damaged. */
-export interface CorruptPlace {
+export interface CorruptBatchLocation {
   readonly topic: string;
   readonly partition: number;
   /** The offset at which the consumer cannot read. Messages before it are still handed out. */
@@ -14,9 +14,9 @@ export interface CorruptPlace {
 
 /** Records of a partition are damaged, in the broker's log or on the way. Every read throws this error until the program seeks past the damaged records. */
 export class CorruptBatchError extends KafkaError {
-  readonly place: CorruptPlace;
+  readonly place: CorruptBatchLocation;
 
-  constructor(place: CorruptPlace, reason: string, code: "CLIENT_CORRUPT_BATCH" | "CORRUPT_MESSAGE") {
+  constructor(place: CorruptBatchLocation, reason: string, code: "CLIENT_CORRUPT_BATCH" | "CORRUPT_MESSAGE") {
     const { offset, partition, topic } = place;
     // If the broker reported the damage, a retry may succeed: the broker's log may be repaired, or another replica may become the leader.
     const retriable = code === "CORRUPT_MESSAGE";

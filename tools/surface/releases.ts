@@ -14,10 +14,20 @@ export function promisedLines(): Map<string, string[]> {
   return new Map(files.map((file) => [file, linesOf(`released/${file}`).filter((line) => !wider.has(line))]));
 }
 
+/** Words in the lists that users never write, and what they are now: a value's name in the help, a type with an alias. */
+const renamed = [
+  [/ <place>$/, " <position>"],
+  [/: CorruptPlace\b/, ": CorruptBatchLocation"],
+] as const;
+
+function withNewNames(line: string): string {
+  return renamed.reduce((text, [old, now]) => text.replace(old, now), line);
+}
+
 /** The promised lines that are not offered, each after the name of its list. */
 export function brokenPromises(offered: readonly string[], promised = promisedLines()): string[] {
   const now = new Set(offered);
   return [...promised].flatMap(([file, lines]) =>
-    lines.filter((line) => !now.has(line)).map((line) => `${file}: ${line}`),
+    lines.filter((line) => !now.has(line) && !now.has(withNewNames(line))).map((line) => `${file}: ${line}`),
   );
 }
