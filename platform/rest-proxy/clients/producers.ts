@@ -12,7 +12,7 @@ export interface ProducersParts {
   readonly logger: Logger;
 }
 
-interface Kept {
+interface CachedProducer {
   readonly producer: Promise<Producer>;
   /** How many requests are using this producer now. */
   useCount: number;
@@ -22,7 +22,7 @@ interface Kept {
 export class Producers {
   readonly #parts: ProducersParts;
   /** The producers by their users, the least recently used first. */
-  readonly #kept = new Map<User, Kept>();
+  readonly #kept = new Map<User, CachedProducer>();
   #timer: TimerHandle | null = null;
 
   constructor(parts: ProducersParts) {
@@ -60,7 +60,7 @@ export class Producers {
     await Promise.all(all.map((kept) => this.#close(kept)));
   }
 
-  #keptFor(user: User): Kept {
+  #keptFor(user: User): CachedProducer {
     const known = this.#kept.get(user);
     const kept = known ?? this.#open(user);
     this.#kept.delete(user);
@@ -68,7 +68,7 @@ export class Producers {
     return kept;
   }
 
-  #open(user: User): Kept {
+  #open(user: User): CachedProducer {
     const { clock, options } = this.#parts;
     const producer = user.clientOptions().then((own) => new Producer({ ...options, ...own }));
     // If the producer cannot be opened, the requests that wait for it get the error, and the next request opens a new producer.
@@ -99,7 +99,7 @@ export class Producers {
     });
   }
 
-  async #close({ producer }: Kept): Promise<void> {
+  async #close({ producer }: CachedProducer): Promise<void> {
     try {
       await (await producer).close();
     } catch (err) {

@@ -67,10 +67,10 @@ export interface RequestHead {
 }
 
 /** What is remembered about a request from the arrival of its headers until its handler runs. */
-interface Kept extends Sender {
+interface RequestState extends Sender {
   contentType: string | undefined;
 }
-type Asked = FastifyRequest & { kept: Kept };
+type Asked = FastifyRequest & { kept: RequestState };
 
 /** Routes check their requests themselves. With this function, fastify does not load its own compilers for schemas, which are larger than its other parts. */
 function refuseSchemas(): never {

@@ -54,7 +54,7 @@ export type Outcome = {
   readonly complaints: readonly string[];
 };
 
-interface Kept {
+interface SavedRun {
   readonly records: number;
   readonly partitions: number;
   port: number;
@@ -72,7 +72,7 @@ const fillChunk = 20_000;
 
 export class ExactlyOnceRun {
   readonly #options: RunOptions;
-  readonly #kept: Kept;
+  readonly #kept: SavedRun;
   readonly #keptFile: string;
   readonly #complaints: string[] = [];
   readonly #fencedAlone: string[] = [];
@@ -81,7 +81,7 @@ export class ExactlyOnceRun {
   #admin: Admin | null = null;
   #lastKillMs = 0;
 
-  private constructor(options: RunOptions, kept: Kept, keptFile: string) {
+  private constructor(options: RunOptions, kept: SavedRun, keptFile: string) {
     this.#options = options;
     this.#kept = kept;
     this.#keptFile = keptFile;
@@ -91,7 +91,7 @@ export class ExactlyOnceRun {
     mkdirSync(options.directory, { recursive: true });
     const keptFile = join(options.directory, "run.json");
     const { records, partitions } = options;
-    const fresh = (port: number): Kept => ({
+    const fresh = (port: number): SavedRun => ({
       records,
       partitions,
       port,
@@ -102,7 +102,7 @@ export class ExactlyOnceRun {
       kills: { broker: 0, copier: 0, paused: 0 },
     });
     const isKept = existsSync(keptFile);
-    const kept = isKept ? (JSON.parse(readFileSync(keptFile, "utf8")) as Kept) : fresh(await freePort());
+    const kept = isKept ? (JSON.parse(readFileSync(keptFile, "utf8")) as SavedRun) : fresh(await freePort());
     if (kept.records !== records || kept.partitions !== partitions)
       throw new Error(`${options.directory} holds a run of ${kept.records} records in ${kept.partitions} partitions`);
     return new ExactlyOnceRun(options, kept, keptFile);

@@ -20,8 +20,8 @@ import {
 } from "@blumfeld/operations/access/platform-access";
 import { partText, rolesIn } from "@blumfeld/operations/access/role";
 import type { AccessEntry, AccessPage, WhoCan, WhoCanRow } from "../../contract/index.ts";
+import { partOf } from "../base/cached.ts";
 import { badRequest } from "../base/console-error.ts";
-import { partOf } from "../base/kept.ts";
 import { permissionOf } from "../base/permissions.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 

@@ -49,7 +49,7 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "connector.act": async () => (await services()).planConnectorAction,
 };
 
-interface Kept extends Planned {
+interface PendingPlan extends Planned {
   readonly kind: Change["kind"];
   readonly session: string;
   readonly untilMs: number;
@@ -65,7 +65,7 @@ type Ports = Pick<ServiceContext, "audit" | "clock" | "random">;
 export class Plans {
   readonly #ports: Ports;
   readonly #delayMs: number;
-  readonly #plans = new Map<string, Kept>();
+  readonly #plans = new Map<string, PendingPlan>();
 
   /** `delayMs`: how long a change that loses something can still be cancelled. */
   constructor(ports: Ports, delayMs = regretMs) {

@@ -14,8 +14,8 @@ import type {
   TransactionRow,
   TransactionsPage,
 } from "../../contract/index.ts";
+import { type CachedPorts, partOf } from "../base/cached.ts";
 import { ConsoleError, failureOf } from "../base/console-error.ts";
-import { type KeptPorts, partOf } from "../base/kept.ts";
 import { permissionOf } from "../base/permissions.ts";
 import type { Neighbours, Target } from "../requests/neighbours.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -188,7 +188,7 @@ const restFigures: Readonly<Record<string, string>> = {
   blumfeld_rest_streams: "open streams",
 };
 
-export async function clientsPage(ports: KeptPorts, { targets }: Neighbours): Promise<ClientsPage> {
+export async function clientsPage(ports: CachedPorts, { targets }: Neighbours): Promise<ClientsPage> {
   const figuresOf = (target: Target | null, names: Readonly<Record<string, string>>) =>
     target === null ? null : partOf(ports, async () => ({ figures: figuresIn(await metricsOf(target), names) }));
   const [mqtt, rest] = await Promise.all([figuresOf(targets.mqtt, mqttFigures), figuresOf(targets.rest, restFigures)]);

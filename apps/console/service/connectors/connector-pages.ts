@@ -12,8 +12,8 @@ import type {
   ConnectorTry,
   PluginRow,
 } from "../../contract/index.ts";
+import { partOf } from "../base/cached.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
-import { partOf } from "../base/kept.ts";
 import { allowed } from "../base/permissions.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 

@@ -10,8 +10,8 @@ import type {
   Place,
   WaitingRecord,
 } from "../../contract/index.ts";
+import { partOf, wholePart } from "../base/cached.ts";
 import { ConsoleError, failureOf } from "../base/console-error.ts";
-import { partOf, wholePart } from "../base/kept.ts";
 import { permissionsOf } from "../base/permissions.ts";
 import { causeOf, stillMsMin } from "../watch/cause.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";

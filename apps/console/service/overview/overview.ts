@@ -3,7 +3,7 @@
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Finding as Checked } from "@blumfeld/operations/doctor/finding";
 import type { Checks, Finding, Overview, Part, Thing } from "../../contract/index.ts";
-import { Kept, waitMsMax } from "../base/kept.ts";
+import { Cached, waitMsMax } from "../base/cached.ts";
 import { connectorRows } from "../connectors/connector-pages.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
 import { causeText } from "../watch/cause-text.ts";
@@ -26,18 +26,18 @@ const findingsShown = { overview: 5, checks: 200 } as const;
 const behindMsMin = 60_000;
 const bootstrapOf = ({ parts }: ClusterView): string => [parts.options.bootstrapServers].flat().join(",");
 
-const checks = new WeakMap<ClusterView, Kept<readonly Checked[]>>();
+const checks = new WeakMap<ClusterView, Cached<readonly Checked[]>>();
 
-function checksOf(view: ClusterView): Kept<readonly Checked[]> {
-  let kept = checks.get(view);
-  if (kept === undefined) {
-    kept = new Kept(view.parts, async () => {
+function checksOf(view: ClusterView): Cached<readonly Checked[]> {
+  let cached = checks.get(view);
+  if (cached === undefined) {
+    cached = new Cached(view.parts, async () => {
       await view.firstLook();
       return checkCluster(view.admin, bootstrapOf(view));
     });
-    checks.set(view, kept);
+    checks.set(view, cached);
   }
-  return kept;
+  return cached;
 }
 
 /** The broker, topic or other thing that the text of a finding names first, such as `broker 3` or `orders-7`. */
@@ -87,15 +87,15 @@ async function connectorFindings({ connect }: Neighbours): Promise<Finding[]> {
   });
 }
 
-const connectorChecks = new WeakMap<Neighbours, Kept<readonly Finding[]>>();
+const connectorChecks = new WeakMap<Neighbours, Cached<readonly Finding[]>>();
 
-function connectorsOf(view: ClusterView, neighbours: Neighbours): Kept<readonly Finding[]> {
-  let kept = connectorChecks.get(neighbours);
-  if (kept === undefined) {
-    kept = new Kept(view.parts, () => connectorFindings(neighbours));
-    connectorChecks.set(neighbours, kept);
+function connectorsOf(view: ClusterView, neighbours: Neighbours): Cached<readonly Finding[]> {
+  let cached = connectorChecks.get(neighbours);
+  if (cached === undefined) {
+    cached = new Cached(view.parts, () => connectorFindings(neighbours));
+    connectorChecks.set(neighbours, cached);
   }
-  return kept;
+  return cached;
 }
 
 async function findings(

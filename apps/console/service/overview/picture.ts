@@ -1,9 +1,9 @@
 // Reads the names and settings of everything in a cluster, such as topics and users, and compares them with those at an earlier time.
 import { type Admin, KafkaError } from "@blumfeld/client";
 import type { ChangeRow, Changes, Picture, Thing } from "../../contract/index.ts";
+import { Cached } from "../base/cached.ts";
 import { badRequest, notRead } from "../base/console-error.ts";
 import { JsonText } from "../base/json-text.ts";
-import { Kept } from "../base/kept.ts";
 import { connectorDigests } from "../connectors/connector-pages.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -205,7 +205,7 @@ function differences(before: Snapshot, after: Snapshot): Pick<Changes, "changes"
 }
 
 interface Seen {
-  readonly snapshot: Kept<Snapshot>;
+  readonly snapshot: Cached<Snapshot>;
   last: Snapshot | null;
   readonly changes: ChangeRow[];
   readonly firstMs: number;
@@ -228,7 +228,7 @@ async function look(
   let known = seen.get(view);
   if (known === undefined) {
     known = {
-      snapshot: new Kept(view.parts, () => takeSnapshot(view, neighbours)),
+      snapshot: new Cached(view.parts, () => takeSnapshot(view, neighbours)),
       last: null,
       changes: [],
       firstMs: view.parts.clock.wallMs(),

@@ -1,6 +1,6 @@
 // `api/session`: who uses the page, what this user may do, which cluster the page shows, and which features that cluster lacks.
 import type { ClusterFacts, MissingFeature, ServiceFacts, Session } from "../../contract/index.ts";
-import { Kept } from "../base/kept.ts";
+import { Cached } from "../base/cached.ts";
 import { permissionsOf, unknownPermission } from "../base/permissions.ts";
 import { auditTopic } from "../overview/who-changed.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
@@ -24,7 +24,7 @@ const softwareMsMax = 600_000;
 const softwareWaitMs = 200;
 /** A setting that only Blumfeld's brokers have, by which they are recognized. */
 const auditSetting = "blumfeld.audit.enable";
-const known = new WeakMap<ClusterView, Kept<Software>>();
+const known = new WeakMap<ClusterView, Cached<Software>>();
 
 const cluster = { resourceType: "cluster", resourceName: "kafka-cluster" } as const;
 const operations = {
@@ -56,12 +56,15 @@ export async function sessionPage(
   waitMs = softwareWaitMs,
 ): Promise<Session> {
   const { principal, clock } = view.parts;
-  let kept = known.get(view);
-  if (kept === undefined) {
-    kept = new Kept(view.parts, () => softwareOf(view));
-    known.set(view, kept);
+  let cached = known.get(view);
+  if (cached === undefined) {
+    cached = new Cached(view.parts, () => softwareOf(view));
+    known.set(view, cached);
   }
-  const [{ error, value }, software] = await Promise.all([view.cluster.part(2_000), kept.part(softwareMsMax, waitMs)]);
+  const [{ error, value }, software] = await Promise.all([
+    view.cluster.part(2_000),
+    cached.part(softwareMsMax, waitMs),
+  ]);
   if (error !== null && error.code !== "READING") view.awaySinceMs ??= clock.wallMs();
   else if (error === null) view.awaySinceMs = null;
   const service = (target: object | null): ServiceFacts | null => (target === null ? null : { error: null });

@@ -6,9 +6,9 @@ import { checkSchema, parsed } from "@blumfeld/operations/schema/schema-check";
 import type { RegistryClient, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaType } from "@blumfeld/schemas";
 import type { SchemaCandidate, SchemaPage, SchemaText, SchemaVerdict, SubjectRow } from "../../contract/index.ts";
+import { Cached, partOf, wholePart } from "../base/cached.ts";
 import { badRequest, ConsoleError, failureOf } from "../base/console-error.ts";
 import type { JsonText } from "../base/json-text.ts";
-import { Kept, partOf, wholePart } from "../base/kept.ts";
 import { allowed } from "../base/permissions.ts";
 import { RowVersions } from "../base/row-versions.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -27,7 +27,7 @@ const fields: readonly (keyof SubjectRow)[] = [
 const readPerRoundMax = 50;
 
 interface Known {
-  readonly subjects: Kept<readonly string[]>;
+  readonly subjects: Cached<readonly string[]>;
   readonly facts: Map<string, SubjectRow>;
   readonly rows: RowVersions<SubjectRow>;
   reading: Promise<void> | null;
@@ -44,7 +44,7 @@ export async function subjectList(
   if (known === undefined) {
     const run = Buffer.from(view.parts.random.bytes(6)).toString("hex");
     const rows = new RowVersions<SubjectRow>(run, fields, ({ subject }) => subject);
-    known = { subjects: new Kept(view.parts, () => registry.subjects()), facts: new Map(), rows, reading: null };
+    known = { subjects: new Cached(view.parts, () => registry.subjects()), facts: new Map(), rows, reading: null };
     lists.set(registry, known);
   }
   const { atMs, error, value } = await known.subjects.part(5_000);

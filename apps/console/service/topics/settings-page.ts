@@ -2,8 +2,8 @@
 import type { Admin, ConfigEntry, ConfigResourceType, ConfigSource } from "@blumfeld/client";
 import { topicSynonyms } from "@blumfeld/core/model/settings";
 import type { Setting, SettingSource, SettingsOwner, SettingsPage } from "../../contract/index.ts";
+import { partOf } from "../base/cached.ts";
 import { badRequest } from "../base/console-error.ts";
-import { partOf } from "../base/kept.ts";
 import { permissionOf } from "../base/permissions.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 

@@ -1,8 +1,8 @@
 // `api/topic`: one topic with all details. Each part is read by itself, so that the others can still be read if a broker or a service does not answer.
 import type { Admin, TopicDescription } from "@blumfeld/client";
 import type { PartitionRow, ProducerRow, TopicPage, TopicSchema } from "../../contract/index.ts";
+import { partOf } from "../base/cached.ts";
 import { failureOf } from "../base/console-error.ts";
-import { partOf } from "../base/kept.ts";
 import { permissionsOf } from "../base/permissions.ts";
 import { openTransactionAt } from "../groups/open-transaction.ts";
 import type { Neighbours } from "../requests/neighbours.ts";

@@ -9,9 +9,9 @@ import {
 } from "@blumfeld/client";
 import { type Logger, type Random, type TimerHandle, within } from "@blumfeld/core/base";
 import type { Failure, GroupRow, TopicNote, TopicRow } from "../../contract/index.ts";
+import { Cached, type CachedPorts } from "../base/cached.ts";
 import { CountHistory } from "../base/count-history.ts";
 import type { JsonText } from "../base/json-text.ts";
-import { Kept, type KeptPorts } from "../base/kept.ts";
 import { RowVersions } from "../base/row-versions.ts";
 import { WorkPause } from "../base/work-pause.ts";
 import { type KnownDisks, readDisks } from "./disks.ts";
@@ -19,7 +19,7 @@ import { GroupWatch, groupRow } from "./group-watch.ts";
 import type { KnownTopic, TopicTable } from "./topic-table.ts";
 import { TopicWatch } from "./topic-watch.ts";
 
-export interface ViewParts extends KeptPorts {
+export interface ViewParts extends CachedPorts {
   readonly random: Random;
   readonly logger: Logger;
   /** The clients that act as the user. The view does not close them. */
@@ -81,8 +81,8 @@ export class ClusterView {
   readonly parts: ViewParts;
   readonly topics: TopicWatch;
   readonly groups: GroupWatch;
-  readonly cluster: Kept<ClusterDescription>;
-  readonly disks: Kept<KnownDisks>;
+  readonly cluster: Cached<ClusterDescription>;
+  readonly disks: Cached<KnownDisks>;
   readonly #topicRows: RowVersions<TopicRow>;
   readonly #groupRows: RowVersions<GroupRow>;
   readonly #pause = new WorkPause();
@@ -106,10 +106,10 @@ export class ClusterView {
     const { admin, random } = parts;
     this.topics = new TopicWatch(admin, parts);
     this.groups = new GroupWatch(admin, parts, this.topics);
-    this.cluster = new Kept(parts, () =>
+    this.cluster = new Cached(parts, () =>
       admin.describeCluster({ includeAuthorizedOperations: true, includeFencedBrokers: true, timeoutMs: 5_000 }),
     );
-    this.disks = new Kept(parts, async () => {
+    this.disks = new Cached(parts, async () => {
       await this.topics.described.part(60_000, 5_000);
       const disks = await readDisks(admin, this.topics.described.value?.topics ?? null);
       const used = disks.dirs.flatMap(({ brokerId, path, totalBytes, usableBytes }) =>

@@ -2,9 +2,9 @@
 // topic.
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
+import { Cached, type CachedPorts } from "../base/cached.ts";
 import { notRead } from "../base/console-error.ts";
 import { CountHistory } from "../base/count-history.ts";
-import { Kept, type KeptPorts } from "../base/kept.ts";
 import { causeOf, type PartitionFacts, stillMsMin } from "./cause.ts";
 import { groupTypeOf, type ListedGroups, listGroups, type PlacedGroup } from "./group-list.ts";
 import { MemberCounts } from "./member-counts.ts";
@@ -69,13 +69,13 @@ const groupsAtOnceMax = 200;
 const listedMsMax = 2_000;
 
 export class GroupWatch {
-  readonly listed: Kept<ListedGroups>;
+  readonly listed: Cached<ListedGroups>;
   readonly waiting: WaitingTimes;
   readonly behind = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   readonly done = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   readonly written = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   readonly #admin: Admin;
-  readonly #ports: KeptPorts;
+  readonly #ports: CachedPorts;
   readonly #topics: TopicWatch;
   /** For each partition where a group is behind: since when the group's committed offset has not moved. */
   #still = new Map<string, Still>();
@@ -86,13 +86,13 @@ export class GroupWatch {
   #states = new Map<string, GroupState>();
   #readers = new Map<string, Readers>();
 
-  constructor(admin: Admin, ports: KeptPorts, topics: TopicWatch) {
+  constructor(admin: Admin, ports: CachedPorts, topics: TopicWatch) {
     this.#admin = admin;
     this.#ports = ports;
     this.#topics = topics;
     this.waiting = new WaitingTimes(admin);
     this.#members = new MemberCounts(admin);
-    this.listed = new Kept(ports, async () => {
+    this.listed = new Cached(ports, async () => {
       const { nodes } = await admin.describeCluster({ timeoutMs: 5_000 });
       return listGroups(
         admin,

@@ -1,8 +1,8 @@
 // What is known about all topics of a cluster: their settings, and where their partitions begin and end. The ends also tell how much is written. Everything is
 // read when a page needs it, and kept for a while.
 import type { Admin } from "@blumfeld/client";
+import { Cached, type CachedPorts } from "../base/cached.ts";
 import { CountHistory } from "../base/count-history.ts";
-import { Kept, type KeptPorts } from "../base/kept.ts";
 import { askLeaders, specs } from "./leader-offsets.ts";
 import { PartitionOffsets } from "./partition-offsets.ts";
 import { readTopics, type TopicSink } from "./topic-pages.ts";
@@ -64,25 +64,25 @@ const partitionsAtOnceMax = 500;
 const newestPerRoundMax = 500;
 
 export class TopicWatch {
-  readonly described: Kept<DescribedTopics>;
-  readonly settings: Kept<SettingsOfTopics>;
+  readonly described: Cached<DescribedTopics>;
+  readonly settings: Cached<SettingsOfTopics>;
   /** How many records had ever been written to each topic, noted once a minute for the last minutes. */
   readonly written = new CountHistory({ everyMs: 60_000, momentsMax: 12 });
   /** How many records had ever been written to all topics together, noted once a minute for the last hour. */
   readonly total = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   readonly #admin: Admin;
-  readonly #ports: KeptPorts;
+  readonly #ports: CachedPorts;
   #offsets: PartitionOffsets | null = null;
   /** The topics' settings that have been read so far, by topic. The console shows them until the settings of all topics have been read for the first time. */
   #firstSettings: SettingsOfTopics | null = null;
   #firstsMs = Number.NEGATIVE_INFINITY;
   readonly #newestAsked = new Set<string>();
 
-  constructor(admin: Admin, ports: KeptPorts) {
+  constructor(admin: Admin, ports: CachedPorts) {
     this.#admin = admin;
     this.#ports = ports;
-    this.described = new Kept(ports, () => this.#describe());
-    this.settings = new Kept(ports, () => this.#readSettings());
+    this.described = new Cached(ports, () => this.#describe());
+    this.settings = new Cached(ports, () => this.#readSettings());
   }
 
   /** Where the partitions begin and end; null until that was read for the first time. */

@@ -12,8 +12,8 @@ import type { SinkPipeline } from "../../pipeline/pipeline.ts";
 import { OneAtATime } from "../base/one-at-a-time.ts";
 import { nextTurn, type TaskControl, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
-import type { Patience } from "../errors/patience.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
+import type { TaskRetrier } from "../errors/task-retrier.ts";
 import { SinkBatch } from "./sink-batch.ts";
 import { SinkOffsets } from "./sink-offsets.ts";
 
@@ -23,7 +23,7 @@ export interface SinkTaskParts {
   readonly subscription: Subscription;
   readonly pipeline: SinkPipeline;
   readonly errors: RecordErrors;
-  readonly patience: Patience;
+  readonly retrier: TaskRetrier;
   readonly counts: TaskCounts;
   /** How often the task's offsets are committed (`offset.flush.interval.ms`). */
   readonly commitIntervalMs: number;
@@ -171,7 +171,7 @@ export class SinkTaskRun {
 
   /** Hands the current batch to the task's `put`. Returns 0, or how long to wait before the same records are handed over again. */
   async #put(task: SinkTask): Promise<number> {
-    const { control, counts, errors, patience, pipeline } = this.#parts;
+    const { control, counts, errors, retrier, pipeline } = this.#parts;
     const batch = this.#batch;
     // There is nothing to hand over if the group has taken the partitions away (`batch` is then null), or if the task has been told to end.
     if (batch === null || control.signal.aborted) return 0;
@@ -179,16 +179,16 @@ export class SinkTaskRun {
     const records = await batch.records(pipeline, errors, this.#turns);
     if (records === null) return 0;
     const beganMs = control.clock.monotonicMs();
-    patience.begin();
+    retrier.begin();
     try {
       await task.put(records);
     } catch (error) {
       // `put` has failed because the report of a refused record could not be written. The records of this call will not be committed, because the call has
       // failed. But the offsets of earlier calls may still be committed, so reset `#lostReport`, which would prevent every commit.
       if (this.#lostReport?.error === error) this.#lostReport = null;
-      return patience.failed(error);
+      return retrier.failed(error);
     }
-    patience.succeeded();
+    retrier.succeeded();
     if (batch.messageCount > 0) counts.onBatch(batch.messageCount, control.clock.monotonicMs() - beganMs);
     counts.written += records.length;
     counts.active += batch.messageCount;
@@ -200,7 +200,7 @@ export class SinkTaskRun {
 
   /** Asks the task which offsets it has finished, and commits these. */
   async #commit(): Promise<void> {
-    const { consumer, control, counts, patience } = this.#parts;
+    const { consumer, control, counts, retrier } = this.#parts;
     const current = this.#offsets.current();
     if (current.size === 0 || this.#task === null) return;
     let provided: ReadonlyMap<TopicPartition, number>;
@@ -210,7 +210,7 @@ export class SinkTaskRun {
       counts.onOffsetCommit(false, 0);
       control.logger.error({ ...control.id, err: error }, "the flush has failed; the records are read again");
       this.#rewind();
-      if (!this.#isEnded && !control.signal.aborted) patience.failed(error);
+      if (!this.#isEnded && !control.signal.aborted) retrier.failed(error);
       return;
     }
     await Promise.all(this.#reports);

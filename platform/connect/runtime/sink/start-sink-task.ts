@@ -17,9 +17,9 @@ import {
   sinkGroupId,
 } from "../clients/client-settings.ts";
 import { DeadLetters, ensureDeadLetterTopic } from "../errors/dead-letters.ts";
-import { Patience } from "../errors/patience.ts";
 import { RecordErrorPolicy } from "../errors/record-error-policy.ts";
 import { RecordErrors } from "../errors/record-errors.ts";
+import { TaskRetrier } from "../errors/task-retrier.ts";
 import { SinkTaskRun } from "./sink-task-run.ts";
 
 type SinkSettings = SettingsOf<typeof sinkConnectorSettings>;
@@ -51,15 +51,15 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     }
     const consumer = new Consumer(sinkConsumerOptions(client, groupId));
     closers.add(() => consumer.close());
-    const patience = new Patience(control, settings.get("blumfeld.task.retry.timeout.ms"));
-    closers.add(() => patience.close());
+    const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
+    closers.add(() => retrier.close());
     const run = new SinkTaskRun({
       control,
       consumer,
       subscription: subscriptionOf(settings),
       pipeline,
       errors: errorsOf(settings, control, counts, deadLetters),
-      patience,
+      retrier,
       counts,
       commitIntervalMs: parts.settings.get("offset.flush.interval.ms"),
     });

@@ -8,8 +8,8 @@ import type { SourceRecord } from "../../api/record.ts";
 import { type SourcePipeline, StageError } from "../../pipeline/pipeline.ts";
 import { nextTurn, type TaskControl, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
-import { type Patience, slowCallMs } from "../errors/patience.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
+import { slowCallMs, type TaskRetrier } from "../errors/task-retrier.ts";
 import type { ConvertedBatch, SourceDelivery } from "./delivery.ts";
 import type { SourceTopics } from "./source-topics.ts";
 
@@ -23,7 +23,7 @@ export interface SourceTaskParts {
   readonly errors: RecordErrors;
   readonly delivery: SourceDelivery;
   readonly topics: SourceTopics;
-  readonly patience: Patience;
+  readonly retrier: TaskRetrier;
   readonly counts: TaskCounts;
 }
 
@@ -67,9 +67,9 @@ export class SourceTaskRun {
   }
 
   async #pollOnce(): Promise<void> {
-    const { control, counts, delivery, patience, task } = this.#parts;
+    const { control, counts, delivery, retrier, task } = this.#parts;
     const beganMs = control.clock.monotonicMs();
-    const polled = await patience.call(() => task.poll());
+    const polled = await retrier.call(() => task.poll());
     if (polled === null) {
       // The poll has failed, and the task's status shows why. After the next successful poll, the status must show the task's notice again. `#tellNotice`
       // updates the status only if the notice differs from `#notice`, so reset `#notice`.

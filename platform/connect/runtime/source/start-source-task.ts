@@ -14,9 +14,9 @@ import {
   type WorkerParts,
 } from "../base/worker-parts.ts";
 import { adminOptions, sourceProducerOptions, transactionalIdOf } from "../clients/client-settings.ts";
-import { Patience } from "../errors/patience.ts";
 import { RecordErrorPolicy } from "../errors/record-error-policy.ts";
 import { RecordErrors } from "../errors/record-errors.ts";
+import { TaskRetrier } from "../errors/task-retrier.ts";
 import { AtLeastOnce } from "./at-least-once.ts";
 import { openConnectorOffsets } from "./connector-offsets.ts";
 import type { DeliveryListener, SourceDelivery } from "./delivery.ts";
@@ -87,10 +87,10 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     }
     const topics = topicsOf(start, control, producer, closers);
     const errors = errorsOf(settings, control, counts);
-    const patience = new Patience(control, settings.get("blumfeld.task.retry.timeout.ms"));
-    closers.add(() => patience.close());
+    const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
+    closers.add(() => retrier.close());
     control.started();
-    await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, patience, counts }).run();
+    await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, retrier, counts }).run();
   } finally {
     await closers.close();
   }

@@ -1,11 +1,11 @@
-// A value that is read from the cluster when somebody asks for it, kept for a while, and shared by all who ask. If reading it again fails, the last value
-// stays, together with the reason, unless the user has lost the right to see it.
+// A value that is read from the cluster when somebody asks for it, cached for a while, and shared by all who ask. If reading it again fails, the last value
+// stays, together with the reason, unless the user has lost the permission to see it.
 import { type Clock, type Timers, timedOut, within } from "@blumfeld/core/base";
 import type { Failure, Part } from "../../contract/index.ts";
 import { failureOf, isRefusal } from "./console-error.ts";
 import { WorkPause } from "./work-pause.ts";
 
-export interface KeptPorts {
+export interface CachedPorts {
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -15,8 +15,8 @@ export const waitMsMax = 1_500;
 
 const stillReading: Failure = { code: "READING", message: "this is still being read", nextStep: "it comes by itself" };
 
-export class Kept<Value> {
-  readonly #ports: KeptPorts;
+export class Cached<Value> {
+  readonly #ports: CachedPorts;
   readonly #read: () => Promise<Value>;
   #value: Value | null = null;
   #atMs = 0;
@@ -28,7 +28,7 @@ export class Kept<Value> {
   #error: Failure | null = null;
   #running: Promise<void> | null = null;
 
-  constructor(ports: KeptPorts, read: () => Promise<Value>) {
+  constructor(ports: CachedPorts, read: () => Promise<Value>) {
     this.#ports = ports;
     this.#read = read;
   }
@@ -114,11 +114,11 @@ export class Kept<Value> {
 
 /** Reads one part of an answer. If this fails, only this part has an error, and the other parts of the answer are still shown. */
 export async function partOf<Value>(
-  ports: KeptPorts,
+  ports: CachedPorts,
   read: () => Promise<Value>,
   waitMs = waitMsMax,
 ): Promise<Part<Value>> {
-  return new Kept(ports, read).part(0, waitMs);
+  return new Cached(ports, read).part(0, waitMs);
 }
 
 export const wholePart = <Value>(value: Value, atMs: number): Part<Value> => ({ value, atMs, error: null });

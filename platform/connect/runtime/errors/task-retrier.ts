@@ -11,7 +11,7 @@ const delayMsMax = 60_000;
 /** If a call of the task takes this long, its status says that the other system is slow. */
 export const slowCallMs = 30_000;
 
-export class Patience {
+export class TaskRetrier {
   readonly #control: TaskControl;
   readonly #timeoutMs: number;
   readonly #retries: RetrySchedule;

@@ -1,7 +1,7 @@
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test } from "vitest";
 import type { TaskControl } from "../base/task-control.ts";
-import { Patience, slowCallMs } from "./patience.ts";
+import { slowCallMs, TaskRetrier } from "./task-retrier.ts";
 
 test("the status says that a call takes long until it returns, and many quick calls are no slow one", () => {
   let nowMs = 0;
@@ -24,19 +24,19 @@ test("the status says that a call takes long until it returns, and many quick ca
     nowMs += ms;
     for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.run();
   };
-  const patience = new Patience(control, -1);
+  const retrier = new TaskRetrier(control, -1);
   for (let call = 0; call < 5; call++) {
-    patience.begin();
+    retrier.begin();
     pass(slowCallMs - 1);
-    patience.succeeded();
+    retrier.succeeded();
   }
   expect(statuses).toEqual([]);
-  patience.begin();
+  retrier.begin();
   pass(slowCallMs);
   expect(statuses).toEqual(["Has waited for the other system for more than 30 s."]);
-  patience.succeeded();
+  retrier.succeeded();
   expect(statuses.at(-1)).toBeNull();
-  patience.begin();
-  patience.close();
+  retrier.begin();
+  retrier.close();
   expect(timers.size).toBe(0);
 });

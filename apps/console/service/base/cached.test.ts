@@ -1,0 +1,14 @@
+// Tests when a cached value is read again.
+import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { expect, test } from "vitest";
+import { Cached } from "./cached.ts";
+
+test("a value that has changed while it was being read is read again", async () => {
+  let value = "old";
+  const cached = new Cached({ clock: systemClock, timers: systemTimers }, async () => value);
+  void cached.refresh();
+  value = "new";
+  cached.outdate();
+  await cached.freshen(3_600_000);
+  expect([cached.value, cached.freshen(3_600_000)]).toEqual(["new", null]);
+});
