@@ -1,9 +1,9 @@
 // Runs `blum share-group` against a broker in this process. The expected lags, and the expected results of resets, are computed by hand.
 import { Admin, Producer, ShareConsumer } from "@blumfeld/client";
+import { moveOf } from "@blumfeld/operations/groups/share-moves";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { moveOf } from "../share-groups/reset.ts";
 
 let broker: RunningBroker;
 const recordCount = 10;

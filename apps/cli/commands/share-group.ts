@@ -5,8 +5,8 @@ import { withPlace, withYes } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { describeShareGroup, listShareGroups, type ShareListFlags } from "../share-groups/describe.ts";
-import { resetShareGroup, type ShareResetFlags } from "../share-groups/reset.ts";
+import { describeShareGroup, listShareGroups, type ShareListFlags } from "../groups/describe-share-group.ts";
+import { resetShareGroup, type ShareResetFlags } from "../groups/reset.ts";
 
 const examples = `
 Examples:

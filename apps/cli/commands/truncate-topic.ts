@@ -2,7 +2,8 @@
 // records stay.
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
-import { offsetsAt, offsetsOfPlace } from "@blumfeld/operations/groups/offsets";
+import { partitionsOf } from "@blumfeld/operations/groups/offsets";
+import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags, withYes } from "@blumfeld/terminal/connection/flags";
 import { placeOption } from "@blumfeld/terminal/connection/place-options";
@@ -54,18 +55,8 @@ async function truncate(io: CliIo, name: string, flags: TruncateFlags): Promise<
 }
 
 async function cutsOf(admin: Admin, name: string, place: LogPlace): Promise<Cut[]> {
-  const [described] = await admin.describeTopics([name]);
-  if (described!.error !== null) throw described!.error;
-  const partitions = described!.partitions.map(({ partition }) => ({ topic: name, partition }));
-  const [aims, firsts, ends] = await Promise.all([
-    offsetsOfPlace(admin, partitions, place),
-    offsetsAt(admin, partitions, "earliest"),
-    offsetsAt(admin, partitions, "latest"),
-  ]);
-  return partitions.map(({ partition }, at) => {
-    const [from, end] = [firsts[at]!, ends[at]!];
-    return { partition, from, to: Math.min(Math.max(aims[at]!, from), end) };
-  });
+  const planned = await planOffsets(admin, await partitionsOf(admin, [name]), place);
+  return planned.map(({ first, offset, partition }) => ({ partition, from: first, to: offset }));
 }
 
 async function execute(admin: Admin, topic: string, cuts: readonly Cut[]): Promise<void> {

@@ -2,7 +2,8 @@
 // have its state, are deleted.
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
-import { offsetsOfPlace } from "@blumfeld/operations/groups/offsets";
+import { partitionsOf } from "@blumfeld/operations/groups/offsets";
+import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
 import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
@@ -100,13 +101,9 @@ async function planOf(admin: Admin, id: string, place: LogPlace): Promise<Plan> 
   const existing = new Set((await admin.listTopics()).map(({ name }) => name));
   const { inputs: read, kept, own } = await topicsOf(admin, id, [...existing]);
   const inputs = [...new Set(read)].filter((name) => existing.has(name));
-  const described = inputs.length === 0 ? [] : await admin.describeTopics(inputs);
-  const places = described.flatMap(({ name, partitions }) =>
-    partitions.map(({ partition }) => ({ topic: name, partition })),
-  );
-  const offsets = await offsetsOfPlace(admin, places, place);
+  const planned = await planOffsets(admin, await partitionsOf(admin, inputs), place);
   return {
-    offsets: places.map((each, at) => ({ ...each, offset: offsets[at]! })),
+    offsets: planned.map(({ offset, partition, topic }) => ({ topic, partition, offset })),
     topics: [...new Set(own)].filter((name) => existing.has(name)).sort(),
     kept,
   };

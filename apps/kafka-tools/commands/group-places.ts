@@ -1,8 +1,10 @@
 // The partitions and offsets that the options of Kafka's group tools select for a reset.
 import { readFileSync } from "node:fs";
-import type { Admin, OffsetSpec } from "@blumfeld/client";
+import type { Admin } from "@blumfeld/client";
 import { textOf } from "@blumfeld/core/base";
-import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
+import type { LogPlace } from "@blumfeld/core/model";
+import { type Place, partitionsOf } from "@blumfeld/operations/groups/offsets";
+import { planOffsets, type ResetAim } from "@blumfeld/operations/groups/plan-offsets";
 import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
 import { durationMsOf, timeOption } from "@blumfeld/terminal/connection/place-options";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -67,9 +69,7 @@ export async function scopeOf(admin: Admin, flags: ResetFlags, committed: readon
   for (const text of flags.topic) {
     const at = text.lastIndexOf(":");
     const name = at < 0 ? text : text.slice(0, at);
-    const [described] = await admin.describeTopics([name]);
-    if (described!.error !== null) throw described!.error;
-    const all = described!.partitions.map(({ partition }) => partition);
+    const all = (await partitionsOf(admin, [name])).map(({ partition }) => partition);
     const wanted =
       at < 0
         ? all
@@ -106,42 +106,22 @@ export function requireOneReset(flags: Partial<ResetFlags>): void {
 }
 
 /**
- * The new offsets for `places`. An offset outside a partition's log becomes the nearest one inside. `committed`: the current offsets by `topic-partition`. For
- * partitions without a committed offset, `--to-current` uses the end offset, as Kafka's tool does.
+ * Where the options say to reset to. `committed`: the current offsets by `topic-partition`. For partitions without a
+ * committed offset, `--to-current` uses the end offset, as Kafka's tool does.
  */
-export async function placesTo(
-  admin: Admin,
-  places: readonly Place[],
-  flags: ResetFlags,
-  committed: ReadonlyMap<string, number>,
-  nowMs: number,
-): Promise<NewPlace[]> {
-  const [firsts, ends] = await Promise.all([offsetsAt(admin, places, "earliest"), offsetsAt(admin, places, "latest")]);
-  const committedAt = (at: number): number | undefined =>
-    committed.get(`${places[at]!.topic}-${places[at]!.partition}`);
-  const within = (offset: number, at: number): number => Math.min(Math.max(offset, firsts[at]!), ends[at]!);
-  const to = (offsetOf: (at: number) => number): NewPlace[] =>
-    places.map((place, at) => ({ ...place, offset: within(offsetOf(at), at) }));
-  const spec = specOf(flags, nowMs);
-  if (spec !== null) {
-    const offsets = await offsetsAt(admin, places, spec);
-    return to((at) => offsets[at]!);
-  }
-  if (flags.toOffset !== undefined) {
-    const offset = parseWhole("--to-offset", flags.toOffset, 0);
-    return to(() => offset);
-  }
-  if (flags.toCurrent === true) return to((at) => committedAt(at) ?? ends[at]!);
+export function aimOf(flags: ResetFlags, committed: ReadonlyMap<string, number>): ResetAim<Place> {
+  const position = positionOf(flags);
+  if (position !== null) return position;
+  if (flags.toCurrent === true) return ({ partition, topic }, { end }) => committed.get(`${topic}-${partition}`) ?? end;
   const shift = shiftOf(flags.shiftBy!);
-  return to((at) => {
-    const { partition, topic } = places[at]!;
-    const offset = committedAt(at);
+  return ({ partition, topic }) => {
+    const offset = committed.get(`${topic}-${partition}`);
     if (offset !== undefined) return offset + shift;
     throw new CliFailure(
       `Cannot shift offset for partition ${topic}-${partition} since there is no current committed offset`,
       "name only topics that the group has committed offsets for; --describe shows them",
     );
-  });
+  };
 }
 
 export function shiftOf(text: string): number {
@@ -149,21 +129,16 @@ export function shiftOf(text: string): number {
   throw usageFailure(`--shift-by ${text} is not an integer, such as 10 or -10`);
 }
 
-/**
- * If the options name a time or the start or end of the log, returns the `OffsetSpec` with which brokers can look up the new offsets. Returns null if the
- * options describe the new offsets in another way.
- */
-export function specOf(
-  flags: Pick<ResetFlags, "toEarliest" | "toLatest" | "toDatetime" | "byDuration">,
-  nowMs: number,
-): OffsetSpec | null {
-  if (flags.toEarliest === true) return "earliest";
-  if (flags.toLatest === true) return "latest";
+/** The position that the options name for all partitions, or null if they describe the new offsets in another way. */
+export function positionOf(flags: Partial<ResetFlags>): LogPlace | null {
+  if (flags.toEarliest === true) return "beginning";
+  if (flags.toLatest === true) return "end";
+  if (flags.toOffset !== undefined) return parseWhole("--to-offset", flags.toOffset, 0);
   if (flags.toDatetime !== undefined) return { timestamp: timeOption("--to-datetime", flags.toDatetime) };
   if (flags.byDuration === undefined) return null;
   const durationMs = durationMsOf(flags.byDuration);
   if (durationMs === null) throw usageFailure(`--by-duration ${flags.byDuration} is not a duration such as PT1H30M`);
-  return { timestamp: Math.max(0, nowMs - durationMs) };
+  return { timestamp: Math.max(0, Date.now() - durationMs) };
 }
 
 /** Returns the lines that `--export` writes and `--from-file` reads. They omit the group's name if there is only one group. */
@@ -221,11 +196,6 @@ export async function placesInFile(
       "nothing was changed; correct the file",
     );
   }
-  const [firsts, ends] = await Promise.all([offsetsAt(admin, own, "earliest"), offsetsAt(admin, own, "latest")]);
-  const places = new Map<string, NewPlace[]>(groupIds.map((groupId) => [groupId, []]));
-  for (const [at, { groupId, offset, partition, topic }] of own.entries())
-    places
-      .get(groupId ?? groupIds[0]!)!
-      .push({ topic, partition, offset: Math.min(Math.max(offset, firsts[at]!), ends[at]!) });
-  return places;
+  const planned = await planOffsets(admin, own, ({ offset }) => offset);
+  return new Map(groupIds.map((id) => [id, planned.filter((_, at) => (own[at]!.groupId ?? id) === id)]));
 }

@@ -3,6 +3,7 @@
 import type { Admin, GroupDescription, GroupMember, GroupOffset } from "@blumfeld/client";
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
 import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
+import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -11,10 +12,10 @@ import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
+  aimOf,
   type NewPlace,
   offsetLines,
   placesInFile,
-  placesTo,
   type ResetFlags,
   requireOneReset,
   scopeOf,
@@ -305,7 +306,7 @@ async function reset(io: CliIo, admin: Admin, groupIds: readonly string[], flags
 async function placesOf(admin: Admin, groupId: string, flags: GroupsFlags): Promise<NewPlace[]> {
   const committed = (await admin.listGroupOffsets(groupId)).filter(({ offset }) => offset >= 0);
   const offsets = new Map(committed.map((one) => [`${one.topic}-${one.partition}`, one.offset]));
-  return placesTo(admin, await scopeOf(admin, flags, committed), flags, offsets, Date.now());
+  return planOffsets(admin, await scopeOf(admin, flags, committed), aimOf(flags, offsets));
 }
 
 function printReset(io: CliIo, planned: ReadonlyMap<string, readonly NewPlace[]>, flags: GroupsFlags): void {

@@ -1,13 +1,14 @@
 // `kafka-share-groups`: lists, describes, resets and deletes share groups.
 import type { Admin, ShareGroupDescription } from "@blumfeld/client";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
+import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
-import { placesTo, type ResetFlags, requireOneReset, scopeOf, withScope, withTimes } from "./group-places.ts";
+import { aimOf, type ResetFlags, requireOneReset, scopeOf, withScope, withTimes } from "./group-places.ts";
 import { table } from "./kafka-consumer-groups.ts";
 
 interface ShareFlags extends KafkaToolFlags, ResetFlags {
@@ -121,7 +122,7 @@ async function reset(io: CliIo, admin: Admin, group: ShareGroupDescription, flag
       "stop the group's members first",
     );
   const places = await scopeOf(admin, flags, await admin.describeShareGroupOffsets(groupId));
-  const moved = await placesTo(admin, places, flags, new Map(), Date.now());
+  const moved = await planOffsets(admin, places, aimOf(flags, new Map()));
   if (flags.execute === true) {
     const offsets = moved.map(({ offset, partition, topic }) => ({ topic, partition, startOffset: offset }));
     for (const { error } of await admin.alterShareGroupOffsets(groupId, offsets)) if (error !== null) throw error;

@@ -2,15 +2,15 @@
 // stay. Only for applications with the classic group protocol; `kafka-streams-groups` handles the newer one.
 
 import type { Admin } from "@blumfeld/client";
-import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
+import { type Place, partitionsOf } from "@blumfeld/operations/groups/offsets";
+import { planOffsets, type ResetAim } from "@blumfeld/operations/groups/plan-offsets";
 import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
-import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 import { type KafkaToolFlags, kafkaTool, required, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
-import { type NewPlace, type ResetFlags, readOffsetFile, shiftOf, specOf } from "./group-places.ts";
+import { type NewPlace, positionOf, type ResetFlags, readOffsetFile, shiftOf } from "./group-places.ts";
 
 interface ApplicationFlags extends KafkaToolFlags, Omit<ResetFlags, "topic"> {
   readonly applicationId?: string;
@@ -99,7 +99,10 @@ async function moveOffsets(
     io.out(`Following ${kind} topics are not found, skipping them\n`);
     for (const name of gone) io.out(`Topic: ${name}\n`);
   }
-  const inputPlaces = await partitionsOf(admin, inputs, all);
+  const inputPlaces = await partitionsOf(
+    admin,
+    inputs.filter((name) => all.has(name)),
+  );
   const moved: NewPlace[] = [];
   if (inputPlaces.length > 0) {
     io.out(`Following input topics offsets will be reset to (for consumer group ${groupId})\n`);
@@ -107,24 +110,20 @@ async function moveOffsets(
     for (const { offset, partition, topic } of moved)
       io.out(`Topic: ${topic} Partition: ${partition} Offset: ${offset}\n`);
   }
-  const skipped = await partitionsOf(admin, intermediates, all);
+  const skipped = await partitionsOf(
+    admin,
+    intermediates.filter((name) => all.has(name)),
+  );
   if (skipped.length > 0) {
     io.out(`Following intermediate topics offsets will be reset to end (for consumer group ${groupId})\n`);
     for (const { topic } of skipped) io.out(`Topic: ${topic}\n`);
-    const ends = await offsetsAt(admin, skipped, "latest");
-    moved.push(...skipped.map((place, at) => ({ ...place, offset: ends[at]! })));
+    moved.push(...(await planOffsets(admin, skipped, "end")));
   }
   if (moved.length === 0) return missing;
   if (flags.dryRun !== true)
     for (const { error } of await admin.alterGroupOffsets(groupId, moved)) if (error !== null) throw error;
   io.out("Done.\n");
   return missing;
-}
-
-async function partitionsOf(admin: Admin, topics: readonly string[], all: ReadonlySet<string>): Promise<Place[]> {
-  const there = topics.filter((name) => all.has(name));
-  const described = there.length === 0 ? [] : await admin.describeTopics(there);
-  return described.flatMap(({ name, partitions }) => partitions.map(({ partition }) => ({ topic: name, partition })));
 }
 
 async function newPlaces(
@@ -134,59 +133,40 @@ async function newPlaces(
   inputs: readonly Place[],
   flags: ApplicationFlags,
 ): Promise<NewPlace[]> {
-  const wanted = await wantedOffsets(admin, groupId, inputs, flags);
-  if (wanted === null) {
-    const spec = specOf(flags, Date.now()) ?? "earliest";
-    const found = await admin.listOffsets(inputs.map((place) => ({ ...place, spec })));
-    const offsets = await offsetsAt(admin, inputs, spec);
-    for (const { offset, partition, topic } of found)
+  const aim = await applicationAim(admin, groupId, flags);
+  const planned = await planOffsets(admin, inputs, aim);
+  if (typeof aim === "object") {
+    for (const { offset, partition, topic } of await admin.listOffsets(inputs.map((one) => ({ ...one, spec: aim }))))
       if (offset < 0)
         io.out(
           `Partition ${partition} from topic ${topic} is empty, without a committed record. Falling back to latest known offset.\n`,
         );
-    return inputs.map((place, at) => ({ ...place, offset: offsets[at]! }));
-  }
-  const [firsts, ends] = await Promise.all([offsetsAt(admin, inputs, "earliest"), offsetsAt(admin, inputs, "latest")]);
-  return inputs.map((place, at) => {
-    const [offset, first, end] = [wanted[at]!, firsts[at]!, ends[at]!];
-    if (offset >= end) {
-      io.out(`New offset (${offset}) is higher than latest offset. Value will be set to ${end}\n`);
-      return { ...place, offset: end };
+  } else if (typeof aim !== "string")
+    for (const { end, first, wanted } of planned) {
+      if (wanted >= end) io.out(`New offset (${wanted}) is higher than latest offset. Value will be set to ${end}\n`);
+      else if (wanted <= first)
+        io.out(`New offset (${wanted}) is lower than earliest offset. Value will be set to ${first}\n`);
     }
-    if (offset > first) return { ...place, offset };
-    io.out(`New offset (${offset}) is lower than earliest offset. Value will be set to ${first}\n`);
-    return { ...place, offset: first };
-  });
+  return planned;
 }
 
-/** The new offsets in the order of `inputs`, or null if the brokers have to look them up. */
-async function wantedOffsets(
-  admin: Admin,
-  groupId: string,
-  inputs: readonly Place[],
-  flags: ApplicationFlags,
-): Promise<number[] | null> {
+async function applicationAim(admin: Admin, groupId: string, flags: ApplicationFlags): Promise<ResetAim<Place>> {
   const keyOf = ({ partition, topic }: Place): string => `${topic}-${partition}`;
-  if (flags.toOffset !== undefined) {
-    const offset = parseWhole("--to-offset", flags.toOffset, 0);
-    return inputs.map(() => offset);
-  }
   if (flags.fromFile !== undefined) {
     const offsets = new Map(readOffsetFile(flags.fromFile).map((one) => [keyOf(one), one.offset]));
-    return inputs.map((place) => {
+    return (place) => {
       const offset = offsets.get(keyOf(place));
       if (offset === undefined) throw new CliFailure(`${flags.fromFile} has no line for ${keyOf(place)}`);
       return offset;
-    });
+    };
   }
-  if (flags.shiftBy === undefined) return null;
+  if (flags.shiftBy === undefined) return positionOf(flags) ?? "beginning";
   const shift = shiftOf(flags.shiftBy);
   const committed = new Map((await admin.listGroupOffsets(groupId)).map((one) => [keyOf(one), one.offset]));
-  const ends = await offsetsAt(admin, inputs, "latest");
-  return inputs.map((place, at) => {
+  return (place, { end }) => {
     const offset = committed.get(keyOf(place)) ?? -1;
-    return (offset < 0 ? ends[at]! : offset) + shift;
-  });
+    return (offset < 0 ? end : offset) + shift;
+  };
 }
 
 async function deleteTopics(

@@ -1,6 +1,7 @@
 // `kafka-streams-groups`: lists, describes, resets and deletes groups of Kafka Streams applications.
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
 import { byPartition, type Place } from "@blumfeld/operations/groups/offsets";
+import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -8,10 +9,10 @@ import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
+  aimOf,
   type NewPlace,
   offsetLines,
   placesInFile,
-  placesTo,
   type ResetFlags,
   requireOneReset,
   scopeOf,
@@ -158,7 +159,7 @@ async function newPlaces(admin: Admin, group: StreamsGroupDescription, flags: St
       "--describe shows its topics",
     );
   const offsets = new Map(Array.from(committed, ([key, { offset }]) => [key, offset]));
-  return placesTo(admin, places, flags, offsets, Date.now());
+  return planOffsets(admin, places, aimOf(flags, offsets));
 }
 
 async function deleteOffsets(

@@ -3,7 +3,8 @@
 import type { Admin, GroupOffset, NewGroupOffset } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
 import { OperationFailure } from "../base/failure.ts";
-import { offsetsAt, offsetsOfPlace, type Place } from "./offsets.ts";
+import { offsetsAt, type Place, partitionsOf } from "./offsets.ts";
+import { planOffsets } from "./plan-offsets.ts";
 import { type Before, keepBefore, keptBefore } from "./undo.ts";
 
 /**
@@ -41,14 +42,15 @@ export async function planMoves(
   const places = await placesOf(admin, await admin.listGroupOffsets(name), topics);
   if (places.length === 0)
     throw new OperationFailure(`group ${name} has no committed offsets`, "name topics with --topic");
-  const wanted = goal.kind === "place" ? await offsetsOfPlace(admin, places, goal.place) : null;
-  const bounds = await boundsOf(admin, places);
+  const current = ({ offset }: GroupOffset, first: number): number => (offset < 0 ? first : offset);
+  const planned = await planOffsets(
+    admin,
+    places,
+    goal.kind === "place" ? goal.place : (place, { first }) => current(place, first) + goal.shift,
+  );
   const moves = places.map((place, at): OffsetMove => {
-    const { end, first } = bounds[at]!;
-    const from = place.offset < 0 ? first : place.offset;
-    const aim = wanted?.[at] ?? from + (goal as { shift: number }).shift;
-    const to = Math.min(Math.max(aim, first), end);
-    return { ...place, to, toLeaderEpoch: -1, toMetadata: "", ...between(from, to) };
+    const { first, offset: to } = planned[at]!;
+    return { ...place, to, toLeaderEpoch: -1, toMetadata: "", ...between(current(place, first), to) };
   });
   return { atMs: null, moves };
 }
@@ -58,11 +60,11 @@ export async function planUndo(admin: Admin, name: string, topics: readonly stri
   const before = kept.before.filter(({ topic }) => topics === null || topics.includes(topic));
   const committed = await admin.listGroupOffsets(name);
   const now = new Map(committed.map((one) => [`${one.topic}-${one.partition}`, one]));
-  const bounds = await boundsOf(admin, before);
+  const firsts = await offsetsAt(admin, before, "earliest");
   const moves = before.map((was: Before, at): OffsetMove => {
     const { topic, partition } = was;
     const present = now.get(`${topic}-${partition}`) ?? nothingCommitted({ topic, partition });
-    const { first } = bounds[at]!;
+    const first = firsts[at]!;
     const moved = between(present.offset < 0 ? first : present.offset, was.offset < 0 ? first : was.offset);
     return { ...present, to: was.offset, toLeaderEpoch: was.leaderEpoch, toMetadata: was.metadata, ...moved };
   });
@@ -71,11 +73,6 @@ export async function planUndo(admin: Admin, name: string, topics: readonly stri
 
 function between(from: number, to: number): { readonly readAgain: number; readonly skipped: number } {
   return { readAgain: Math.max(0, from - to), skipped: Math.max(0, to - from) };
-}
-
-async function boundsOf(admin: Admin, places: readonly Place[]): Promise<{ first: number; end: number }[]> {
-  const [firsts, ends] = await Promise.all([offsetsAt(admin, places, "earliest"), offsetsAt(admin, places, "latest")]);
-  return places.map((_, at) => ({ first: firsts[at]!, end: ends[at]! }));
 }
 
 /**
@@ -126,14 +123,8 @@ async function placesOf(
 ): Promise<readonly GroupOffset[]> {
   if (topics === null) return committed;
   const known = new Map(committed.map((one) => [`${one.topic}-${one.partition}`, one]));
-  const described = await admin.describeTopics(topics);
-  return described.flatMap((topic) => {
-    if (topic.error !== null) throw topic.error;
-    return topic.partitions.map(({ partition }) => {
-      const place = { topic: topic.name, partition };
-      return known.get(`${topic.name}-${partition}`) ?? nothingCommitted(place);
-    });
-  });
+  const partitions = await partitionsOf(admin, topics);
+  return partitions.map((place) => known.get(`${place.topic}-${place.partition}`) ?? nothingCommitted(place));
 }
 
 function nothingCommitted(place: Place): GroupOffset {

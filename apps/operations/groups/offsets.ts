@@ -1,6 +1,5 @@
 // Looks up partitions' offsets for the commands that work with groups.
 import type { Admin, GroupOffset, OffsetSpec } from "@blumfeld/client";
-import type { LogPlace } from "@blumfeld/core/model";
 
 export type Place = Pick<GroupOffset, "topic" | "partition">;
 
@@ -22,14 +21,11 @@ export async function offsetsAt(admin: Admin, places: readonly Place[], spec: Of
   return places.map(({ topic, partition }) => found.get(`${topic}-${partition}`) ?? -1);
 }
 
-/**
- * Translates a place in the log, such as the end or a time, to an offset in each partition, in the order of `partitions`. The offset may be before the
- * partition's first record or after its end.
- */
-export async function offsetsOfPlace(admin: Admin, partitions: readonly Place[], place: LogPlace): Promise<number[]> {
-  if (place === "beginning") return offsetsAt(admin, partitions, "earliest");
-  if (place === "end") return offsetsAt(admin, partitions, "latest");
-  if (typeof place !== "number") return offsetsAt(admin, partitions, place);
-  if (place >= 0) return partitions.map(() => place);
-  return (await offsetsAt(admin, partitions, "latest")).map((end) => end + place);
+/** All partitions of these topics. Throws if a topic cannot be described. */
+export async function partitionsOf(admin: Admin, topics: readonly string[]): Promise<Place[]> {
+  const described = topics.length === 0 ? [] : await admin.describeTopics(topics);
+  return described.flatMap(({ error, name, partitions }) => {
+    if (error !== null) throw error;
+    return partitions.map(({ partition }) => ({ topic: name, partition }));
+  });
 }

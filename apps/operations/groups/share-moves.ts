@@ -1,18 +1,10 @@
-// `blum share-group reset`: changes the start offsets of a share group. Without --yes it only shows which records would be read again and which skipped. Never
-// changes a group with members.
+// Moves the start offsets of an empty share group: first the plan, which says what would be delivered again and what
+// skipped, then the change itself.
 import type { Admin, ShareGroupOffset } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
-import { byPartition, offsetsAt, offsetsOfPlace, type Place } from "@blumfeld/operations/groups/offsets";
-import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
-import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "@blumfeld/terminal/connection/flags";
-import { CliFailure } from "@blumfeld/terminal/failure";
-import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
-import { textTable } from "@blumfeld/terminal/text-table";
-import { offsetText } from "./offset-text.ts";
-
-export interface ShareResetFlags extends ConnectionFlags, PlaceFlags, PlanFlags {
-  readonly topic?: string;
-}
+import { OperationFailure } from "../base/failure.ts";
+import { byPartition, type Place, partitionsOf } from "./offsets.ts";
+import { planOffsets } from "./plan-offsets.ts";
 
 export interface ShareMove extends Place {
   /** The current start offset. -1: the group has consumed nothing from this partition yet. */
@@ -29,41 +21,7 @@ export interface ShareMove extends Place {
   readonly skipped: number | null;
 }
 
-export async function resetShareGroup(io: CliIo, name: string, flags: ShareResetFlags): Promise<void> {
-  const goal = goalOf(flags);
-  const executed = isConfirmed(flags);
-  const partitions = await withAdmin(io, flags, async (admin) => {
-    const moves = await plan(admin, name, flags.topic?.split(",") ?? null, goal);
-    if (executed) await execute(admin, name, moves);
-    return moves;
-  });
-  const readAgain = partitions.reduce((sum, move) => sum + (move.readAgain ?? 0), 0);
-  const skipped = partitions.reduce((sum, move) => sum + (move.skipped ?? 0), 0);
-  report(io, flags, { group: name, executed, readAgain, skipped, partitions }, () => {
-    const table = textTable(
-      [
-        { title: "TOPIC", cell: ({ topic }) => topic },
-        { title: "PARTITION", align: "right", cell: ({ partition }) => partition },
-        { title: "FROM", align: "right", cell: ({ from }) => offsetText(from) },
-        { title: "TO", align: "right", cell: ({ to }) => to },
-        { title: "READ AGAIN", align: "right", cell: (row) => row.readAgain ?? "-" },
-        { title: "SKIPPED", align: "right", cell: (row) => row.skipped ?? "-" },
-      ],
-      partitions,
-    );
-    if (executed) return table;
-    return `${table}${readAgain} records would be read again, ${skipped} skipped. Nothing was changed. Add --yes to reset the offsets.\n`;
-  });
-}
-
-function goalOf(flags: ShareResetFlags): LogPlace {
-  const [place, ...others] = placesIn(flags);
-  if (place !== undefined && others.length === 0) return place;
-  const nextStep = "give --to earliest, --to latest, --to an offset or --to 2026-01-31T08:00:00Z";
-  throw new CliFailure("a reset needs a position", nextStep, exitCode.usage);
-}
-
-async function plan(
+export async function planShareMoves(
   admin: Admin,
   name: string,
   topics: readonly string[] | null,
@@ -71,16 +29,9 @@ async function plan(
 ): Promise<ShareMove[]> {
   const places = [...(await placesOf(admin, name, topics))].sort(byPartition);
   if (places.length === 0)
-    throw new CliFailure(`share group ${name} has not consumed anything`, "name topics with --topic", exitCode.failed);
-  const [aims, firsts, ends] = await Promise.all([
-    offsetsOfPlace(admin, places, goal),
-    offsetsAt(admin, places, "earliest"),
-    offsetsAt(admin, places, "latest"),
-  ]);
-  return places.map((place, at) => {
-    const [end, first] = [ends[at]!, firsts[at]!];
-    return moveOf(place, Math.min(Math.max(aims[at]!, first), end), end);
-  });
+    throw new OperationFailure(`share group ${name} has not consumed anything`, "name topics with --topic");
+  const planned = await planOffsets(admin, places, goal);
+  return planned.map(({ end, offset }, at) => moveOf(places[at]!, offset, end));
 }
 
 /**
@@ -109,23 +60,18 @@ async function placesOf(admin: Admin, name: string, topics: readonly string[] | 
     if (failed !== undefined) throw failed.error!;
     return known.filter(({ error }) => error === null);
   }
-  const asked: Place[] = [];
-  for (const topic of await admin.describeTopics(topics)) {
-    if (topic.error !== null) throw topic.error;
-    for (const { partition } of topic.partitions) asked.push({ topic: topic.name, partition });
-  }
   // If the group has no start offset for a partition, some brokers return -1 and others an error. Turn both into -1, because both can be reset.
-  const offsets = await admin.describeShareGroupOffsets(name, asked);
+  const offsets = await admin.describeShareGroupOffsets(name, await partitionsOf(admin, topics));
   return offsets.map((one) => (one.error === null ? one : { ...one, startOffset: -1, lag: null }));
 }
 
-async function execute(admin: Admin, name: string, moves: readonly ShareMove[]): Promise<void> {
+export async function carryOutShareMoves(admin: Admin, name: string, moves: readonly ShareMove[]): Promise<void> {
   const [group] = await admin.describeShareGroups([name]);
   if (group!.error !== null) throw group!.error;
   const nextStep = "stop the group's members first";
   const { length: memberCount } = group!.members;
   if (memberCount > 0)
-    throw new CliFailure(
+    throw new OperationFailure(
       `share group ${name} has ${memberCount} members, so its start offsets were not changed`,
       nextStep,
     );
@@ -133,7 +79,7 @@ async function execute(admin: Admin, name: string, moves: readonly ShareMove[]):
   const failed = (await admin.alterShareGroupOffsets(name, offsets)).find(({ error }) => error !== null);
   if (failed === undefined) return;
   const place = `${failed.topic}-${failed.partition}`;
-  throw new CliFailure(
+  throw new OperationFailure(
     `the start offset of share group ${name} for ${place} was not changed: ${failed.error!.message}`,
     nextStep,
   );
