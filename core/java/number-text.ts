@@ -1,6 +1,12 @@
-// Writes floating point numbers as Java up to version 18 does. It prints some of them with a digit more than is needed to tell them apart, as in
-// `9.9999999E14`. The method is that of Steele and White with exact integers: digits are added until the rest is less than half the distance to the next
-// floating point number.
+// Writes doubles and floats as Java's toString does: `0.5`, `1.0`, `1.0E10`. Since version 19, Java prints the fewest
+// digits that identify the number. Before, it printed some numbers with one digit more, as in `9.9999999E14`, by the
+// method of Steele and White: digits are added until the rest is less than half the distance to the next number.
+
+/**
+ * Whose digits to print. Flink's are those of "java17". "shortest" differs from "java19" only where one digit is enough
+ * for a tiny number, which stored Avro schemas have as `5.0E-324`, not as `4.9E-324`.
+ */
+export type DigitRule = "java17" | "java19" | "shortest";
 
 const scratch = new DataView(new ArrayBuffer(8));
 
@@ -10,13 +16,22 @@ interface Digits {
   readonly exponent: number;
 }
 
-export function doubleText(value: number): string {
+export function javaDoubleText(value: number, rule: DigitRule = "java19"): string {
   if (!Number.isFinite(value) || value === 0) return specialText(value);
   const size = Math.abs(value);
   if (size >= 1e-3 && size < 1e7) {
     const plain = String(value);
-    // Java and JavaScript print the same digits if there are few of them.
-    if (plain.length <= 16) return plain.includes(".") ? plain : `${plain}.0`;
+    // Java 17 and JavaScript print the same digits if there are few of them.
+    if (rule !== "java17" || plain.length <= 16) return plain.includes(".") ? plain : `${plain}.0`;
+  }
+  if (rule !== "java17") {
+    const shortest = value.toExponential();
+    const text = shortest.includes(".")
+      ? shortest
+      : rule === "java19"
+        ? value.toExponential(1)
+        : shortest.replace("e", ".0e");
+    return text.replace(/e\+?/, "E");
   }
   scratch.setFloat64(0, value);
   const high = scratch.getUint32(0);
@@ -24,12 +39,22 @@ export function doubleText(value: number): string {
   return signed(value, digitsOf(fraction, (high >>> 20) & 0x7ff, 52, 1023));
 }
 
-/** Writes a FLOAT: a number that is already rounded to 32 bits. */
-export function floatText(value: number): string {
+/** Writes a number that is already rounded to 32 bits. */
+export function javaFloatText(value: number, rule: "java17" | "java19" = "java19"): string {
   if (!Number.isFinite(value) || value === 0) return specialText(value);
+  if (rule === "java19") return javaDoubleText(shortFloat(value, 2) ?? Number(value.toPrecision(9)));
   scratch.setFloat32(0, value);
   const bits = scratch.getUint32(0);
   return signed(value, digitsOf(BigInt(bits & 0x7fffff), (bits >>> 23) & 0xff, 23, 127));
+}
+
+/** The number with the fewest digits, from `digitsMin` to 8, that rounds to this float. Null if it needs 9. */
+export function shortFloat(float: number, digitsMin: number): number | null {
+  for (let digits = digitsMin; digits < 9; digits++) {
+    const short = Number(float.toPrecision(digits));
+    if (Math.fround(short) === float) return short;
+  }
+  return null;
 }
 
 function specialText(value: number): string {

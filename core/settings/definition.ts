@@ -1,7 +1,9 @@
 // Declares a setting: Kafka's name, type, default, valid values and importance. This file is about single settings only, not about settings files, the sources
 // of values, or rules that involve several settings.
+
+import { javaDoubleText } from "../java/index.ts";
 import type { Validator } from "./validators.ts";
-import { javaDoubleText, longNumber } from "./value.ts";
+import { longNumber } from "./value.ts";
 
 export type SettingType = "BOOLEAN" | "INT" | "LONG" | "SHORT" | "DOUBLE" | "STRING" | "LIST" | "CLASS" | "PASSWORD";
 export type Importance = "HIGH" | "MEDIUM" | "LOW";

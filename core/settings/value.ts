@@ -1,4 +1,5 @@
 // Parses and formats a single value of a setting, in the form that Kafka's own tools show and accept.
+import { javaDoubleText } from "../java/index.ts";
 import type { SettingType } from "./definition.ts";
 
 export type SettingValue = boolean | number | string | readonly string[] | null;
@@ -66,17 +67,4 @@ export function parseValue(type: SettingType, written: string): ParsedValue {
     case "PASSWORD":
       return { ok: true, value: trimmed, text: trimmed };
   }
-}
-
-/** A double as Java prints it: `0.5`, `1.0`, `1.0E10`, `1.7976931348623157E308`. */
-export function javaDoubleText(value: number): string {
-  if (!Number.isFinite(value)) return Number.isNaN(value) ? "NaN" : value > 0 ? "Infinity" : "-Infinity";
-  if (value === 0) return Object.is(value, -0) ? "-0.0" : "0.0";
-  const size = Math.abs(value);
-  if (size >= 1e-3 && size < 1e7) {
-    const plain = String(value);
-    return plain.includes(".") ? plain : `${plain}.0`;
-  }
-  const [digits = "0", exponent = "0"] = value.toExponential().split("e");
-  return `${digits.includes(".") ? digits : `${digits}.0`}E${Number(exponent)}`;
 }

@@ -146,22 +146,3 @@ export function tabbedTable(titles: readonly string[], rows: readonly (readonly 
   const widths = titles.map((_, at) => Math.max(...lines.map((line) => line[at]!.length)));
   return lines.map((line) => `${line.map((cell, at) => `${cell.padEnd(widths[at]!)}\t`).join("")}\n`).join("");
 }
-
-/** Formats a number as Java formats a double. */
-export function javaDouble(value: number): string {
-  if (!Number.isFinite(value)) return String(value);
-  if (Object.is(value, -0)) return "-0.0";
-  if (Number.isInteger(value) && Math.abs(value) < 1e7) return value.toFixed(1);
-  if (Math.abs(value) < 1e7 && Math.abs(value) >= 1e-3) return String(value);
-  const [digits, power] = value.toExponential().split("e");
-  return `${digits!.includes(".") ? digits : `${digits}.0`}E${Number(power)}`;
-}
-
-/** Formats a number as Java formats a float: with the fewest digits that identify it. */
-export function javaFloat(value: number): string {
-  for (let digits = 1; digits < 9; digits++) {
-    const shorter = Number(value.toPrecision(digits));
-    if (Math.fround(shorter) === value) return javaDouble(shorter);
-  }
-  return javaDouble(value);
-}

@@ -1,7 +1,8 @@
 // Kafka's deserializers by class name, for the console consumers. They convert bytes to the text that Java prints for the value.
+
 import { float32, float64, int16, int32, int64, type Serde, uuid } from "@blumfeld/client";
+import { javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { CliFailure } from "@blumfeld/terminal/failure";
-import { javaDouble, javaFloat } from "../base/kafka-tool.ts";
 
 /** Converts the bytes of a key, value or header to text. Throws if the deserializer refuses the bytes. */
 export type TextOf = (bytes: Buffer) => string | Uint8Array;
@@ -21,8 +22,8 @@ const deserializers: Readonly<Record<string, TextOf>> = {
   ShortDeserializer: textOf(int16()),
   IntegerDeserializer: textOf(int32()),
   LongDeserializer: textOf(int64()),
-  FloatDeserializer: textOf(float32(), javaFloat),
-  DoubleDeserializer: textOf(float64(), javaDouble),
+  FloatDeserializer: textOf(float32(), javaFloatText),
+  DoubleDeserializer: textOf(float64(), javaDoubleText),
   UUIDDeserializer: textOf(uuid()),
   BooleanDeserializer(bytes) {
     if (bytes.length === 1 && bytes[0]! <= 1) return String(bytes[0] === 1);

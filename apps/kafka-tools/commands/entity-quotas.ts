@@ -1,6 +1,7 @@
 // Quotas of users, clients and IP addresses for `kafka-configs`, with the texts that it prints.
+
 import type { Admin, QuotaEntity } from "@blumfeld/client";
-import { javaDouble } from "../base/kafka-tool.ts";
+import { javaDoubleText } from "@blumfeld/core/java";
 
 /** One part of the entity that a quota applies to, such as the user. `name` is null for the default quota. If `name` is missing, every name matches. */
 export interface QuotaPart {
@@ -28,7 +29,7 @@ export async function quotaLines(admin: Admin, parts: readonly QuotaPart[]): Pro
     });
     const what = Object.entries(values)
       .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([quota, value]) => `${quota}=${javaDouble(value)}`);
+      .map(([quota, value]) => `${quota}=${javaDoubleText(value)}`);
     return `Quota configs for ${who.join(", ")} are ${what.join(", ")}`;
   });
 }

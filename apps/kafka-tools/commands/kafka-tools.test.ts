@@ -1,13 +1,14 @@
 // Runs this project's versions of Kafka's tools by their names. The expected texts were printed by Apache Kafka 4.3's tools with the same arguments, except for
 // values that the tests create. `npm run compat -- kafka-tool-names` compares both directly with the same broker.
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Consumer } from "@blumfeld/client";
+import { javaDoubleText } from "@blumfeld/core/java";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { javaDouble } from "../base/kafka-tool.ts";
 import { configPairs } from "./kafka-configs.ts";
 import { Latencies } from "./latencies.ts";
 import { partitionFilter } from "./offset-filters.ts";
@@ -236,7 +237,7 @@ test("values with commas, partitions, doubles and percentiles as Kafka's tools r
   ];
   expect(asked.map(([topic, partition]) => matches(topic, partition))).toEqual([true, false, true, false, true]);
   // The expected texts are from Java 17's Double.toString.
-  expect([1024, 50.5, 2e7, 0.0001, 12345678.9].map(javaDouble)).toEqual([
+  expect([1024, 50.5, 2e7, 0.0001, 12345678.9].map((value) => javaDoubleText(value))).toEqual([
     "1024.0",
     "50.5",
     "2.0E7",

@@ -11,7 +11,7 @@ import {
   scramMechanismCode,
   type TopicImage,
 } from "@blumfeld/core/controller";
-import { javaDouble } from "../base/kafka-tool.ts";
+import { javaDoubleText } from "@blumfeld/core/java";
 import { aclText, brokerText, controllerText, partitionText, scramText, tokenText } from "./registration-text.ts";
 
 /** A file or a folder. A string is the content of a file. */
@@ -58,7 +58,7 @@ function imageFolder(image: MetadataImage, { epoch, offset, timestampMs }: Prove
         folder(
           Array.from(quotas.byEntity.values(), ({ entity, values }) => [
             entityName(entity),
-            () => filesOf(values, javaDouble),
+            () => filesOf(values, javaDoubleText),
           ]),
         ),
     ],

@@ -1,9 +1,9 @@
 // Converts a decoded message to the JSON of Kafka's tools and request logs. Fields are in the order of their declaration. Fields that the version lacks and
 // tagged fields with their default are omitted. An int64 is a number, bytes are base64, and records are replaced by their size.
 import { uuidZero } from "@blumfeld/core/base";
+import { javaDoubleText } from "@blumfeld/core/java";
 import { jsonString } from "@blumfeld/core/json";
 import { type MessageField, messageFields } from "@blumfeld/core/protocol/fields";
-import { javaDoubleText } from "@blumfeld/core/settings";
 
 export interface JsonOptions {
   /**

@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { javaDoubleText, nearestName, parseProperties, parseSettings } from "../../settings/index.ts";
+import { javaDoubleText } from "../../java/index.ts";
+import { nearestName, parseProperties, parseSettings } from "../../settings/index.ts";
 import { actedOn, namesActedOn } from "./acted-on.ts";
 import { type BrokerSettings, parseBrokerSettings } from "./broker-settings.ts";
 import { dynamicBrokerDefinitions, groupDefinitions, topicDefinitions } from "./definitions.ts";
@@ -77,7 +78,7 @@ test("a long beyond a number's exactness keeps its text and stops at the bound",
 });
 
 test("doubles are printed as Java prints them", () => {
-  const printed = [0.5, 1, 100, 1e7, 1.5e10, 0.001, 0.0001, Number.MAX_VALUE, 0].map(javaDoubleText);
+  const printed = [0.5, 1, 100, 1e7, 1.5e10, 0.001, 0.0001, Number.MAX_VALUE, 0].map((value) => javaDoubleText(value));
   expect(printed).toEqual([
     "0.5",
     "1.0",

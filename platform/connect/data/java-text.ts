@@ -1,20 +1,9 @@
 // Values as Java's toString shows them. StringConverter writes them to topics, and Cast puts them into fields.
 
-import { Decimal } from "@blumfeld/core/java";
-import { javaDoubleText } from "@blumfeld/core/model/settings";
+import { Decimal, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { DataError } from "./data-error.ts";
 import { fieldOf } from "./fields.ts";
 import type { Schema } from "./schema.ts";
-
-/** A float as Java prints it: with as few digits as tell it apart from other floats of 32 bits. */
-export function javaFloatText(value: number): string {
-  if (!Number.isFinite(value) || value === 0) return javaDoubleText(value);
-  for (let digits = 1; digits < 9; digits++) {
-    const short = Number(value.toPrecision(digits));
-    if (Math.fround(short) === value) return javaDoubleText(short);
-  }
-  return javaDoubleText(Number(value.toPrecision(9)));
-}
 
 const days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

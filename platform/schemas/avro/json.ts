@@ -1,5 +1,6 @@
 // JSON as Avro's Java library reads and writes it in schemas: 1 differs from 1.0, integers have any length, and there may
 // be comments before the schema ends.
+import { javaDoubleText } from "@blumfeld/core/java";
 import {
   isIntegerText,
   JsonCursor,
@@ -42,15 +43,6 @@ export function parseJson(text: string, onFraction?: (literal: string) => void):
 /** Writes JSON without white space, as Avro's Java library does. */
 export const writeJson = (value: Json): string => writeTree(value, { number: javaNumber });
 
-/** Writes a number with a fraction or an exponent as Java writes a double: 1.0, 1.0E10, 1.5E-5. A number such as 1e999 is infinity and becomes a string. */
-function javaNumber(value: number): string {
-  if (!Number.isFinite(value)) return `"${value}"`;
-  if (value === 0) return Object.is(value, -0) ? "-0.0" : "0.0";
-  const size = Math.abs(value);
-  if (size >= 1e-3 && size < 1e7) {
-    const text = String(value);
-    return text.includes(".") ? text : `${text}.0`;
-  }
-  const [digits, exponent] = value.toExponential().split("e") as [string, string];
-  return `${digits.includes(".") ? digits : `${digits}.0`}E${Number(exponent)}`;
-}
+/** A number such as 1e999 is infinity and becomes a string. */
+const javaNumber = (value: number): string =>
+  Number.isFinite(value) ? javaDoubleText(value, "shortest") : `"${value}"`;

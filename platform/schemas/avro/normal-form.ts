@@ -1,5 +1,6 @@
 // The form in which a registry compares schemas with `normalize=true`: attributes and aliases are sorted, empty documentation of types is left out, and each
 // default is a value of its type, so that 1 and 1.0 are the same default for a double.
+import { shortFloat } from "@blumfeld/core/java";
 import { sorted } from "./check.ts";
 import { isJsonArray, isJsonObject, type Json } from "./json.ts";
 import { type Attributes, type AvroType, type Field, isNamed, type NamedType, namespaceOf } from "./types.ts";
@@ -76,7 +77,8 @@ function addSorted(result: Map<string, Json>, attributes: Attributes): void {
 function normalDefault(value: Json, type: AvroType | undefined): Json {
   if (type?.kind === "union") return normalDefault(value, type.branches[0]);
   if (typeof value === "bigint" || typeof value === "number") {
-    if (type?.kind === "float") return shortestFloat(Number(value));
+    const float = Math.fround(Number(value));
+    if (type?.kind === "float") return shortFloat(float, 1) ?? float;
     return type?.kind === "double" ? Number(value) : value;
   }
   if (isJsonArray(value))
@@ -87,14 +89,4 @@ function normalDefault(value: Json, type: AvroType | undefined): Json {
     return [key, normalDefault(member, type?.kind === "map" ? type.values : inner)] as const;
   });
   return new Map(members);
-}
-
-/** Returns the number with the fewest digits that becomes the same 32-bit floating-point number. */
-function shortestFloat(value: number): number {
-  const float = Math.fround(value);
-  for (let digits = 1; digits < 9; digits++) {
-    const short = Number(float.toPrecision(digits));
-    if (Math.fround(short) === float) return short;
-  }
-  return float;
 }

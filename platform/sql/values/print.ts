@@ -1,7 +1,7 @@
 // Writes SQL values as text, as CAST to STRING does, or as Flink prints them in the rows of a result.
 
 import type { TimeZone } from "@blumfeld/core/java";
-import { doubleText, floatText } from "@blumfeld/core/java";
+import { javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { isExact, isInteger, type SqlType } from "../types/index.ts";
 import { momentOf, timestampOf } from "./calendar.ts";
 import { dateText, monthIntervalText, timeIntervalText, timestampText, timeText } from "./date-time-text.ts";
@@ -28,9 +28,9 @@ export function printerOf(type: SqlType, options: PrintOptions): Printer {
     case "BOOLEAN":
       return (value) => (value ? "TRUE" : "FALSE");
     case "FLOAT":
-      return (value) => floatText(value as number);
+      return (value) => javaFloatText(value as number, "java17");
     case "DOUBLE":
-      return (value) => doubleText(value as number);
+      return (value) => javaDoubleText(value as number, "java17");
     case "DATE":
       return (value) => dateText(value as number);
     case "TIME":

@@ -1,5 +1,5 @@
 // VARIANT values, which hold any JSON data. Numbers keep all their digits, and the fields of an object are sorted by name.
-import { doubleText } from "@blumfeld/core/java";
+import { javaDoubleText } from "@blumfeld/core/java";
 import { isJsonArray, isJsonObject, type Json, JsonNumber, parseJson, writeJson } from "@blumfeld/core/json";
 import type { OpaqueValue } from "./value.ts";
 
@@ -35,6 +35,6 @@ function normalized(json: Json): Json {
 
 /** The number as a VARIANT keeps it: with an exponent it is a DOUBLE, otherwise it keeps its digits, without zeros at the end of the fraction. */
 function numberOf({ text }: JsonNumber): JsonNumber {
-  if (/[eE]/.test(text)) return new JsonNumber(doubleText(Number(text)));
+  if (/[eE]/.test(text)) return new JsonNumber(javaDoubleText(Number(text), "java17"));
   return new JsonNumber(text.includes(".") ? text.replace(/\.?0+$/, "") : text);
 }

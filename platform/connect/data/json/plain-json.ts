@@ -1,10 +1,8 @@
 // Converts data without a schema to JSON and back.
-import { Decimal } from "@blumfeld/core/java";
+import { Decimal, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { jsonDepthMax, utf8JsonString } from "@blumfeld/core/json";
-import { javaDoubleText } from "@blumfeld/core/model/settings";
 import { DataError, typeOfValue } from "../data-error.ts";
 import { type Fields, isFields, setField } from "../fields.ts";
-import { javaFloatText } from "../java-text.ts";
 import { type Json, parseJson } from "./parse-json.ts";
 
 /** A number as Java's JSON library writes it: `1.0`, or `"NaN"` in quotes. */

@@ -1,10 +1,8 @@
 // Writes data to headers as SimpleHeaderConverter does: as readable text, from which `readText` guesses the type again.
 
-import { Decimal } from "@blumfeld/core/java";
-import { javaDoubleText } from "@blumfeld/core/model/settings";
+import { Decimal, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { DataError } from "../data-error.ts";
 import { fieldOf } from "../fields.ts";
-import { javaFloatText } from "../java-text.ts";
 import type { Schema } from "../schema.ts";
 import { temporalToText } from "./temporal.ts";
 

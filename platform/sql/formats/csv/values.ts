@@ -1,5 +1,5 @@
 // Reads the values of a CSV field from its text, and writes them, as Flink's format `csv` does.
-import { Decimal, dayOf, doubleText, floatText, isDate } from "@blumfeld/core/java";
+import { Decimal, dayOf, isDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import { decimalText } from "../../values/decimal.ts";
@@ -141,9 +141,9 @@ function writerOf(type: SqlType, options: CsvValueOptions, quote: WriteField): W
     case "INTERVAL_TIME":
       return String;
     case "FLOAT":
-      return (value) => floatText(value as number);
+      return (value) => javaFloatText(value as number, "java17");
     case "DOUBLE":
-      return (value) => doubleText(value as number);
+      return (value) => javaDoubleText(value as number, "java17");
     case "DECIMAL":
       return (value) =>
         options.hasPlainDecimals

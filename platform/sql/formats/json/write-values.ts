@@ -1,5 +1,5 @@
 // Makes functions that write values of SQL types as JSON text, as Flink's format `json` does.
-import { Decimal, doubleText, floatText } from "@blumfeld/core/java";
+import { Decimal, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { utf8JsonString } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
@@ -45,9 +45,9 @@ function writerOf(type: SqlType, options: JsonWriteOptions): WriteJson {
     case "VARIANT":
       return String;
     case "FLOAT":
-      return (value) => real(floatText(value as number));
+      return (value) => real(javaFloatText(value as number, "java17"));
     case "DOUBLE":
-      return (value) => real(doubleText(value as number));
+      return (value) => real(javaDoubleText(value as number, "java17"));
     case "DECIMAL":
       return (value) => (options.hasPlainDecimals ? decimalText : shortDecimal)(value as Whole, type.scale);
     case "BINARY":

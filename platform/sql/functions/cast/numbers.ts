@@ -1,6 +1,6 @@
 // How CAST converts values to numbers and booleans.
 
-import { doubleText } from "@blumfeld/core/java";
+import { javaDoubleText } from "@blumfeld/core/java";
 import { decimalShapeOf, isCharacter, isExact, isNumeric, type SqlType } from "../../types/index.ts";
 import { cutScale, decimalToNumber, fitsDecimal, parseDecimal, rescale } from "../../values/decimal.ts";
 import { parseBoolean, parseFloating, parseInteger } from "../../values/parse-number.ts";
@@ -103,7 +103,7 @@ function decimalCaster(from: SqlType, precision: number, scale: number): Caster 
   if (!isNumeric(from)) return null;
   if (!isExact(from))
     return (value) =>
-      Number.isFinite(value) ? parseDecimal(doubleText(value as number), precision, scale) : undefined;
+      Number.isFinite(value) ? parseDecimal(javaDoubleText(value as number, "java17"), precision, scale) : undefined;
   const ownScale = decimalShapeOf(from).scale;
   return (value) => fitted(rescale(value as Whole, ownScale, scale));
 }

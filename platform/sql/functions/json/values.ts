@@ -1,6 +1,6 @@
 // Converts SQL values to JSON, and writes JSON text as Flink does: numbers as Java's BigDecimal prints them, and the fields of objects in the order of their
 // names.
-import { Decimal, doubleText } from "@blumfeld/core/java";
+import { Decimal, javaDoubleText } from "@blumfeld/core/java";
 import {
   isJsonArray,
   isJsonObject,
@@ -67,7 +67,7 @@ export function jsonConverter(type: SqlType): ToJson | null {
     // Like Flink, this writes a FLOAT with all digits of the DOUBLE that equals it: 0.1 is 0.10000000149011612.
     case "FLOAT":
     case "DOUBLE":
-      return (value) => realOf(doubleText(value as number));
+      return (value) => realOf(javaDoubleText(value as number, "java17"));
     case "DECIMAL":
       return (value) => new JsonNumber(decimalText(value as Whole, type.scale));
     case "TIMESTAMP":

@@ -1,6 +1,6 @@
 // The built-in functions of numbers, such as ROUND and SIN.
 
-import { doubleText } from "@blumfeld/core/java";
+import { javaDoubleText } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -166,7 +166,7 @@ const roundedReal =
   (value: number, digits = 0) => {
     if (!Number.isFinite(value) || digits > 30) return value;
     const scale = 40;
-    const exact = parseDecimal(doubleText(value), 400, scale);
+    const exact = parseDecimal(javaDoubleText(value, "java17"), 400, scale);
     if (exact === null || exact === undefined) return value;
     const result = Number(`${roundedTo(exact, scale, digits, round)}e-${scale}`);
     return isFloat ? Math.fround(result) : result;

@@ -1,6 +1,6 @@
 // Formats values for PRINTF as Java's Formatter does: `%5d`, `%-10s`, `%,.2f`, `%2$s`.
 
-import { doubleText, utc } from "@blumfeld/core/java";
+import { javaDoubleText, utc } from "@blumfeld/core/java";
 import { isCharacter, isInteger, type SqlType } from "../../types/index.ts";
 import { momentOf } from "../../values/calendar.ts";
 import { timestampText } from "../../values/date-time-text.ts";
@@ -104,7 +104,7 @@ function realText(kind: string, value: number, precision: number, flags: string)
 
 /** Writes a number with `precision` digits after the point. It rounds the decimal digits that Java prints for the number, and a half is rounded up. */
 function fixed(size: number, precision: number): string {
-  const scaled = parseDecimal(doubleText(size), 700, precision);
+  const scaled = parseDecimal(javaDoubleText(size, "java17"), 700, precision);
   const digits = String(scaled ?? 0).padStart(precision + 1, "0");
   return precision === 0 ? digits : `${digits.slice(0, -precision)}.${digits.slice(-precision)}`;
 }
