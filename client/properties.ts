@@ -1,6 +1,7 @@
 // Converts the properties of Kafka's Java clients (`linger.ms=5`) to the options of this client. Knows every setting of Kafka's clients. An unknown name is
 // refused, with the nearest known one as a suggestion. Settings without effect here are listed in `ignored`. A few are refused instead, because the program
 // would behave differently without them: for example interceptor.classes.
+import { isoDurationMs } from "@blumfeld/core/java";
 import {
   adminDefinitions,
   consumerDefinitions,
@@ -177,16 +178,11 @@ export function settingsFor(kind: ClientKind, source: PropertiesSource): SharedS
 
 const mustBeAbsent: readonly string[] = ["group.id", "interceptor.classes"];
 
-const durationUnitsMs: Readonly<Record<string, number>> = { D: 86_400_000, H: 3_600_000, M: 60_000, S: 1000 };
-
 /** Parses auto.offset.reset: `by_duration:P3DT4H` (KIP-1106), `earliest`, `latest` or `none`. */
 function resetOf(value: unknown): AutoOffsetReset {
   const text = String(value).toLowerCase();
-  const match = /^by_duration:p(?:(\d+)d)?(?:t(?:(\d+)h)?(?:(\d+)m)?(?:(\d+(?:\.\d+)?)s)?)?$/.exec(text);
-  if (match === null) return text as AutoOffsetReset;
-  const units = ["D", "H", "M", "S"];
-  const byDurationMs = units.reduce((sum, unit, at) => sum + Number(match[at + 1] ?? 0) * durationUnitsMs[unit]!, 0);
-  return { byDurationMs: Math.round(byDurationMs) };
+  const byDurationMs = text.startsWith("by_duration:") ? isoDurationMs(text.slice("by_duration:".length)) : null;
+  return byDurationMs === null ? (text as AutoOffsetReset) : { byDurationMs };
 }
 
 function convert<Options>(

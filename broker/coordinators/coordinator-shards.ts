@@ -12,9 +12,9 @@ import {
   TimerTable,
   UndoLog,
 } from "@blumfeld/core/coordinator";
+import { javaStringHash } from "@blumfeld/core/java";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import type { MetadataSource } from "../base/interfaces.ts";
-import { javaStringHash } from "../base/java-string-hash.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager, PartitionObserver } from "../partition/partition-manager.ts";
 import { loadShard } from "./shard-loader.ts";

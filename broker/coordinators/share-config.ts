@@ -1,8 +1,9 @@
 // The settings of share groups and share partitions: a group's own values override the node's. They are read at each use, so a dynamic change applies at once.
 import { configResourceType } from "@blumfeld/core/controller";
 import type { SharePartitionLimits } from "@blumfeld/core/coordinator";
+import { isoDurationMs } from "@blumfeld/core/java";
 import { topicNameProblem } from "@blumfeld/core/model";
-import { durationMs, topicSettingsOf } from "@blumfeld/core/model/settings";
+import { topicSettingsOf } from "@blumfeld/core/model/settings";
 import type { BrokerParts } from "../parts.ts";
 
 /** Where a group starts to read a partition from which it has not consumed anything. */
@@ -105,7 +106,7 @@ export class ShareConfig {
   offsetReset(groupId: string): ShareOffsetReset {
     const text = this.ofGroup(groupId, "share.auto.offset.reset") ?? "latest";
     if (text === "earliest" || text === "latest") return { kind: text };
-    return { kind: "duration", ms: durationMs(text.slice(text.indexOf(":") + 1)) ?? 0 };
+    return { kind: "duration", ms: isoDurationMs(text.slice(text.indexOf(":") + 1)) ?? 0 };
   }
 
   isReadCommitted(groupId: string): boolean {

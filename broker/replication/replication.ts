@@ -3,10 +3,10 @@
 // core/replication.
 import type { Clock, Logger, Meter, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
+import { javaStringHash } from "@blumfeld/core/java";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { type IsrChange, type ReadReplica, type ReplicaMembership, rackAwareReplica } from "@blumfeld/core/replication";
 import type { ControllerChannel } from "../base/interfaces.ts";
-import { javaStringHash } from "../base/java-string-hash.ts";
 import type { FetchItem } from "../fetch/fetch-item.ts";
 import type { FetchGuide } from "../fetch/fetch-plan.ts";
 import type { Partition } from "../partition/partition.ts";

@@ -1,4 +1,5 @@
 // The rules for single values. Each rule has Kafka's own description (`text`, as in Kafka's documentation), and says what is wrong with a value.
+import { isoDurationMs } from "../java/index.ts";
 import type { SettingValue } from "./value.ts";
 
 export interface Complaint {
@@ -95,19 +96,11 @@ export function oneOfOrDuration(...choices: readonly string[]): Validator {
     meaning: `${choices.join(", ")}, by_duration:PnDTnHnMn.nS`,
     check(value) {
       const text = value as string;
-      if (choices.includes(text) || (text.startsWith("by_duration:") && durationMs(text.slice(12)) !== null))
+      if (choices.includes(text) || (text.startsWith("by_duration:") && isoDurationMs(text.slice(12)) !== null))
         return null;
       return { complaint: `is not one of ${printed}`, nextStep: "use one of these values" };
     },
   };
-}
-
-/** The milliseconds of an ISO 8601 duration in days and smaller units; null if the text is not a duration or is negative. */
-export function durationMs(text: string): number | null {
-  const parts = /^P(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d{1,9})?)S)?)?$/i.exec(text);
-  if (parts === null || parts.slice(1).every((part) => part === undefined)) return null;
-  const [days, hours, minutes, seconds] = parts.slice(1).map((part) => Number(part ?? 0));
-  return Math.floor((((days! * 24 + hours!) * 60 + minutes!) * 60 + seconds!) * 1000);
 }
 
 export const nonNullString: Validator = { text: "non-null string", meaning: "", check: () => null };

@@ -1,4 +1,5 @@
 // Reads durations that are written as text, in the options of tables and the settings of sessions.
+import { isoDurationMs } from "@blumfeld/core/java";
 
 const units: Readonly<Record<string, number>> = {
   "": 1,
@@ -24,16 +25,10 @@ const units: Readonly<Record<string, number>> = {
   day: 86_400_000,
 };
 
-const isoDuration = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
-
 /** Reads a duration such as `10 min`, `1d` or `PT10S`. Returns null if the text is no duration. */
 export function durationMs(text: string): number | null {
   const trimmed = text.trim();
-  const iso = isoDuration.exec(trimmed);
-  if (iso !== null && trimmed.length > 1) {
-    const [, days = 0, hours = 0, minutes = 0, seconds = 0] = iso.map((part) => Number(part ?? 0));
-    return ((days * 24 + hours) * 60 + minutes) * 60_000 + seconds * 1000;
-  }
+  if (/^p/i.test(trimmed)) return isoDurationMs(trimmed);
   const [, amount, unit] = /^(\d+)\s*([a-zµ]*)$/i.exec(trimmed) ?? [];
   const factor =
     unit === undefined ? undefined : (units[unit.toLowerCase()] ?? units[unit.toLowerCase().replace(/s$/, "")]);

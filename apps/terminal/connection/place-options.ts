@@ -1,4 +1,5 @@
 // Parses options that contain an offset, a time or another place in a log. A wrong value is a usage error that names the option.
+import { isoDurationMs } from "@blumfeld/core/java";
 import { type LogPlace, logPlaceForms, logPlaceOf, logTimeOf } from "@blumfeld/core/model";
 import { CliFailure } from "../failure.ts";
 import { exitCode } from "../io.ts";
@@ -21,13 +22,7 @@ const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_
 
 /** Parses `90s`, `2h`, `3d12h`, or ISO 8601 as in Kafka's own tool: `PT1H30M`, `P3D`. Returns null for anything else. */
 export function durationMsOf(text: string): number | null {
-  const iso = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
-  if (iso !== null) {
-    const parts = iso.slice(1).map((part) => (part === undefined ? 0 : Number(part)));
-    if (iso.slice(1).every((part) => part === undefined)) return null;
-    return Math.round(parts[0]! * unitMs.d + parts[1]! * unitMs.h + parts[2]! * unitMs.m + parts[3]! * unitMs.s);
-  }
-  if (!/^(?:\d+(?:ms|s|m|h|d|w))+$/.test(text)) return null;
+  if (!/^(?:\d+(?:ms|s|m|h|d|w))+$/.test(text)) return isoDurationMs(text);
   let totalMs = 0;
   for (const [, count, unit] of text.matchAll(/(\d+)(ms|s|m|h|d|w)/g))
     totalMs += Number(count) * unitMs[unit as keyof typeof unitMs];

@@ -1,6 +1,7 @@
 // The order in which Kafka Streams prints the nodes of a topology. Programs compare the printed text, so this order is repeated here. The more paths through
 // the topology begin at a node, the earlier the node is printed. But Java sorts the nodes while it still counts these paths, and it takes the nodes from a hash
 // set. So the result also depends on the hashes of the nodes' names.
+import { javaStringHash } from "@blumfeld/core/java";
 
 /** Returns the names in the order in which Java's HashSet has them. */
 export function hashOrder(names: readonly string[]): string[] {
@@ -8,8 +9,7 @@ export function hashOrder(names: readonly string[]): string[] {
   while (names.length > capacity * 0.75) capacity *= 2;
   const buckets: string[][] = Array.from({ length: capacity }, () => []);
   for (const name of new Set(names)) {
-    let hash = 0;
-    for (let at = 0; at < name.length; at++) hash = (Math.imul(hash, 31) + name.charCodeAt(at)) | 0;
+    const hash = javaStringHash(name);
     buckets[(hash ^ (hash >>> 16)) & (capacity - 1)]!.push(name);
   }
   return buckets.flat();

@@ -1,4 +1,5 @@
 // Decides what an object's key says about it: its topic, Kafka's partition, and its place in a series of objects. Each series has an offset of its own.
+import { javaStringHash } from "@blumfeld/core/java";
 
 export interface NamedObject {
   /**
@@ -73,7 +74,6 @@ export function genericNames(
 
 /** The number of the task that reads `series`, a group of objects that are read in order. It is always the same task, whatever other series there are. */
 export function taskOf(series: string, taskCount: number): number {
-  let hash = 0;
-  for (let at = 0; at < series.length; at++) hash = (Math.imul(hash, 31) + series.charCodeAt(at)) | 0;
+  const hash = javaStringHash(series);
   return (hash >>> 0) % taskCount;
 }

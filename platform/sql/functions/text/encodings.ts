@@ -1,5 +1,7 @@
 // Functions that turn texts into bytes or codes, and back: character sets, base64, hexadecimal digits, URL encoding and hashes.
+
 import { createHash } from "node:crypto";
+import { javaStringHash } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { bytesType, charType, intType, isCharacter, stringType, varcharType } from "../../types/index.ts";
 import type { Value, Whole } from "../../values/value.ts";
@@ -153,8 +155,7 @@ function sha2(value: string, bits: number): string {
 
 /** The absolute value of Java's String.hashCode, as Java's Math.abs gives it. */
 function textHash(value: string): number {
-  let hash = 0;
-  for (let index = 0; index < value.length; index++) hash = (Math.imul(hash, 31) + value.charCodeAt(index)) | 0;
+  const hash = javaStringHash(value);
   return Math.abs(hash) | 0;
 }
 
