@@ -7,6 +7,49 @@ const digitsMax = 1000;
 /** Numbers that need more zeros than this are shown with an exponent. */
 const zerosMax = 10_000;
 
+/** A number as it is written: `digits` × 10^(`exponent` − `fractionLength`). */
+export interface DecimalParts {
+  readonly isNegative: boolean;
+  readonly digits: string;
+  readonly fractionLength: number;
+  readonly exponent: number;
+}
+
+/** Takes `-12.50` or `1.5E3` apart. Null if the string is not a number, or its exponent is beyond `exponentMax`. */
+export function decimalParts(text: string, exponentMax = 999_999_999): DecimalParts | null {
+  const [, sign, whole = "", fraction = "", power = "0"] =
+    /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/.exec(text) ?? [];
+  const digits = whole + fraction;
+  const exponent = Number(power);
+  if (digits === "" || Math.abs(exponent) > exponentMax) return null;
+  return { isNegative: sign === "-", digits, fractionLength: fraction.length, exponent };
+}
+
+/** Writes `unscaled` / 10^`scale` with all digits of a scale that is not negative: `-12.50`. */
+export function decimalText(unscaled: bigint | number, scale: number): string {
+  if (scale === 0) return String(unscaled);
+  const isNegative = unscaled < 0;
+  const digits = String(isNegative ? -unscaled : unscaled).padStart(scale + 1, "0");
+  return `${isNegative ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
+/** Reads a signed integer whose highest byte is first, as Java's BigInteger does. */
+export function integerOfBytes({ buffer, byteLength, byteOffset }: Uint8Array): bigint {
+  return BigInt.asIntN(byteLength * 8, BigInt(`0x0${Buffer.from(buffer, byteOffset, byteLength).toString("hex")}`));
+}
+
+/** The opposite of `integerOfBytes`, in `size` bytes; with 0 in as few as possible. */
+export function bytesOfInteger(value: bigint, size = 0): Buffer {
+  const magnitude = value < 0n ? -value - 1n : value;
+  const byteCount = size || Math.floor(magnitude.toString(2).length / 8) + 1;
+  return Buffer.from(
+    BigInt.asUintN(byteCount * 8, value)
+      .toString(16)
+      .padStart(byteCount * 2, "0"),
+    "hex",
+  );
+}
+
 export class Decimal {
   static {
     knownByMark(Decimal, "Decimal");
@@ -22,14 +65,13 @@ export class Decimal {
 
   /** Reads `-12.50` or `1.5E3`. Throws a TypeError for other text, and for more than 1000 digits. */
   static parse(text: string): Decimal {
-    const match = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/.exec(text);
-    const digits = `${match?.[2] ?? ""}${match?.[3] ?? ""}`;
-    if (match === null || digits === "")
-      throw new TypeError(`${JSON.stringify(text.slice(0, 80))} is not a valid decimal number`);
+    const parts = decimalParts(text);
+    if (parts === null) throw new TypeError(`${JSON.stringify(text.slice(0, 80))} is not a valid decimal number`);
+    const { digits, exponent, fractionLength, isNegative } = parts;
     if (digits.length > digitsMax)
       throw new TypeError(`a number has ${digits.length} digits; at most ${digitsMax} are read`);
     const unscaled = BigInt(digits);
-    return new Decimal(match[1] === "-" ? -unscaled : unscaled, (match[3] ?? "").length - Number(match[4] ?? 0));
+    return new Decimal(isNegative ? -unscaled : unscaled, fractionLength - exponent);
   }
 
   /**
@@ -37,28 +79,19 @@ export class Decimal {
    * few bytes as it needs.
    */
   static fromBytes(bytes: Uint8Array, scale: number): Decimal {
-    if (bytes.length === 0) return new Decimal(0n, scale);
-    const { buffer, byteLength, byteOffset } = bytes;
-    const digits = BigInt(`0x${Buffer.from(buffer, byteOffset, byteLength).toString("hex")}`);
-    return new Decimal(BigInt.asIntN(byteLength * 8, digits), scale);
+    return new Decimal(integerOfBytes(bytes), scale);
   }
 
   /** Returns the bytes of `unscaled`: a signed integer, the highest byte first. `fromBytes` reads them. */
   toBytes(): Buffer {
-    const { unscaled } = this;
-    const magnitude = unscaled < 0n ? -unscaled - 1n : unscaled;
-    const byteCount = magnitude === 0n ? 1 : Math.floor(magnitude.toString(2).length / 8) + 1;
-    const digits = BigInt.asUintN(byteCount * 8, unscaled).toString(16);
-    return Buffer.from(digits.padStart(byteCount * 2, "0"), "hex");
+    return bytesOfInteger(this.unscaled);
   }
 
   /** The number in plain digits, such as `12.50`. Only numbers with very many zeros have an exponent. */
   toString(): string {
     if (Math.abs(this.scale) > zerosMax) return `${this.unscaled}E${-this.scale}`;
     if (this.scale <= 0) return `${this.unscaled}${this.unscaled === 0n ? "" : "0".repeat(-this.scale)}`;
-    const isNegative = this.unscaled < 0n;
-    const digits = String(isNegative ? -this.unscaled : this.unscaled).padStart(this.scale + 1, "0");
-    return `${isNegative ? "-" : ""}${digits.slice(0, -this.scale)}.${digits.slice(-this.scale)}`;
+    return decimalText(this.unscaled, this.scale);
   }
 
   /** The number as Java's BigDecimal prints it: small numbers and those with a negative scale have an exponent, such as `1.5E+3`. */

@@ -2,7 +2,7 @@
 export * from "./bounded-matching.ts";
 export * from "./calendar.ts";
 export { dayNames, monthNames } from "./date-pattern.ts";
-export { Decimal } from "./decimal.ts";
+export * from "./decimal.ts";
 export { dateFormatter } from "./format-date.ts";
 export * from "./iso-duration.ts";
 export { dateOfDay } from "./julian-calendar.ts";

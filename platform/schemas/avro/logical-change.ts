@@ -1,8 +1,10 @@
 // What happens to a value whose logical type differs between the writer's and the reader's schema. Avro's own rules
 // ignore logical types, and would read 12.34 as 0.1234. Here a value is converted exactly, or it is refused.
+
+import { bytesOfInteger } from "@blumfeld/core/java";
 import { avroLimits } from "./limits.ts";
 import type { DecimalType, LogicalType } from "./logical-types.ts";
-import { type Stored, unscaledBytes, unscaledOf } from "./logical-values.ts";
+import { type Stored, unscaledOf } from "./logical-values.ts";
 import type { AvroType } from "./types.ts";
 
 export interface LogicalChange {
@@ -65,7 +67,7 @@ function rescaling(from: DecimalType, to: DecimalType, size: number): LogicalCha
     const unscaled = unscaledOf(stored as Uint8Array);
     const value = unscaled === null ? null : shift > 0 ? unscaled * factor : exactly(unscaled, factor);
     if (value === null || (size > 0 && BigInt.asIntN(size * 8, value) !== value)) return null;
-    return unscaledBytes(value, size);
+    return bytesOfInteger(value, size);
   };
 }
 

@@ -1,6 +1,8 @@
 // JavaScript's values for logical types. An instant in milliseconds is a Date. Everything else that JavaScript has no exact type for is text: dates, times and
 // finer instants in ISO 8601, decimals as their digits. Nothing is rounded: a value that does not fit is refused.
+
 import { hyphenated } from "@blumfeld/core/base";
+import { bytesOfInteger, decimalText, integerOfBytes } from "@blumfeld/core/java";
 import { avroLimits } from "./limits.ts";
 import type { DecimalType, LogicalType } from "./logical-types.ts";
 
@@ -10,8 +12,10 @@ export type Stored = number | bigint | string | Uint8Array;
 /** Converts a stored value to the one that programs get. Null if there is none, for example because the stored time has the hour 25. */
 export function fromStored(logical: LogicalType, value: Stored): unknown {
   switch (logical.name) {
-    case "decimal":
-      return decimalText(value as Uint8Array, logical.scale);
+    case "decimal": {
+      const unscaled = unscaledOf(value as Uint8Array);
+      return unscaled === null ? null : decimalText(unscaled, logical.scale);
+    }
     case "uuid":
       return typeof value === "string" ? value : uuidText(value as Uint8Array);
     case "duration":
@@ -165,17 +169,7 @@ function isoOf(date: Date, name: string): string | null {
 
 /** The integer in a decimal's bytes. Null if they are too many to convert. */
 export function unscaledOf(bytes: Uint8Array): bigint | null {
-  if (bytes.length > avroLimits.decimalBytesMax) return null;
-  const hex = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
-  return hex === "" ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${hex}`));
-}
-
-function decimalText(bytes: Uint8Array, scale: number): string | null {
-  const unscaled = unscaledOf(bytes);
-  if (unscaled === null) return null;
-  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
-  const sign = unscaled < 0n ? "-" : "";
-  return scale === 0 ? sign + digits : `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  return bytes.length > avroLimits.decimalBytesMax ? null : integerOfBytes(bytes);
 }
 
 /**
@@ -191,15 +185,7 @@ function decimalBytes(value: unknown, { precision, scale }: DecimalType, size: n
   if (whole === "" || scale > avroLimits.decimalScaleMax || /[1-9]/.test(fraction.slice(scale))) return null;
   const digits = `${whole}${fraction.slice(0, scale).padEnd(scale, "0")}`.replace(/^0+(?=\d)/, "");
   if (digits.length > precision) return null;
-  return unscaledBytes(BigInt(digits) * (sign === "-" ? -1n : 1n), size);
-}
-
-/** The bytes of a decimal's integer. `size`: that of a fixed type, or 0 for as few bytes as possible. */
-export function unscaledBytes(unscaled: bigint, size: number): Uint8Array {
-  const magnitude = unscaled < 0n ? -unscaled - 1n : unscaled;
-  const byteCount = size > 0 ? size : Math.floor((magnitude === 0n ? 0 : magnitude.toString(2).length) / 8) + 1;
-  const hex = BigInt.asUintN(byteCount * 8, unscaled).toString(16);
-  return Buffer.from(hex.padStart(byteCount * 2, "0"), "hex");
+  return bytesOfInteger(BigInt(digits) * (sign === "-" ? -1n : 1n), size);
 }
 
 function uuidText(bytes: Uint8Array): string {

@@ -1,5 +1,6 @@
 // Exact decimal arithmetic for the numbers in schemas and values: 0.5 is a multiple of 0.1, and 1e400 is more than 1e399. The time depends on the number of
 // digits that are written, never on the size of an exponent.
+import { decimalParts } from "@blumfeld/core/java";
 
 /** An exact decimal number: `digits` × 10^`exponent`. `digits` has no zeros at its end. */
 export interface Decimal {
@@ -7,23 +8,21 @@ export interface Decimal {
   readonly exponent: number;
 }
 
-const form = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const zero: Decimal = { digits: 0n, exponent: 0 };
 /** A larger exponent in a number's text is replaced by this one, so that exponents stay integers with which JavaScript computes exactly. */
 const exponentMax = 1e9;
 
 /** Parses a number as JSON and JavaScript write it. */
 export function decimalOf(text: string): Decimal {
-  const found = form.exec(text);
+  const found = decimalParts(text, Number.POSITIVE_INFINITY);
   if (found === null) throw new RangeError(`${text} is not a valid decimal number`);
-  const [, sign, whole, fraction = "", power = "0"] = found;
-  const all = whole + fraction;
+  const { digits: all, exponent: power, fractionLength, isNegative } = found;
   let end = all.length;
   while (end > 0 && all.charCodeAt(end - 1) === 0x30) end--;
   const digits = BigInt(all.slice(0, end) || "0");
   if (digits === 0n) return zero;
-  const exponent = Math.max(-exponentMax, Math.min(exponentMax, Number(power))) - fraction.length + all.length - end;
-  return { digits: sign === "" ? digits : -digits, exponent };
+  const exponent = Math.max(-exponentMax, Math.min(exponentMax, power)) - fractionLength + all.length - end;
+  return { digits: isNegative ? -digits : digits, exponent };
 }
 
 export const isWhole = ({ exponent }: Decimal): boolean => exponent >= 0;

@@ -1,5 +1,6 @@
 // Arithmetic on DECIMAL values. A value is stored as an integer, which is 10^scale times as large: 1.50 with the scale 2 is 150. A result that needs more
 // digits than its type has becomes null, as in Flink.
+import { decimalParts } from "@blumfeld/core/java";
 import type { Whole } from "./value.ts";
 import { divideWhole, multiplyWhole, negateWhole, whole } from "./whole.ts";
 
@@ -55,14 +56,6 @@ export function divideDecimal(left: Whole, leftScale: number, right: Whole, righ
   return roundedQuotient(left, multiplyWhole(right, powerOfTenWhole(-shift)));
 }
 
-/** Writes a DECIMAL with all digits of its scale: `-12.50`. */
-export function decimalText(value: Whole, scale: number): string {
-  if (scale === 0) return String(value);
-  const isNegative = value < 0;
-  const digits = String(isNegative ? negateWhole(value) : value).padStart(scale + 1, "0");
-  return `${isNegative ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
-}
-
 export function decimalToNumber(value: Whole, scale: number): number {
   if (scale === 0) return Number(value);
   // A double holds both `value` and the power of ten exactly. So the result of the division is the double that is nearest to the DECIMAL.
@@ -70,7 +63,6 @@ export function decimalToNumber(value: Whole, scale: number): number {
   return Number(`${value}e-${scale}`);
 }
 
-const decimalForm = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/;
 /**
  * A number such as `1E500` fits no DECIMAL type, and `1E-500` is 0 in every DECIMAL type. So a number whose exponent is beyond this limit, positive or
  * negative, need not be computed.
@@ -79,18 +71,16 @@ const exponentMax = 400;
 
 /** Reads a text such as `-12.50` or `1.5E3` as a DECIMAL. Undefined: it is no number. Null: the number needs more digits than the type has. */
 export function parseDecimal(text: string, precision: number, scale: number): Whole | null | undefined {
-  const found = decimalForm.exec(text);
-  if (found === null) return undefined;
-  const [, sign, before = "", after = "", exponent = "0"] = found;
-  const digits = before + after;
-  if (digits === "") return undefined;
+  const parts = decimalParts(text);
+  if (parts === null) return undefined;
+  const { digits, exponent, fractionLength, isNegative } = parts;
   const unscaled = BigInt(digits);
   if (unscaled === 0n) return 0;
-  const ownScale = after.length - Number(exponent);
+  const ownScale = fractionLength - exponent;
   if (ownScale > exponentMax + digits.length) return 0;
   if (ownScale < -exponentMax) return null;
   const size = ownScale >= 0 ? whole(unscaled) : whole(unscaled * powerOfTen(-ownScale));
   const value = rescale(size, Math.max(ownScale, 0), scale);
   if (!fitsDecimal(value, precision)) return null;
-  return sign === "-" ? negateWhole(value) : value;
+  return isNegative ? negateWhole(value) : value;
 }

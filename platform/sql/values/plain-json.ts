@@ -1,12 +1,12 @@
 // Converts SQL values to plain JSON and back. BIGINT, DECIMAL and intervals of milliseconds are strings, so that no digit is lost. Dates and times are strings
 // too, TIMESTAMP_LTZ in UTC. Bytes are hexadecimal. A MAP is a list of pairs, sorted by their JSON text.
 
-import { dayOf } from "@blumfeld/core/java";
+import { dayOf, decimalText } from "@blumfeld/core/java";
 import type { SqlType } from "../types/index.ts";
 import { Bitmap } from "./bitmap.ts";
 import { timestampOf } from "./calendar.ts";
 import { dateText, parseTime, parseTimestamp, timestampText, timeText } from "./date-time-text.ts";
-import { decimalText, parseDecimal } from "./decimal.ts";
+import { parseDecimal } from "./decimal.ts";
 import { hexOf } from "./print.ts";
 import type { MapValue, Value, Whole } from "./value.ts";
 import { parseVariant } from "./variant.ts";

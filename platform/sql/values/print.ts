@@ -1,11 +1,10 @@
 // Writes SQL values as text, as CAST to STRING does, or as Flink prints them in the rows of a result.
 
 import type { TimeZone } from "@blumfeld/core/java";
-import { javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { decimalText, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { isExact, isInteger, type SqlType } from "../types/index.ts";
 import { momentOf, timestampOf } from "./calendar.ts";
 import { dateText, monthIntervalText, timeIntervalText, timestampText, timeText } from "./date-time-text.ts";
-import { decimalText } from "./decimal.ts";
 import type { MapValue, Value, Whole } from "./value.ts";
 
 /** Writes a value that is not null as text. */

@@ -1,7 +1,7 @@
 // Converts rows to the JavaScript values that the Avro codec takes, and back. The codec runs without logical types: times are numbers, and decimals are bytes.
-import { Decimal } from "@blumfeld/core/java";
+import { Decimal, decimalText } from "@blumfeld/core/java";
 import type { Field, SqlType } from "../../types/index.ts";
-import { decimalText, fitsDecimal } from "../../values/decimal.ts";
+import { fitsDecimal } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 import { changeCounter, smallIntegerReader } from "../base/changed-values.ts";

@@ -1,8 +1,7 @@
 // Reads the values of a CSV field from its text, and writes them, as Flink's format `csv` does.
-import { Decimal, dayOf, isDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { Decimal, dayOf, decimalText, isDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
-import { decimalText } from "../../values/decimal.ts";
 import { parseFloating } from "../../values/parse-number.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";

@@ -1,4 +1,5 @@
 // Makes functions that read values of SQL types from JSON text, as Flink's format `json` does.
+import { integerOfBytes } from "@blumfeld/core/java";
 import type { JsonCursor } from "@blumfeld/core/json";
 import { type Json, readJson, writeJson } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
@@ -125,8 +126,7 @@ function readerOf(type: SqlType, options: JsonReadOptions, column: string): Read
       const scale = options.base64Scales?.get(column);
       if (scale === undefined) return readNumber;
       const readBytes = fromScalar(type, (text) => {
-        const bytes = Buffer.from(text, "base64");
-        const digits = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString("hex")}`));
+        const digits = integerOfBytes(Buffer.from(text, "base64"));
         return base64.test(text) ? parse(`${digits}E${-scale}`) : undefined;
       });
       return (cursor) => (cursor.peek() === 0x22 ? readBytes : readNumber)(cursor);

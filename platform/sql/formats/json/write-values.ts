@@ -1,9 +1,8 @@
 // Makes functions that write values of SQL types as JSON text, as Flink's format `json` does.
-import { Decimal, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { Decimal, decimalText, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { utf8JsonString } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
-import { decimalText } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { type TimestampStyle, writeDate, writeTime, writeTimestamp } from "../base/times.ts";
 

@@ -2,11 +2,11 @@
 // timestamps into milliseconds and the keys of maps into strings, so it is asked for the stored values instead.
 
 import type { TimeZone } from "@blumfeld/core/java";
-import { dayMs } from "@blumfeld/core/java";
+import { dayMs, decimalText, integerOfBytes } from "@blumfeld/core/java";
 import type { SchemaElement, SchemaTree } from "hyparquet";
 import { intType, type SqlType, typeText } from "../../types/index.ts";
 import { withPrecision } from "../../values/calendar.ts";
-import { decimalText, fitsDecimal, rescale } from "../../values/decimal.ts";
+import { fitsDecimal, rescale } from "../../values/decimal.ts";
 import type { Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 import { utf8Text } from "../base/records.ts";
@@ -124,8 +124,7 @@ function exactOf(element: SchemaElement, meaning: string): { read: (stored: unkn
   const read = (stored: unknown): Whole => {
     if (typeof stored === "number") return isUnsigned ? stored >>> 0 : stored;
     if (typeof stored === "bigint") return whole(isUnsigned ? BigInt.asUintN(64, stored) : stored);
-    const bytes = asBuffer(stored);
-    return whole(BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString("hex")}`)));
+    return whole(integerOfBytes(asBuffer(stored)));
   };
   return { read, scale };
 }

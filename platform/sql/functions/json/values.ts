@@ -1,6 +1,6 @@
 // Converts SQL values to JSON, and writes JSON text as Flink does: numbers as Java's BigDecimal prints them, and the fields of objects in the order of their
 // names.
-import { Decimal, javaDoubleText } from "@blumfeld/core/java";
+import { Decimal, decimalText, javaDoubleText } from "@blumfeld/core/java";
 import {
   isJsonArray,
   isJsonObject,
@@ -14,7 +14,6 @@ import {
 import { isCharacter, type SqlType } from "../../types/index.ts";
 import { momentOf } from "../../values/calendar.ts";
 import { timestampText } from "../../values/date-time-text.ts";
-import { decimalText } from "../../values/decimal.ts";
 import type { MapValue, Value, Whole } from "../../values/value.ts";
 import type { Variant } from "../../values/variant.ts";
 import { rememberLast } from "../base/strict.ts";

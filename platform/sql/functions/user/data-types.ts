@@ -1,6 +1,6 @@
 // The types that users declare for the arguments and results of their functions: `sql.int`, `sql.decimal(10, 2)`. Each has a SQL type and a TypeScript type, so
 // the compiler can check the function.
-import { Decimal } from "@blumfeld/core/java";
+import { Decimal, decimalText } from "@blumfeld/core/java";
 import * as types from "../../types/index.ts";
 import { msOf, timestampOf } from "../../values/calendar.ts";
 import {
@@ -11,7 +11,6 @@ import {
   timestampText,
   timeText,
 } from "../../values/date-time-text.ts";
-import { decimalText } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 
