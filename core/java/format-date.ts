@@ -1,7 +1,7 @@
 // Formats a point in time as Java's SimpleDateFormat does, in UTC and English.
-import { dayMs } from "./calendar.ts";
+import { type CalendarDate, dayMs, weekdayOf } from "./calendar.ts";
 import { dayNames, monthNames, type PatternPart, parseDatePattern } from "./date-pattern.ts";
-import { type CalendarDate, dateOfDay, dayNumber, weekdayOf } from "./julian-calendar.ts";
+import { dateOfDay, dayNumber } from "./julian-calendar.ts";
 
 /** Returns a function that formats a time in milliseconds since 1970 by a pattern of Java's SimpleDateFormat. Throws if the pattern is wrong. */
 export function dateFormatter(pattern: string): (ms: number) => string {

@@ -5,6 +5,7 @@ export { dayNames, monthNames } from "./date-pattern.ts";
 export * from "./decimal.ts";
 export { dateFormatter } from "./format-date.ts";
 export * from "./iso-duration.ts";
+export * from "./iso-text.ts";
 export { dateOfDay } from "./julian-calendar.ts";
 export { LinearRegex, RegexProblem } from "./linear-regex.ts";
 export * from "./number-text.ts";

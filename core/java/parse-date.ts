@@ -1,8 +1,8 @@
 // Reads a date as Java's SimpleDateFormat does, in UTC and English. It is lenient: the 30th of February is the 1st or 2nd of March, and text after the date is
 // ignored.
-import { dayMs } from "./calendar.ts";
+import { dayMs, weekdayOf } from "./calendar.ts";
 import { dayNames, monthNames, type PatternPart, parseDatePattern } from "./date-pattern.ts";
-import { dayNumber, weekdayOf } from "./julian-calendar.ts";
+import { dayNumber } from "./julian-calendar.ts";
 import { readZone } from "./zone-text.ts";
 
 /**

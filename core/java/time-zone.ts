@@ -1,9 +1,9 @@
 // Finds time zones by the names that Java takes: `Europe/Berlin`, `UTC`, `GMT+08:00`, `+08:00`. A zone's offsets from UTC come from the JavaScript engine,
 // which is asked once for each year.
+import { dayMs, dayOf, minuteMs } from "./calendar.ts";
 
 const secondMs = 1000;
-const minuteMs = 60_000;
-const weekMs = 7 * 86_400_000;
+const weekMs = 7 * dayMs;
 /**
  * A zone's offset is looked up for times up to this number of milliseconds before and after 1970. JavaScript's dates end there, so times further away get the
  * offset of the last date.
@@ -60,8 +60,8 @@ export class TimeZone {
    */
   fromLocal(local: number, isLater = false): number {
     if (this.#fixed !== null) return local - this.#fixed;
-    const before = this.offsetAt(local - 86_400_000);
-    const after = this.offsetAt(local + 86_400_000);
+    const before = this.offsetAt(local - dayMs);
+    const after = this.offsetAt(local + dayMs);
     if (before === after && this.offsetAt(local - before) === before) return local - before;
     const candidates = [local - Math.max(before, after), local - Math.min(before, after)];
     const valid = candidates.filter((ms) => this.toLocal(ms) === local);
@@ -79,8 +79,8 @@ export class TimeZone {
   }
 
   #look(year: number): Year {
-    const first = new Date(0).setUTCFullYear(year, 0, 1);
-    const end = new Date(0).setUTCFullYear(year + 1, 0, 1);
+    const first = dayOf(year, 1, 1) * dayMs;
+    const end = dayOf(year + 1, 1, 1) * dayMs;
     const starts = [first];
     const offsets = [this.#ask(first)];
     for (let from = first; from < end; from += weekMs) {
@@ -113,7 +113,7 @@ export class TimeZone {
       else parts[type] = Number(value);
     const year = parts.year ?? 1970;
     // The year before 1 is 1 BC, which JavaScript's dates count as 0.
-    const local = new Date(0).setUTCFullYear(isBeforeChrist ? 1 - year : year, (parts.month ?? 1) - 1, parts.day ?? 1);
+    const local = dayOf(isBeforeChrist ? 1 - year : year, parts.month ?? 1, parts.day ?? 1) * dayMs;
     const clock = ((parts.hour ?? 0) % 24) * 3600 + (parts.minute ?? 0) * 60 + (parts.second ?? 0);
     return local + clock * secondMs - Math.floor(ms / secondMs) * secondMs;
   }

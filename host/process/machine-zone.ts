@@ -1,4 +1,5 @@
 // The time zone of this machine.
+import { offsetText } from "@blumfeld/core/java";
 
 let known: { readonly variable: string | undefined; readonly name: string } | undefined;
 
@@ -12,7 +13,5 @@ export function machineTimeZone(): string {
 function findName(): string {
   const name: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (name !== undefined && name !== "Etc/Unknown") return name;
-  const minutes = -new Date().getTimezoneOffset();
-  const digits = (number: number): string => String(Math.floor(number)).padStart(2, "0");
-  return `GMT${minutes < 0 ? "-" : "+"}${digits(Math.abs(minutes) / 60)}:${digits(Math.abs(minutes) % 60)}`;
+  return `GMT${offsetText(-new Date().getTimezoneOffset() * 60_000, "xxx")}`;
 }

@@ -1,6 +1,7 @@
 // Tests what the recorded records of Debezium (`*.golden.ts`) do not cover in the code that all connectors for change data capture share. The expected hashes
 // are Debezium's.
 import { Decimal, struct } from "@blumfeld/connect";
+import { dayOf, isoDate } from "@blumfeld/core/java";
 import { refusedOptions, withPresentNames } from "@blumfeld/core/settings";
 import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { expect, test } from "vitest";
@@ -18,7 +19,7 @@ import { type ReaderRun, startChangeTask } from "./task/change-task.ts";
 import { Notices } from "./task/notices.ts";
 import { RecordQueue } from "./task/record-queue.ts";
 import { plainType, withScale } from "./types/plain-types.ts";
-import { dateText, daysOf, isoTimestamp } from "./types/time-text.ts";
+import { isoTimestamp } from "./types/time-text.ts";
 import { durationType, timeOfDayType, timestampType } from "./types/time-types.ts";
 
 const settingsFile = "connect/plugin-settings.tsv";
@@ -94,10 +95,10 @@ test("wrong settings are named with what to do", () => {
 
 test("dates, times and numbers at their limits", () => {
   for (const days of [-2_440_588, -719_528, -719_162, -1, 0, 59, 19_782, 2_932_896, 100_000_000]) {
-    const [, sign, year, month, day] = /^([+-]?)(\d+)-(\d\d)-(\d\d)$/.exec(dateText(days))!;
-    expect(daysOf(sign === "-" ? -Number(year) : Number(year), Number(month), Number(day))).toBe(days);
+    const [, sign, year, month, day] = /^([+-]?)(\d+)-(\d\d)-(\d\d)$/.exec(isoDate(days))!;
+    expect(dayOf(sign === "-" ? -Number(year) : Number(year), Number(month), Number(day))).toBe(days);
     if (Math.abs(days) <= 100_000_000 && days > -719_528)
-      expect(new Date(days * 86_400_000).toISOString()).toContain(dateText(days).replace("+", ""));
+      expect(new Date(days * 86_400_000).toISOString()).toContain(isoDate(days).replace("+", ""));
   }
   expect(isoTimestamp(-1n, 6)).toBe("1969-12-31T23:59:59.999999Z");
   expect(isoTimestamp(-62_198_755_200_000_000n, 0)).toBe("-0001-01-01T00:00:00Z");

@@ -2,7 +2,16 @@
 // finer instants in ISO 8601, decimals as their digits. Nothing is rounded: a value that does not fit is refused.
 
 import { hyphenated } from "@blumfeld/core/base";
-import { bytesOfInteger, decimalText, integerOfBytes } from "@blumfeld/core/java";
+import {
+  bytesOfInteger,
+  clockText,
+  dayOf,
+  decimalText,
+  fractionText,
+  integerOfBytes,
+  isDate,
+  isoDate,
+} from "@blumfeld/core/java";
 import { avroLimits } from "./limits.ts";
 import type { DecimalType, LogicalType } from "./logical-types.ts";
 
@@ -25,7 +34,7 @@ export function fromStored(logical: LogicalType, value: Stored): unknown {
       return Number.isNaN(date.getTime()) ? null : date;
     }
     case "date":
-      return dayText(BigInt(value as number));
+      return dayText(Number(value));
     case "time-millis":
     case "time-micros":
       return timeOfDay(BigInt(value as number), clocks[logical.name]);
@@ -88,43 +97,29 @@ const floor = (value: bigint, divisor: bigint): bigint => (value - (((value % di
 function instantText(value: bigint, clock: Clock): string {
   const perDay = clock.perSecond * secondsOfDay;
   const day = floor(value, perDay);
-  return `${dayText(day)}T${timeOfDay(value - day * perDay, clock)}`;
+  return `${dayText(Number(day))}T${timeOfDay(value - day * perDay, clock)}`;
 }
 
 /** The time of day as text, or null if the value is not within a day. At the end of the fraction, groups of three zeros are left out. */
 function timeOfDay(value: bigint, { perSecond, digits }: Clock): string | null {
   const seconds = Number(value / perSecond);
   if (value < 0n || seconds >= Number(secondsOfDay)) return null;
-  const two = (part: number): string => String(Math.floor(part)).padStart(2, "0");
-  const fraction = String(value % perSecond)
-    .padStart(digits, "0")
-    .replace(/(000)+$/, "");
-  const time = `${two(seconds / 3600)}:${two((seconds / 60) % 60)}:${two(seconds % 60)}`;
-  return fraction === "" ? time : `${time}.${fraction}`;
+  return clockText(seconds * 1000) + fractionText(Number(value % perSecond) * 10 ** (9 - digits), 3);
 }
 
-/** The calendar repeats every 400 years. So days outside the range of Date are moved near 1970 by a multiple of 400 years, and back after the conversion. */
-const cycleDays = 146_097n;
-
-function dayText(day: bigint): string {
-  const cycle = floor(day, cycleDays);
-  const near = new Date(Number(day - cycle * cycleDays) * 86_400_000);
-  const year = near.getUTCFullYear() + Number(cycle) * 400;
-  const digits = String(Math.abs(year)).padStart(4, "0");
-  const text = year < 0 ? `-${digits.padStart(6, "0")}` : year > 9999 ? `+${digits.padStart(6, "0")}` : digits;
-  return `${text}-${near.toISOString().slice(5, 10)}`;
-}
+/** A year with a sign has six digits, as in JavaScript. */
+const dayText = (days: number): string => isoDate(days, 6);
 
 const dateForm = /^([+-]\d{4,12}|\d{4})-(\d\d)-(\d\d)$/;
 const timeForm = /^(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?$/;
 
 function timeToStored(name: TimeName, value: unknown): bigint | null {
   if (typeof value !== "string") return null;
-  if (name === "date") return dayOf(value);
+  if (name === "date") return dayFrom(value);
   const clock: Clock = clocks[name];
   if (name === "time-millis" || name === "time-micros") return timeOf(value, clock);
   const [, date = "", time = "", zone = ""] = /^([^T]*)T([^Z+-]*)(Z|[+-]\d\d:\d\d)?$/.exec(value) ?? [];
-  const day = dayOf(date);
+  const day = dayFrom(date);
   const ofDay = timeOf(time, clock);
   if (day === null || ofDay === null || (zone === "") !== (clock.isLocal === true)) return null;
   return (day * secondsOfDay - zoneSeconds(zone)) * clock.perSecond + ofDay;
@@ -136,16 +131,9 @@ function zoneSeconds(zone: string): bigint {
   return zone.startsWith("-") ? -seconds : seconds;
 }
 
-function dayOf(text: string): bigint | null {
-  const [, year, month, day] = dateForm.exec(text) ?? [];
-  if (year === undefined) return null;
-  const cycle = floor(BigInt(year), 400n);
-  const near = new Date(Date.UTC(2000, 0, 1));
-  near.setUTCFullYear(2000 + Number(BigInt(year) - cycle * 400n), Number(month) - 1, Number(day));
-  // JavaScript's Date turns a day that does not exist, such as 30 February, into another one. So if the result has another day or month than the text, the text
-  // is refused.
-  if (near.getUTCDate() !== Number(day) || near.getUTCMonth() !== Number(month) - 1) return null;
-  return BigInt(near.getTime() / 86_400_000) + (cycle - 5n) * cycleDays;
+function dayFrom(text: string): bigint | null {
+  const [, year = 0, month = 0, day = 0] = dateForm.exec(text)?.map(Number) ?? [];
+  return isDate(year, month, day) ? BigInt(dayOf(year, month, day)) : null;
 }
 
 function timeOf(text: string, { perSecond, digits }: Clock): bigint | null {

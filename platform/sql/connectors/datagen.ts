@@ -1,5 +1,7 @@
 // The connector `datagen`: a source that makes up rows at a given rate. A column has random values or ascending numbers.
+
 import { sleep } from "@blumfeld/core/base";
+import { dayMs } from "@blumfeld/core/java";
 import { rowKinds } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Row, Value, Whole } from "../values/value.ts";
@@ -48,8 +50,6 @@ function randomText(length: number, host: ConnectorHost): string {
   for (let at = 0; at < length; at++) bytes[at] = hexDigits.charCodeAt(Math.floor(host.random() * 16));
   return bytes.toString("latin1");
 }
-
-const dayMs = 86_400_000;
 
 class Columns {
   readonly #options: TableOptions;

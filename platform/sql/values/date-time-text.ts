@@ -1,22 +1,17 @@
-// Converts dates, times, timestamps and intervals to text, and texts to dates, times and timestamps, as Flink's CAST does.
-import { dateOf, dayMs, dayOf, daysOfMonth, hourMs, isDate, minuteMs } from "@blumfeld/core/java";
+// Converts times, timestamps and intervals to text, and texts to dates, times and timestamps, as Flink's CAST does.
+import {
+  clockText,
+  dayMs,
+  dayOf,
+  daysOfMonth,
+  hourMs,
+  isDate,
+  isoDate,
+  minuteMs,
+  twoDigits,
+} from "@blumfeld/core/java";
 import { momentOf } from "./calendar.ts";
 import type { Whole } from "./value.ts";
-
-const two = (value: number): string => (value < 10 ? `0${value}` : String(value));
-
-/** Writes a year as ISO 8601 does: `0987`, `-0001`, `+12020`. Flink keeps only the last four digits. */
-const four = (year: number): string =>
-  (year < 0 ? "-" : year > 9999 ? "+" : "") + String(Math.abs(year)).padStart(4, "0");
-
-/** Writes a date: `2020-02-29`. */
-export function dateText(days: number): string {
-  const { day, month, year } = dateOf(days);
-  return `${four(year)}-${two(month)}-${two(day)}`;
-}
-
-const clockText = (ms: number): string =>
-  `${two(Math.floor(ms / hourMs))}:${two(Math.floor(ms / minuteMs) % 60)}:${two(Math.floor(ms / 1000) % 60)}`;
 
 /**
  * Writes a time of day, such as `13:14:15.5`. Unless the precision is 0, the fraction has at least one digit, but no further zeros at the end: `13:14:15.0`,
@@ -34,7 +29,7 @@ export function timestampText(value: Whole, precision: number): string {
   const { ms, nanos } = momentOf(value, precision);
   const days = Math.floor(ms / dayMs);
   const rest = ms - days * dayMs;
-  const text = `${dateText(days)} ${clockText(rest)}`;
+  const text = `${isoDate(days)} ${clockText(rest)}`;
   if (precision === 0) return text;
   const digits = String((rest % 1000) + 1000).slice(1) + String(nanos + 1_000_000).slice(1);
   return `${text}.${digits.slice(0, precision)}`;
@@ -43,7 +38,7 @@ export function timestampText(value: Whole, precision: number): string {
 /** `+1-02` */
 export function monthIntervalText(months: number): string {
   const size = Math.abs(months);
-  return `${months < 0 ? "-" : "+"}${Math.floor(size / 12)}-${two(size % 12)}`;
+  return `${months < 0 ? "-" : "+"}${Math.floor(size / 12)}-${twoDigits(size % 12)}`;
 }
 
 /** Writes an interval of milliseconds as days and a time: `+1 02:03:04.005`. */

@@ -1,11 +1,11 @@
 // Converts SQL values to plain JSON and back. BIGINT, DECIMAL and intervals of milliseconds are strings, so that no digit is lost. Dates and times are strings
 // too, TIMESTAMP_LTZ in UTC. Bytes are hexadecimal. A MAP is a list of pairs, sorted by their JSON text.
 
-import { dayOf, decimalText } from "@blumfeld/core/java";
+import { dayOf, decimalText, isoDate } from "@blumfeld/core/java";
 import type { SqlType } from "../types/index.ts";
 import { Bitmap } from "./bitmap.ts";
 import { timestampOf } from "./calendar.ts";
-import { dateText, parseTime, parseTimestamp, timestampText, timeText } from "./date-time-text.ts";
+import { parseTime, parseTimestamp, timestampText, timeText } from "./date-time-text.ts";
 import { parseDecimal } from "./decimal.ts";
 import { hexOf } from "./print.ts";
 import type { MapValue, Value, Whole } from "./value.ts";
@@ -26,7 +26,7 @@ export function toPlainJson(value: Value, type: SqlType): PlainJson {
     case "DECIMAL":
       return decimalText(value as Whole, type.scale);
     case "DATE":
-      return dateText(value as number);
+      return isoDate(value as number);
     case "TIME":
       return `${timeText(value as number, 0)}.${String((((value as number) % 1000) + 1000) % 1000).padStart(3, "0")}`;
     case "TIMESTAMP":

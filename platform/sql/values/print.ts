@@ -1,10 +1,10 @@
 // Writes SQL values as text, as CAST to STRING does, or as Flink prints them in the rows of a result.
 
 import type { TimeZone } from "@blumfeld/core/java";
-import { decimalText, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { decimalText, isoDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { isExact, isInteger, type SqlType } from "../types/index.ts";
 import { momentOf, timestampOf } from "./calendar.ts";
-import { dateText, monthIntervalText, timeIntervalText, timestampText, timeText } from "./date-time-text.ts";
+import { monthIntervalText, timeIntervalText, timestampText, timeText } from "./date-time-text.ts";
 import type { MapValue, Value, Whole } from "./value.ts";
 
 /** Writes a value that is not null as text. */
@@ -31,7 +31,7 @@ export function printerOf(type: SqlType, options: PrintOptions): Printer {
     case "DOUBLE":
       return (value) => javaDoubleText(value as number, "java17");
     case "DATE":
-      return (value) => dateText(value as number);
+      return (value) => isoDate(value as number);
     case "TIME":
       return (value) => timeText(value as number, type.precision);
     case "TIMESTAMP":

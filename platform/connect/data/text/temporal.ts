@@ -1,6 +1,6 @@
 // Dates, times and timestamps as SimpleHeaderConverter writes them: 2024-02-29, 12:34:56.789Z and 2024-02-29T12:34:56.789Z.
 
-import { dayMs } from "@blumfeld/core/java";
+import { dayMs, dayOf } from "@blumfeld/core/java";
 import type { SchemaAndValue } from "../../api/conversion.ts";
 import { date, time, timestamp } from "../schema.ts";
 
@@ -25,12 +25,7 @@ export function temporalFromText(text: string): SchemaAndValue | null {
   const [hours, minutes, seconds, ms] = parts.slice(5).map((part) => Number(part ?? Number.NaN));
   const hasDay = !Number.isNaN(year!);
   const hasTime = !Number.isNaN(hours!);
-  const dayStart = hasDay ? startOfDay(year!, month!, day!) : 0;
+  const dayStart = hasDay ? dayOf(year!, month!, day!) * dayMs : 0;
   const value = new Date(dayStart + (hasTime ? ((hours! * 60 + minutes!) * 60 + seconds!) * 1000 + ms! : 0));
   return { schema: hasDay ? (hasTime ? timestampSchema : dateSchema) : timeSchema, value };
-}
-
-/** `Date.UTC` would take the year 24 for 1924. */
-function startOfDay(year: number, month: number, day: number): number {
-  return new Date(0).setUTCFullYear(year, month - 1, day);
 }

@@ -1,9 +1,10 @@
 // Dates, times and durations in the form that `time.precision.mode` asks for.
 import { DataError, date, schemaOf, time, timestamp } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
+import { isoDate } from "@blumfeld/core/java";
 import type { ValueType } from "../table.ts";
 import { namedType } from "./plain-types.ts";
-import { dateText, isoTimestamp, timeText } from "./time-text.ts";
+import { isoTimestamp, timeText } from "./time-text.ts";
 
 export const timePrecisionModes = [
   "adaptive",
@@ -32,7 +33,7 @@ function nanosOf(micros: bigint): bigint {
 export function dateType(mode: TimePrecisionMode): ValueType<number> {
   if (mode === "connect") return { schema: date(), convert: (days) => dateOf(days * dayMs) };
   if (mode === "isostring")
-    return { schema: namedType("string", "time.IsoDate").schema, convert: (days) => `${dateText(days)}Z` };
+    return { schema: namedType("string", "time.IsoDate").schema, convert: (days) => `${isoDate(days)}Z` };
   return { schema: namedType("int32", "time.Date").schema, convert: (days) => days };
 }
 

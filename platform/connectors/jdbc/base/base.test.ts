@@ -1,9 +1,10 @@
+import { utc } from "@blumfeld/core/java";
 import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
 import { dialectFor } from "../dialect/dialects.ts";
 import { refused, tlsModeOf } from "../dialect/mysql-client.ts";
 import { tlsChoices } from "../dialect/shared.ts";
-import { compareInstants, cutInstant, dateText, instantOf, instantText, parseInstant, utc, zoneOf } from "./instant.ts";
+import { compareInstants, cutInstant, dateText, instantOf, instantText, parseInstant, zoneOf } from "./instant.ts";
 import { parseTable, parseTables, quoteName, quoteTable } from "./table-name.ts";
 import { type DatabaseUrl, parseDatabaseUrl } from "./url.ts";
 import { checkParameters } from "./url-parameters.ts";
@@ -66,6 +67,8 @@ test("times with zones, and finer than a millisecond", () => {
   const cases: [string, typeof utc, string][] = [
     ["2024-07-01 12:00:00.123456", berlin, "2024-07-01T10:00:00.123Z"],
     ["2024-03-31 03:00:00", berlin, "2024-03-31T01:00:00.000Z"],
+    // The clocks skip this time. Java moves it forward.
+    ["2024-03-31 02:30:00", berlin, "2024-03-31T01:30:00.000Z"],
     ["2024-10-27 02:30:00", berlin, "2024-10-27T00:30:00.000Z"],
     ["2024-01-01T00:00:00Z", berlin, "2024-01-01T00:00:00.000Z"],
     ["2024-01-01 00:00:00-03:30", utc, "2024-01-01T03:30:00.000Z"],

@@ -1,6 +1,7 @@
 // Starts a task of Debezium's JDBC sink. It takes the row out of each change event, and leaves the rest to the JDBC sink.
 import type { Schema, SinkRecord, SinkTask, SinkTaskContext } from "@blumfeld/connect";
-import { utc, zoneOf } from "../base/instant.ts";
+import { utc } from "@blumfeld/core/java";
+import { zoneOf } from "../base/instant.ts";
 import type { Dialect } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { placeholderTest } from "../sink/placeholder.ts";

@@ -1,6 +1,7 @@
 // What the JDBC connectors ask of a database. A `Dialect` knows its SQL and does no IO; a `Session` is one connection. Each database has one file with both.
 import type { Schema } from "@blumfeld/connect";
-import type { Instant, Zone } from "../base/instant.ts";
+import type { TimeZone } from "@blumfeld/core/java";
+import type { Instant } from "../base/instant.ts";
 import type { NameRules, TableName } from "../base/table-name.ts";
 
 /** A value as the connectors pass it to the database and get it from there. Numbers that JavaScript cannot hold exactly are bigints or text. */
@@ -103,7 +104,7 @@ export interface Dialect extends NameRules {
    */
   instantExpression(sql: string): string;
   instantParameter(index: number): string;
-  instantValue(instant: Instant, zone: Zone, column: Column | null): SqlParameter;
+  instantValue(instant: Instant, zone: TimeZone, column: Column | null): SqlParameter;
   /**
    * Returns the end of an INSERT statement, which makes the statement overwrite a row that has the same key.
    * The names of the columns are given in quotes.

@@ -1,8 +1,10 @@
 // The SQL dialect of MySQL and MariaDB. Statements are prepared by the server, so that values never become part of the SQL.
+
 import type { Readable } from "node:stream";
 import type { Schema } from "@blumfeld/connect";
+import { offsetText, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import type { Connection, FieldPacket, QueryError, ResultSetHeader } from "mysql2";
-import { type Instant, instantOf, instantText, offsetText, parseInstant, utc, type Zone } from "../base/instant.ts";
+import { type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
 import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { TableName } from "../base/table-name.ts";
 import type { DatabaseUrl } from "../base/url.ts";
@@ -220,7 +222,7 @@ class MysqlSession implements Session {
   readonly #connection: Connection;
   readonly #url: DatabaseUrl;
   readonly #serverZone: string;
-  #zone: Zone = utc;
+  #zone: TimeZone = utc;
   /** The quarter of an hour in which `#zone` was set. Time zones change their offsets only between quarters. */
   #quarter = Number.NaN;
 
@@ -253,8 +255,9 @@ class MysqlSession implements Session {
       const minutes = Number((await this.#execute<string[][]>(ask, [this.#serverZone]))[0]![0]);
       // MariaDB takes no offset beyond 13 hours.
       const offsetMs = Math.abs(minutes) <= 13 * 60 ? minutes * 60_000 : 0;
-      await query(this.#connection, `SET time_zone = '${offsetText(offsetMs)}'`, this.#url);
-      this.#zone = { name: offsetText(offsetMs), offsetMs: () => offsetMs };
+      const offset = offsetText(offsetMs, "xxx");
+      await query(this.#connection, `SET time_zone = '${offset}'`, this.#url);
+      this.#zone = timeZone(offset)!;
       this.#quarter = quarter;
     }
     return values.map((value) =>
@@ -353,10 +356,10 @@ class MysqlCursor implements Cursor {
   readonly #rows: AsyncIterator<SqlValue[]>;
   readonly #connection: Connection;
   readonly #url: DatabaseUrl;
-  readonly #zone: Zone;
+  readonly #zone: TimeZone;
   #isAtEnd = false;
 
-  constructor(columns: readonly Column[], stream: Readable, connection: Connection, url: DatabaseUrl, zone: Zone) {
+  constructor(columns: readonly Column[], stream: Readable, connection: Connection, url: DatabaseUrl, zone: TimeZone) {
     // Where zero dates become null, every column for dates may be null.
     const isDate = ({ kind }: Column): boolean => kind === "date" || kind === "timestamp";
     const makesNull = zeroDatesOf(url) === "converttonull";
@@ -400,7 +403,7 @@ const zeroDatesOf = ({ parameters }: DatabaseUrl): string =>
  */
 function conversionFor(
   { isNullable, kind, typeName }: Column,
-  zone: Zone,
+  zone: TimeZone,
   zeroDates: string,
 ): ((value: SqlValue) => SqlValue) | null {
   if (typeName === "bit" && kind === "int8") return (bits) => (bits as Buffer | null)?.[0] ?? null;

@@ -1,7 +1,8 @@
 // The SQL dialect of PostgreSQL. Values are sent and received as text, which PostgreSQL itself converts to and from the column's type, so nothing is rounded.
 import type { Schema } from "@blumfeld/connect";
+import { utc } from "@blumfeld/core/java";
 import type { Client, FieldDef } from "pg";
-import { dateMsMax, dateText, type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
+import { dateMsMax, dateText, type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
 import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import {

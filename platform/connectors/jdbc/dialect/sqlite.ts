@@ -1,7 +1,8 @@
 // The SQL dialect of SQLite. A column in SQLite takes values of any type. The type with which it was declared shows what its users mean it to hold, so the
 // connectors use that type.
 import type { Schema } from "@blumfeld/connect";
-import { type Instant, instantOf, instantText, parseInstant, utc } from "../base/instant.ts";
+import { utc } from "@blumfeld/core/java";
+import { type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
 import { type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { TableName } from "../base/table-name.ts";
 import type { DatabaseUrl } from "../base/url.ts";

@@ -1,7 +1,8 @@
 // Writes the DEFAULT clause for a column that the sink adds. The rows that a table already has then get the same value
 // as at the source, which sends no changes for them. Does no IO.
 import type { Schema } from "@blumfeld/connect";
-import { instantText, type Zone } from "../base/instant.ts";
+import type { TimeZone } from "@blumfeld/core/java";
+import { instantText } from "../base/instant.ts";
 import type { Column, ColumnKind, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { sqlValue } from "./value.ts";
 
@@ -17,7 +18,7 @@ const kinds: readonly (readonly [RegExp, ColumnKind])[] = [
 const computed = /^(1970-01-01|0{8}-0{4}-)/;
 
 /** Returns the clause with a space before it, or an empty string. `type` is the column's type in SQL. */
-export function defaultClause(name: string, schema: Schema, type: string, dialect: Dialect, zone: Zone): string {
+export function defaultClause(name: string, schema: Schema, type: string, dialect: Dialect, zone: TimeZone): string {
   const given = schema.defaultValue ?? null;
   if (given === null || ["struct", "array", "map"].includes(schema.type)) return "";
   const isBits = type.includes("BIT");
@@ -34,7 +35,7 @@ export function defaultClause(name: string, schema: Schema, type: string, dialec
 }
 
 /** Writes a value in a form that means the same in every SQL mode, because DDL takes no parameters. */
-function literal(value: SqlParameter, { name }: Dialect, zone: Zone): string {
+function literal(value: SqlParameter, { name }: Dialect, zone: TimeZone): string {
   const isPostgresql = name === "PostgreSQL";
   if (Buffer.isBuffer(value)) return isPostgresql ? `E'\\\\x${value.toString("hex")}'` : `X'${value.toString("hex")}'`;
   if (typeof value === "object") return value === null ? "NULL" : `'${instantText(value, zone)}'`;

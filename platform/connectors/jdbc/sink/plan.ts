@@ -1,7 +1,8 @@
 // Starts a task of the JDBC sink as its settings, which are Confluent's, ask for.
 import type { SinkTask, SinkTaskContext } from "@blumfeld/connect";
 import { isCaptured } from "@blumfeld/connect/data";
-import { utc, zoneOf } from "../base/instant.ts";
+import { utc } from "@blumfeld/core/java";
+import { zoneOf } from "../base/instant.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { quoteNamesOf } from "../settings.ts";
 import { placeholderTest } from "./placeholder.ts";

@@ -1,7 +1,7 @@
 // Tests the SQL statements that the sink makes for rows. No database is needed.
 import { Decimal, schemaOf } from "@blumfeld/connect";
+import { utc } from "@blumfeld/core/java";
 import { expect, test } from "vitest";
-import { utc } from "../base/instant.ts";
 import type { Column, ColumnKind } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { type ReadyCell, type ReadyRow, statementsFor } from "./statements.ts";

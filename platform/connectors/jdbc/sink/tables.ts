@@ -1,6 +1,6 @@
 // What the sink knows about the database's tables. Creates tables and adds columns where the user allows it.
 import type { Logger } from "@blumfeld/core/base";
-import type { Zone } from "../base/instant.ts";
+import type { TimeZone } from "@blumfeld/core/java";
 import { plainTable, type QuoteNames, quoteName, quoteTable, type TableName } from "../base/table-name.ts";
 import type { Column, Dialect, Session, TableFacts } from "../dialect/dialect.ts";
 import { DatabaseError } from "../dialect/dialect.ts";
@@ -14,7 +14,7 @@ export interface TableOptions {
   readonly quoteNames: QuoteNames;
   readonly canCreate: boolean;
   readonly canEvolve: boolean;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
   readonly words: SettingNames;
   readonly logger: Logger;
 }

@@ -1,14 +1,14 @@
 // Converts dates, times and durations to the form that a column takes. Calculates in nanoseconds, so that no digit is
 // lost, and for all years that databases allow. Does no IO.
-import { daysOf, dateText as isoDate } from "../../cdc/types/time-text.ts";
-import { dateMsMax, fromWall, offsetText, type Zone } from "../base/instant.ts";
+import { clockText, dayOf, fractionText, isoDate, offsetText, type TimeZone } from "@blumfeld/core/java";
+import { dateMsMax } from "../base/instant.ts";
 import { dayNanos, type TimeKind } from "../base/meanings.ts";
 import type { Column, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { RecordRefused } from "./row.ts";
 
 interface TimeRules {
   readonly dialect: Dialect;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
 }
 
 const secondNanos = 1_000_000_000n;
@@ -43,7 +43,7 @@ export function isoNanos(text: string, column: Column): bigint {
     );
   const nanosOf = (...[hours = "0", minutes = "0", seconds = "0"]: (string | undefined)[]): bigint =>
     BigInt((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * secondNanos;
-  const date = year === undefined ? 0n : BigInt(daysOf(Number(year), Number(month), Number(day))) * dayNanos;
+  const date = year === undefined ? 0n : BigInt(dayOf(Number(year), Number(month), Number(day))) * dayNanos;
   const clock = nanosOf(hour, minute, second) + BigInt(fraction.padEnd(9, "0"));
   return date + (minus === "-" ? -clock : clock) + (sign === "-" ? nanosOf(...offset) : -nanosOf(...offset));
 }
@@ -61,11 +61,12 @@ export function timeValue(nanos: bigint, kind: TimeKind, column: Column, rules: 
 
 function clockValue(nanos: bigint, kind: TimeKind, column: Column, { zone }: TimeRules): string {
   if (column.kind !== "time" && column.kind !== "string")
-    throw misfit(`the time ${clockText(nanos)}`, column, "make the column TIME or TEXT");
-  if (kind !== "zonedTime") return clockText(nanos) + (column.hasZone === true ? offsetText(zone.offsetMs(0)) : "");
+    throw misfit(`the time ${timeText(nanos)}`, column, "make the column TIME or TEXT");
+  if (kind !== "zonedTime")
+    return timeText(nanos) + (column.hasZone === true ? offsetText(zone.offsetAt(0), "xxxxx") : "");
   // A time without a date cannot know of daylight saving time. As in Java, the zone's offset of 1970 applies.
-  const local = column.hasZone === true ? nanos : nanos + BigInt(zone.offsetMs(0)) * milliNanos;
-  return clockText(local === dayNanos ? local : remainder(local, dayNanos)) + (column.hasZone === true ? "+00" : "");
+  const local = column.hasZone === true ? nanos : nanos + BigInt(zone.offsetAt(0)) * milliNanos;
+  return timeText(local === dayNanos ? local : remainder(local, dayNanos)) + (column.hasZone === true ? "+00" : "");
 }
 
 function momentValue(nanos: bigint, kind: TimeKind, column: Column, { dialect, zone }: TimeRules): SqlParameter {
@@ -73,13 +74,13 @@ function momentValue(nanos: bigint, kind: TimeKind, column: Column, { dialect, z
   const isInRange = Math.abs(ms) < dateMsMax - 2 * 86_400_000;
   const isZoned = kind === "zonedTimestamp";
   if (column.kind === "timestamp" && column.hasZone === true && isInRange) {
-    const instant = { ms: isZoned ? ms : fromWall(ms, zone), nanos: Number(remainder(nanos, secondNanos)) };
+    const instant = { ms: isZoned ? ms : zone.fromLocal(ms), nanos: Number(remainder(nanos, secondNanos)) };
     return dialect.instantValue(instant, zone, column);
   }
-  const wall = isZoned && isInRange ? nanos + BigInt(zone.offsetMs(ms)) * milliNanos : nanos;
+  const wall = isZoned && isInRange ? nanos + BigInt(zone.offsetAt(ms)) * milliNanos : nanos;
   const clock = remainder(wall, dayNanos);
   const date = isoDate(Number((wall - clock) / dayNanos));
-  const iso = kind === "day" ? date : `${date}T${clockText(clock)}`;
+  const iso = kind === "day" ? date : `${date}T${timeText(clock)}`;
   if (column.kind === "string" && !isInterval(column)) return iso;
   const year = Number(date.slice(0, -6));
   if (dialect.yearMax !== null && (year < 0 || year > dialect.yearMax))
@@ -92,19 +93,17 @@ function momentValue(nanos: bigint, kind: TimeKind, column: Column, { dialect, z
   }
   const era = year < 1 && dialect.yearMax === null ? " BC" : "";
   const day = `${String(era === "" ? year : 1 - year).padStart(4, "0")}${date.slice(-6)}`;
-  return column.kind === "date" ? day + era : `${day} ${clockText(clock)}${column.hasZone === true ? "+00" : ""}${era}`;
+  return column.kind === "date" ? day + era : `${day} ${timeText(clock)}${column.hasZone === true ? "+00" : ""}${era}`;
 }
 
 export const isYear = ({ typeName }: Column): boolean => typeName.startsWith("year");
 export const isInterval = ({ typeName }: Column): boolean => typeName.startsWith("interval");
 
 /** Formats a time of day or a duration, such as `-838:59:59.5`. The fraction has 3, 6 or 9 digits. */
-function clockText(nanos: bigint): string {
+function timeText(nanos: bigint): string {
   const length = nanos < 0n ? -nanos : nanos;
-  const seconds = Number(length / secondNanos);
-  const two = (part: number): string => String(Math.floor(part)).padStart(2, "0");
-  const fraction = `.${String(length % secondNanos).padStart(9, "0")}`.replace(/\.0{9}$|0{6}$|0{3}$/, "");
-  return `${nanos < 0n ? "-" : ""}${two(seconds / 3600)}:${two((seconds / 60) % 60)}:${two(seconds % 60)}${fraction}`;
+  const fraction = fractionText(Number(length % secondNanos), 3);
+  return `${nanos < 0n ? "-" : ""}${clockText(Number(length / milliNanos))}${fraction}`;
 }
 
 /** The remainder of a division that rounds down, so that it is never negative. */

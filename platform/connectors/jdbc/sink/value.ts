@@ -1,8 +1,9 @@
 // Converts a record's value to the form that its column takes. The schema says what the value means, and the column's
 // type decides the form, so data without a schema can be converted too. Does no IO.
 import { Decimal, type Schema } from "@blumfeld/connect";
+import type { TimeZone } from "@blumfeld/core/java";
 import { jsonText } from "../../base/json.ts";
-import { dateMsMax, instantOf, instantText, parseInstant, type Zone } from "../base/instant.ts";
+import { dateMsMax, instantOf, instantText, parseInstant } from "../base/instant.ts";
 import { type Meaning, meaningOf } from "../base/meanings.ts";
 import type { Column, ColumnKind, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { logicalName } from "../dialect/shared.ts";
@@ -21,7 +22,7 @@ import { isInterval, isoNanos, isYear, milliNanos, misfit, timeValue } from "./t
 
 export interface ValueRules {
   readonly dialect: Dialect;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
   /** Whether null is replaced by the default value from the field's schema. */
   readonly hasDefaults: boolean;
   /** Whether the sink may have chosen the column's type. Then nobody has asked for a decimal to be rounded. */

@@ -1,7 +1,7 @@
 // Writes records in one transaction: if it fails, none of them is written. If the database refuses the data of a batch, the records are written one by one
 // instead. This shows which records are refused, and the others are still written.
 import type { SinkRecord } from "@blumfeld/connect";
-import type { Zone } from "../base/instant.ts";
+import type { TimeZone } from "@blumfeld/core/java";
 import { plainTable } from "../base/table-name.ts";
 import { type Column, DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
 import { type Cell, RecordRefused, type Row } from "./row.ts";
@@ -22,7 +22,7 @@ export interface WriterOptions {
   /** Tells whether a value stands for one that change data capture could not send. */
   readonly isPlaceholder: (value: unknown) => boolean;
   readonly mode: InsertMode;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
   /** `replace.null.with.default`: whether a null is written as the default in the field's schema. */
   readonly hasDefaults: (record: SinkRecord) => boolean;
   /** Whether the sink creates tables. */

@@ -1,6 +1,8 @@
 // Tests the decisions of the JDBC source without a database: which tables it reads, its next query, and its stored offsets.
+
+import { utc } from "@blumfeld/core/java";
 import { expect, test } from "vitest";
-import { parseInstant, utc } from "../base/instant.ts";
+import { parseInstant } from "../base/instant.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { offsetsOf, readOffset, tablePartitions, writeOffset } from "./offsets.ts";
 import { nextQuery } from "./query.ts";

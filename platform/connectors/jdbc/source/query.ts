@@ -1,6 +1,7 @@
 // Makes the query that finds a table's next rows. Does no IO: the same table and offset give the same SQL.
 
-import type { Instant, Zone } from "../base/instant.ts";
+import type { TimeZone } from "@blumfeld/core/java";
+import type { Instant } from "../base/instant.ts";
 import type { Column, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import type { Progress } from "./offsets.ts";
 
@@ -13,7 +14,7 @@ export interface ReadPlan {
   readonly timestamps: readonly string[];
   /** The definition of the first column in `timestamps`; null if the user's own query is read instead of a table. */
   readonly timestampColumn: Column | null;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
 }
 
 export interface Query {

@@ -12,7 +12,8 @@ import {
   timestamp,
 } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
-import { dateMsMax, type Instant, instantOf, instantText, parseInstant, utc, type Zone } from "../base/instant.ts";
+import { type TimeZone, utc } from "@blumfeld/core/java";
+import { dateMsMax, type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
 import type { Column, SqlValue } from "../dialect/dialect.ts";
 
 export interface RowOptions {
@@ -20,7 +21,7 @@ export interface RowOptions {
   readonly numericMapping: string;
   /** The value of the setting `timestamp.granularity`, in lower case. */
   readonly granularity: string;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
 }
 
 type Read = (value: Exclude<SqlValue, null>) => unknown;
@@ -211,7 +212,7 @@ function readDecimal(value: Exclude<SqlValue, null>): Decimal {
 }
 
 /** Reads a point in time. It is a text or, as in some SQLite tables, the number of milliseconds since 1970. */
-export function readInstant(value: Exclude<SqlValue, null>, zone: Zone): Instant {
+export function readInstant(value: Exclude<SqlValue, null>, zone: TimeZone): Instant {
   if (typeof value === "number" || typeof value === "bigint") return instantOf(Number(value));
   const instant = parseInstant(String(value), zone);
   if (instant === null)

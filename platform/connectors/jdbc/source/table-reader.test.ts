@@ -1,8 +1,10 @@
 // Tests what the JDBC source asks a database, with a stand-in for the connection.
+
+import { utc } from "@blumfeld/core/java";
 import { parseSettings } from "@blumfeld/core/settings";
 import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test } from "vitest";
-import { parseInstant, utc, zoneOf } from "../base/instant.ts";
+import { parseInstant, zoneOf } from "../base/instant.ts";
 import type { Column, Session, SqlValue } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { RowReader } from "./rows.ts";

@@ -3,7 +3,8 @@
 
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
-import { cutInstant, type Instant, instantOf, type Zone } from "../base/instant.ts";
+import type { TimeZone } from "@blumfeld/core/java";
+import { cutInstant, type Instant, instantOf } from "../base/instant.ts";
 import { plainTable, type QuoteNames, quoteName, quoteTable, type TableName } from "../base/table-name.ts";
 import type { Column, Cursor, Dialect, Session, SqlValue } from "../dialect/dialect.ts";
 import { nothingRead, offsetsOf, type Progress, writeOffset } from "./offsets.ts";
@@ -15,7 +16,7 @@ import { mappedColumns } from "./table-patterns.ts";
 export interface ReaderOptions {
   readonly dialect: Dialect;
   readonly settings: SourceSettings;
-  readonly zone: Zone;
+  readonly zone: TimeZone;
   readonly quoteNames: QuoteNames;
   /** The table to read. Null if the rows come from the query in the user's settings. */
   readonly table: TableName | null;

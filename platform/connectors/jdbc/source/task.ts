@@ -8,8 +8,9 @@ import {
   type SourceTaskContext,
 } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
+import { utc } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
-import { utc, zoneOf } from "../base/instant.ts";
+import { zoneOf } from "../base/instant.ts";
 import { parseTables, type TableName } from "../base/table-name.ts";
 import { DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";

@@ -1,6 +1,6 @@
 // Reads the binlog's formats of dates and times. The types whose names end in 2 store their highest byte first, and a fraction with one byte for every two
 // digits.
-import { daysOf } from "../../cdc/index.ts";
+import { dayOf } from "@blumfeld/core/java";
 import type { ByteReader } from "./byte-reader.ts";
 
 /**
@@ -9,7 +9,7 @@ import type { ByteReader } from "./byte-reader.ts";
  */
 export function daysOfDate(year: number, month: number, day: number): number | null {
   const isDate = month >= 1 && month <= 12 && day >= 1 && day <= daysOfMonth(year, month);
-  return isDate ? daysOf(year, month, day) : null;
+  return isDate ? dayOf(year, month, day) : null;
 }
 
 function daysOfMonth(year: number, month: number): number {

@@ -1,6 +1,8 @@
 // Reads values from the texts that PostgreSQL sends with DateStyle=ISO, TimeZone=UTC and IntervalStyle=iso_8601.
+
 import { Decimal } from "@blumfeld/connect";
-import { type Duration, daysOf } from "../../cdc/index.ts";
+import { dayOf, twoDigits } from "@blumfeld/core/java";
+import type { Duration } from "../../cdc/index.ts";
 
 /** What Debezium writes for `infinity`, in microseconds since 1970. The next constant is for `-infinity`. */
 const infinityUs = 9_223_372_036_825_200_000n;
@@ -19,13 +21,13 @@ export function decimalFrom(text: string): Decimal {
 
 /** Days since 1970, from `2024-02-29` or `0044-03-15 BC`. */
 export function daysFrom(text: string): number {
-  if (text.length === 10) return daysOf(two(text, 0) * 100 + two(text, 2), two(text, 5), two(text, 8));
+  if (text.length === 10) return dayOf(two(text, 0) * 100 + two(text, 2), two(text, 5), two(text, 8));
   if (text === "infinity") return int32Max;
   if (text === "-infinity") return -int32Max - 1;
   const match = /^(\d+)-(\d\d)-(\d\d)( BC)?/.exec(text);
   if (match === null) throw new TypeError(`${JSON.stringify(text)} is not a valid date`);
   const year = match[4] === undefined ? Number(match[1]) : 1 - Number(match[1]);
-  return daysOf(year, Number(match[2]), Number(match[3]));
+  return dayOf(year, Number(match[2]), Number(match[3]));
 }
 
 /** Microseconds since midnight, from a time such as `23:59:59.999999` that begins at `at` in the text. */
@@ -64,8 +66,7 @@ export function utcTimeFrom(text: string): string {
   const [, hour, minute, rest, sign, hours, minutes = "0"] = match;
   const offset = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);
   const minuteOfDay = (Number(hour) * 60 + Number(minute) - offset + 2880) % 1440;
-  const padded = (value: number): string => String(value).padStart(2, "0");
-  return `${padded(Math.floor(minuteOfDay / 60))}:${padded(minuteOfDay % 60)}${rest}Z`;
+  return `${twoDigits(Math.floor(minuteOfDay / 60))}:${twoDigits(minuteOfDay % 60)}${rest}Z`;
 }
 
 /** A duration, from `P1Y2M3DT4H5M6.789S`. Any part may be negative. */

@@ -1,4 +1,5 @@
 // Converts SQL values and rows to the data of Kafka Connect, and back.
+
 import {
   arrayOf,
   Decimal,
@@ -11,14 +12,13 @@ import {
   time,
   timestamp,
 } from "@blumfeld/connect";
+import { dayMs } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { SqlType } from "../../types/type.ts";
 import { momentOf } from "../../values/calendar.ts";
 import { parseDecimal } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { floorDivideWhole, whole } from "../../values/whole.ts";
-
-const dayMs = 86_400_000;
 
 /** The Connect schema for an SQL type, and the functions that convert its values. They are never called with null. */
 export interface ConnectForm {

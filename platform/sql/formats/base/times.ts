@@ -1,10 +1,9 @@
 // Dates and times in the formats `json` and `csv`. These read only the form that they write, unlike CAST: `2020-01-31`, `12:30:00.5` or
 // `2020-01-31 12:30:00.5`. TIMESTAMP_LTZ is in UTC and has a `Z` at the end.
 
-import { dayMs, dayOf, isDate } from "@blumfeld/core/java";
+import { clockText, dayMs, dayOf, fractionText, isDate, isoDate } from "@blumfeld/core/java";
 import type { SqlType } from "../../types/index.ts";
 import { momentOf, timestampOf } from "../../values/calendar.ts";
-import { dateText } from "../../values/date-time-text.ts";
 import type { Value, Whole } from "../../values/value.ts";
 
 /** `SQL` has a space between the date and the time, `ISO-8601` a `T`. */
@@ -83,21 +82,14 @@ function readWithOffset(text: string, precision: number): Value | undefined {
   return timestampOf(days * dayMs + time.ms - offsetMs, time.nanos, precision);
 }
 
-const padded = (number: number, length = 2): string => String(number).padStart(length, "0");
-
-export const writeDate = dateText;
-
 /** Writes a time of day, with as many digits after the second as it needs: `12:30:00.5`. */
 export function writeTime(ms: number, nanos = 0): string {
-  const seconds = Math.floor(ms / 1000);
-  const text = `${padded(Math.floor(seconds / 3600))}:${padded(Math.floor(seconds / 60) % 60)}:${padded(seconds % 60)}`;
-  const fraction = (ms % 1000) * 1_000_000 + nanos;
-  return fraction === 0 ? text : `${text}.${padded(fraction, 9).replace(/0+$/, "")}`;
+  return clockText(ms) + fractionText((ms % 1000) * 1_000_000 + nanos, 1);
 }
 
 export function writeTimestamp(value: Whole, type: SqlType, style: TimestampStyle): string {
   const { ms, nanos } = momentOf(value, "precision" in type ? type.precision : 3);
   const days = Math.floor(ms / dayMs);
-  const text = `${writeDate(days)}${style === "SQL" ? " " : "T"}${writeTime(ms - days * dayMs, nanos)}`;
+  const text = `${isoDate(days)}${style === "SQL" ? " " : "T"}${writeTime(ms - days * dayMs, nanos)}`;
   return type.kind === "TIMESTAMP_LTZ" ? `${text}Z` : text;
 }

@@ -1,5 +1,5 @@
 // Reads the values of a CSV field from its text, and writes them, as Flink's format `csv` does.
-import { Decimal, dayOf, decimalText, isDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { Decimal, dayOf, decimalText, isDate, isoDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import { parseFloating } from "../../values/parse-number.ts";
@@ -7,7 +7,7 @@ import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";
 import { booleanParser, changeCounter, decimalParser } from "../base/changed-values.ts";
 import { ownText } from "../base/own-text.ts";
-import { readTime, readTimestamp, writeDate, writeTime, writeTimestamp } from "../base/times.ts";
+import { readTime, readTimestamp, writeTime, writeTimestamp } from "../base/times.ts";
 import type { FormatTable } from "../format.ts";
 import { BadCsv } from "./line.ts";
 
@@ -152,7 +152,7 @@ function writerOf(type: SqlType, options: CsvValueOptions, quote: WriteField): W
     case "VARBINARY":
       return (value) => quote(Buffer.from(value as Uint8Array).toString("base64"));
     case "DATE":
-      return (value) => quote(writeDate(value as number));
+      return (value) => quote(isoDate(value as number));
     case "TIME":
       return (value) => quote(writeTime(value as number));
     case "TIMESTAMP":

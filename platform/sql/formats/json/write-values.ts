@@ -1,10 +1,10 @@
 // Makes functions that write values of SQL types as JSON text, as Flink's format `json` does.
-import { Decimal, decimalText, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { Decimal, decimalText, isoDate, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { utf8JsonString } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
-import { type TimestampStyle, writeDate, writeTime, writeTimestamp } from "../base/times.ts";
+import { type TimestampStyle, writeTime, writeTimestamp } from "../base/times.ts";
 
 export interface JsonWriteOptions {
   readonly timestamps: TimestampStyle;
@@ -53,7 +53,7 @@ function writerOf(type: SqlType, options: JsonWriteOptions): WriteJson {
     case "VARBINARY":
       return (value) => `"${Buffer.from(value as Uint8Array).toString("base64")}"`;
     case "DATE":
-      return (value) => `"${writeDate(value as number)}"`;
+      return (value) => `"${isoDate(value as number)}"`;
     case "TIME":
       return (value) => `"${writeTime(value as number)}"`;
     case "TIMESTAMP":

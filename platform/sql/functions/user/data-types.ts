@@ -1,16 +1,9 @@
 // The types that users declare for the arguments and results of their functions: `sql.int`, `sql.decimal(10, 2)`. Each has a SQL type and a TypeScript type, so
 // the compiler can check the function.
-import { Decimal, decimalText } from "@blumfeld/core/java";
+import { Decimal, decimalText, isoDate } from "@blumfeld/core/java";
 import * as types from "../../types/index.ts";
 import { msOf, timestampOf } from "../../values/calendar.ts";
-import {
-  dateText,
-  parseDate,
-  parseTime,
-  parseTimestamp,
-  timestampText,
-  timeText,
-} from "../../values/date-time-text.ts";
+import { parseDate, parseTime, parseTimestamp, timestampText, timeText } from "../../values/date-time-text.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 
@@ -133,7 +126,7 @@ export function decimal(precision: number, scale: number): DataType<string, "DEC
 }
 
 /** DATE. Values are strings such as `2020-02-29`. */
-export const date: DataType<string, "DATE"> = textual(types.dateType, (value) => dateText(value as number), parseDate);
+export const date: DataType<string, "DATE"> = textual(types.dateType, (value) => isoDate(value as number), parseDate);
 
 /** TIME. Values are strings such as `13:14:15.000`. */
 export const time: DataType<string, "TIME"> = textual(
