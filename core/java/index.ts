@@ -1,7 +1,7 @@
 // What Java's standard library does with patterns, numbers, dates and strings, for the settings and formats that follow it.
 export * from "./bounded-matching.ts";
 export * from "./calendar.ts";
-export { dayNames, monthNames } from "./date-pattern.ts";
+export { dateTimeFormatter, jodaTime, simpleDateFormat } from "./date-dialects.ts";
 export * from "./decimal.ts";
 export { dateFormatter } from "./format-date.ts";
 export * from "./iso-duration.ts";
@@ -11,8 +11,9 @@ export { LinearRegex, RegexProblem } from "./linear-regex.ts";
 export * from "./number-text.ts";
 export { dateParser } from "./parse-date.ts";
 export { parseInstant } from "./parse-instant.ts";
+export * from "./read-date-time.ts";
 export { PatternError } from "./regular-expression.ts";
 export * from "./replacement.ts";
 export * from "./string-hash.ts";
 export * from "./time-zone.ts";
-export { offsetText, readZone } from "./zone-text.ts";
+export { offsetText } from "./zone-text.ts";

@@ -1,7 +1,9 @@
 // Reads a date as Java's SimpleDateFormat does, in UTC and English. It is lenient: the 30th of February is the 1st or 2nd of March, and text after the date is
 // ignored.
+
 import { dayMs, weekdayOf } from "./calendar.ts";
-import { dayNames, monthNames, type PatternPart, parseDatePattern } from "./date-pattern.ts";
+import { dayNames, monthNames, simpleDateFormat } from "./date-dialects.ts";
+import { type Field, type PatternPart, parseDatePattern } from "./date-pattern.ts";
 import { dayNumber } from "./julian-calendar.ts";
 import { readZone } from "./zone-text.ts";
 
@@ -10,18 +12,17 @@ import { readZone } from "./zone-text.ts";
  * year of two digits belongs.
  */
 export function dateParser(pattern: string, yearNow: number): (text: string) => number | null {
-  const parts = parseDatePattern(pattern);
+  const parts = parseDatePattern(pattern, simpleDateFormat);
   return (text) => {
     const reader = new DateReader(text, yearNow);
     for (const [index, part] of parts.entries()) {
-      const isRead = part.kind === "text" ? reader.passText(part.text) : reader.readField(part, parts[index + 1]);
+      const isRead =
+        part.kind === "text" ? reader.passText(part.text) : reader.readField(part as Field, parts[index + 1]);
       if (!isRead) return null;
     }
     return reader.ms();
   };
 }
-
-type Field = PatternPart & { readonly kind: "field" };
 
 class DateReader {
   readonly #text: string;

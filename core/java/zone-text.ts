@@ -1,6 +1,7 @@
-// Reads the time zones in texts of Java's dates: `+0100`, `+01:00`, `Z`, `GMT+1:00`, and short names such as `PST`.
+// Reads and writes the time zones in Java's dates: `+0100`, `+01:00`, `Z`, `GMT+1:00`, and names such as `PST`.
 
-const hourMs = 3_600_000;
+import { hourMs } from "./calendar.ts";
+import { type TimeZone, timeZone } from "./time-zone.ts";
 
 /** The offsets of time zones from UTC, in hours. The table has only names that mean the same to everybody who uses them in English. */
 const hours: Readonly<Record<string, number>> = {
@@ -57,4 +58,35 @@ export function offsetText(offsetMs: number, letters: string): string {
   if (count === 1 && minute === "00") return `${sign}${hour}`;
   const colon = count === 3 || count === 5 ? ":" : "";
   return `${sign}${hour}${colon}${minute}${count > 3 && second !== "00" ? `${colon}${second}` : ""}`;
+}
+
+export const isZoneLetter = (letter: string): boolean => "XxZOzV".includes(letter);
+
+/** Reads the zone that begins at `at`. Every usual spelling of an offset is accepted, whatever the letter is. */
+export function readZoneField(letter: string, text: string, at: number): { zone: TimeZone; end: number } | null {
+  const rest = text.slice(at, at + 64);
+  const isNamed = letter === "z" || letter === "V";
+  const offset = /^(?:(?:GMT|UTC|UT)?[+-]\d\d?(?::?\d\d){0,2}|GMT|UTC|Z(?![a-z]))/.exec(rest)?.[0];
+  const name = offset ?? (isNamed ? /^[A-Za-z]+(?:\/[\w+-]+)*/.exec(rest)?.[0] : undefined);
+  if (name === undefined) return null;
+  // An abbreviation stands for one offset: PST is 8 hours behind UTC in summer too.
+  const abbreviation = offset === undefined ? readZone(name, false) : null;
+  const zone = timeZone(abbreviation?.length === name.length ? offsetText(abbreviation.offsetMs, "xxx") : name);
+  return zone === null ? null : { zone, end: at + name.length };
+}
+
+const nameFormats = new Map<string, Intl.DateTimeFormat>();
+
+/** Writes the zone field `letters`, such as `xx`, for the instant `ms`. */
+export function zoneFieldText(letters: string, zone: TimeZone, ms: number): string {
+  if (letters === "VV") return zone.name;
+  if (!letters.startsWith("z")) return offsetText(zone.offsetAt(ms), letters);
+  if (zone.name === "UTC" && letters.length > 3) return "Coordinated Universal Time";
+  if (!zone.name.includes("/")) return zone.name;
+  const timeZoneName = letters.length > 3 ? "long" : "short";
+  const key = `${timeZoneName} ${zone.name}`;
+  if (!nameFormats.has(key))
+    nameFormats.set(key, new Intl.DateTimeFormat("en-US", { timeZone: zone.name, timeZoneName }));
+  const parts = nameFormats.get(key)!.formatToParts(ms);
+  return parts.find(({ type }) => type === "timeZoneName")!.value;
 }

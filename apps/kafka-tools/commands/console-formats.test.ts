@@ -152,5 +152,5 @@ test("times by Java's letters", () => {
   // The expected texts are from Java 17's SimpleDateFormat.
   expect(dateText(ms, "yyyy-MM-dd HH:mm:ss:SSS")).toBe("2026-01-31 15:04:05:006");
   expect(dateText(ms, "EEE, d MMM yy h:mm a 'o''clock'")).toBe("Sat, 31 Jan 26 3:04 PM o'clock");
-  expect(() => dateText(ms, "yyyy Q")).toThrow("Q is not one of the letters");
+  expect(() => dateText(ms, "yyyy Q")).toThrow("the letter Q, which has no meaning");
 });

@@ -1,9 +1,9 @@
 // Decides in which folder a record's object is: by Kafka's partition, by fields of the value, or by time.
+
 import { Decimal, type SinkRecord } from "@blumfeld/connect";
 import { parsed } from "@blumfeld/connect/data";
-import { parseInstant } from "@blumfeld/core/java";
+import { dateFormatter, jodaTime, parseInstant, timeZone } from "@blumfeld/core/java";
 import { UnfitValue } from "../formats/format.ts";
-import { pathFormat, zoneOffset } from "./path-format.ts";
 
 export interface Placement {
   /** The folder below that of the topic, such as `partition=0` or `year=2026/month=12`. */
@@ -52,14 +52,14 @@ export function partitionerFor(options: PartitionerOptions): Partitioner {
           : fields.map((name) => `${name}=${folderText(fieldAt(record.value, name), name)}`).join(delimiter),
       timeMs: timeOf(record, nowMs),
     });
-  const format = pathFormat(options.pathFormat);
-  const offsetAt = zoneOffset(options.timeZone);
+  const format = dateFormatter(options.pathFormat, jodaTime);
+  const zone = timeZone(options.timeZone)!;
   let last = { startMs: Number.NaN, folder: "" };
   return (record, nowMs) => {
     const timeMs = timeOf(record, nowMs);
-    const localMs = timeMs + offsetAt(timeMs);
+    const localMs = zone.toLocal(timeMs);
     const startMs = Math.floor(localMs / options.durationMs) * options.durationMs;
-    if (startMs !== last.startMs) last = { startMs, folder: format(new Date(startMs)) };
+    if (startMs !== last.startMs) last = { startMs, folder: format(startMs) };
     return { folder: last.folder, timeMs };
   };
 }

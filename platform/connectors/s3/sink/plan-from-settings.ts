@@ -1,21 +1,21 @@
 // Decides from the S3 sink's settings which folders, formats and sizes its objects have, and finds what is wrong with the settings.
+
 import type { Config, ConfigProblem, SettingsOf } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
 import type { Logger } from "@blumfeld/core/base";
+import { dateFormatter, hourMs, jodaTime, timeZone } from "@blumfeld/core/java";
 import type { AvroCompression } from "../../avro-container/index.ts";
 import type { ObjectFormat } from "../formats/format.ts";
 import { bytesFormat, jsonFormat } from "../formats/lines.ts";
 import { type ParquetCompression, parquetFormat } from "../formats/parquet.ts";
 import { placeProblems } from "../place.ts";
 import { type Clock, type PartitionerOptions, partitionerFor } from "./partitioner.ts";
-import { pathFormat, zoneOffset } from "./path-format.ts";
 import type { SinkPlan, TaggingPlan } from "./plan.ts";
 import type { sinkSettings } from "./settings.ts";
 
 type SinkSettings = SettingsOf<typeof sinkSettings>;
 
 const formatNames = ["JsonFormat", "AvroFormat", "ParquetFormat", "ByteArrayFormat"];
-const hourMs = 3_600_000;
 const [dayPath, hourPath] = ["'year'=YYYY/'month'=MM/'day'=dd", "'year'=YYYY/'month'=MM/'day'=dd/'hour'=HH"];
 
 /** What each partitioner class of Confluent's S3 connector means here. If a class has no `durationMs` or `path`, the user's own settings for them count. */
@@ -38,6 +38,7 @@ export async function planFrom(own: SinkSettings, logger: Logger): Promise<SinkP
   const isStored = (name: "store.kafka.keys" | "store.kafka.headers"): boolean => own.get(name);
   const encryption = own.get("s3.ssea.name");
   const [acl, kmsKey] = [own.get("s3.acl.canned"), own.get("s3.sse.kms.key.id")];
+  const zone = timeZone(own.get("timezone"))!;
   const orNull = (value: number): number | null => (value < 0 ? null : value);
   return {
     partitioner: partitionerFor(partitionerOptions(own)),
@@ -45,7 +46,7 @@ export async function planFrom(own: SinkSettings, logger: Logger): Promise<SinkP
       recordsMax: own.get("flush.size"),
       intervalMs: orNull(own.get("rotate.interval.ms")),
       scheduleMs: own.get("rotate.schedule.interval.ms") <= 0 ? null : own.get("rotate.schedule.interval.ms"),
-      offsetAt: zoneOffset(own.get("timezone")),
+      offsetAt: (ms) => zone.offsetAt(ms),
       objectsMax: objectsMaxFrom(own),
     },
     formats: {
@@ -132,11 +133,8 @@ export function sinkProblems(own: SinkSettings, config: Config): ConfigProblem[]
       add(name, `=${own.get(name)} is not known; use one of ${formatNames.join(", ")}`);
   if (own.get("behavior.on.null.values").toLowerCase() === "write" && !own.get("store.kafka.keys"))
     add("behavior.on.null.values", "=write needs store.kafka.keys=true, because such a record has nothing but its key");
-  try {
-    zoneOffset(own.get("timezone"));
-  } catch {
+  if (timeZone(own.get("timezone")) === null)
     add("timezone", `=${own.get("timezone")} is not known; write a name such as Europe/Berlin`);
-  }
   const partitioner = partitioners[shortName(own.get("partitioner.class"))];
   if (partitioner === undefined)
     add(
@@ -151,9 +149,9 @@ export function sinkProblems(own: SinkSettings, config: Config): ConfigProblem[]
     if (own.get("path.format") === "")
       add("path.format", ` is missing; TimeBasedPartitioner needs it, such as ${hourPath}`);
     try {
-      pathFormat(own.get("path.format"));
+      dateFormatter(own.get("path.format"), jodaTime);
     } catch (error) {
-      add("path.format", ` ${(error as Error).message}`);
+      add("path.format", ` cannot be used: ${(error as Error).message}`);
     }
   }
   return problems;

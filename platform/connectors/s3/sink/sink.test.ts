@@ -2,6 +2,7 @@ import { gunzipSync } from "node:zlib";
 import { type SinkRecord, schemaOf, struct } from "@blumfeld/connect";
 import { plainFromJson, UnparsedJson } from "@blumfeld/connect/data";
 import { seededRandom } from "@blumfeld/core/base";
+import { dateFormatter, jodaTime } from "@blumfeld/core/java";
 // The connector loads this module when its first task starts. It is loaded here already, so that it takes no time of the first test.
 import "@blumfeld/host/remote";
 import { BucketDouble } from "@blumfeld/testing/support/connect/bucket-double.ts";
@@ -9,7 +10,6 @@ import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connec
 import { expect, test } from "vitest";
 import { s3Sink } from "../index.ts";
 import { type PartitionerOptions, partitionerFor } from "./partitioner.ts";
-import { pathFormat } from "./path-format.ts";
 
 const orders = { topic: "orders", partition: 0 };
 const hourMs = 3_600_000;
@@ -19,8 +19,8 @@ test.each([
   ["yy-M-d EEE EEEE MMM h a D", "26-3-9 Mon Monday Mar 2 PM 68"],
   ["'it''s' HH:mm:ss.SSS", "it's 14:05:06.007"],
 ])("the path format %s", (pattern, expected) => {
-  expect(pathFormat(pattern)(new Date(Date.UTC(2026, 2, 9, 14, 5, 6, 7)))).toBe(expected);
-  expect(() => pathFormat("hour=HH")).toThrow("letter o");
+  expect(dateFormatter(pattern, jodaTime)(Date.UTC(2026, 2, 9, 14, 5, 6, 7))).toBe(expected);
+  expect(() => dateFormatter("hour=HH", jodaTime)).toThrow("letter o");
 });
 
 const options: PartitionerOptions = {

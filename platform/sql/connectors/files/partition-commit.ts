@@ -1,9 +1,8 @@
 // Decides when a partition of a table of files gets its success file, by the options `sink.partition-commit.*` and
 // `partition.time-extractor.*`.
 
-import { timeZone } from "@blumfeld/core/java";
+import { dateTimeReader, type LocalTime, timeZone } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
-import { dateTimeReader, type LocalTime } from "../../functions/time/read-date-time.ts";
 import { parseTimestamp } from "../../values/date-time-text.ts";
 import type { TableOptions } from "../table-options.ts";
 

@@ -1,6 +1,17 @@
 // Functions that turn times into texts with a pattern of Java, texts into times, and both into seconds since 1970. Some use the patterns of DateTimeFormatter,
 // others the older ones of SimpleDateFormat.
-import { dateFormatter, dateParser, dayMs, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
+import {
+  dateFormatter,
+  dateParser,
+  dateTimeFormatter,
+  dateTimeReader,
+  dayMs,
+  type LocalTime,
+  simpleDateFormat,
+  type TimeZone,
+  timeZone,
+  utc,
+} from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import type { RunContext } from "../../expressions/typed.ts";
 import {
@@ -21,9 +32,6 @@ import { type Call, type FunctionDefinition, type SimpleFunction, simpleFunction
 import { date, integer, integerOrNull, numberOrNull, takes, text, textOrNull, timestamp } from "../base/parameters.ts";
 import { type Implementation, rememberLast } from "../base/strict.ts";
 import { toDouble } from "../cast/numbers.ts";
-import { dateTimeWriter } from "./format-date-time.ts";
-import { dateTimeReader, type LocalTime } from "./read-date-time.ts";
-import { zoneFieldText } from "./zone-fields.ts";
 
 const define = (name: string, declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
   simpleFunction(name, { ...declared, group: "time" });
@@ -36,21 +44,12 @@ const zoneOf = (context: RunContext): TimeZone => timeZone(context.timeZone) ?? 
 const namedZone = (name: string): TimeZone => timeZone(name) ?? utc;
 
 /** Writers and readers for the patterns of SimpleDateFormat. The current year decides which century a year of two digits is in. */
-const oldWriters = (): ((pattern: string) => (ms: number) => string) => rememberLast(checked(dateFormatter));
+const oldWriters = (zone = utc): ((pattern: string) => (ms: number) => string) =>
+  rememberLast(checked((pattern) => dateFormatter(pattern, simpleDateFormat, zone)));
 const oldReaders = (context: RunContext): ((pattern: string) => (text: string) => number | null) =>
   rememberLast(checked((pattern) => dateParser(pattern, new Date(context.now()).getUTCFullYear())));
 
 const namesZone = (pattern: string): boolean => /[zZX]/.test(pattern.replace(/'[^']*'/g, ""));
-
-/** Replaces the zone fields in a pattern of SimpleDateFormat by their values, because its writer knows only UTC. */
-function withZone(pattern: string, zone: TimeZone, instant: number): string {
-  const literal = (token: string): string =>
-    token.startsWith("'") ? token.slice(1, -1) || "''" : zoneFieldText(token[0] === "Z" ? "Z" : token, zone, instant);
-  // Neighbouring literals become one, because two quotes in a row would stand for a quote.
-  return pattern.replace(/(?:'[^']*'|[zZX])+/g, (run) =>
-    namesZone(run) ? `'${run.replace(/'(?:[^']|'')*'|z+|Z+|X+/g, literal)}'` : run,
-  );
-}
 
 function checked<Result>(make: (pattern: string) => Result): (pattern: string) => Result {
   return (pattern) => {
@@ -77,7 +76,8 @@ function formatted([type]: readonly SqlType[], context: RunContext): Implementat
     const write = oldWriters();
     return (days: number, pattern: string) => write(pattern)(days * dayMs);
   }
-  const write = rememberLast((pattern: string) => dateTimeWriter(pattern, type!.kind === "TIMESTAMP_LTZ" ? zone : utc));
+  const ownZone = type!.kind === "TIMESTAMP_LTZ" ? zone : utc;
+  const write = rememberLast(checked((pattern) => dateFormatter(pattern, dateTimeFormatter, ownZone)));
   const precision = "precision" in type! ? type.precision : 3;
   return (value: Whole, pattern: string) => {
     const { ms, nanos } = momentOf(value, precision);
@@ -87,7 +87,7 @@ function formatted([type]: readonly SqlType[], context: RunContext): Implementat
 
 /** A text that does not fit the pattern is read once more in the usual form, `2020-02-29 13:14:15`. */
 function localTimeReader(): (value: string, pattern?: string) => LocalTime | null {
-  const reader = rememberLast(dateTimeReader);
+  const reader = rememberLast(checked(dateTimeReader));
   return (value, pattern) =>
     pattern === undefined ? parseTimestamp(value) : (reader(pattern)(value) ?? parseTimestamp(value.trim()));
 }
@@ -211,13 +211,10 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
     nullable: "always",
     make: (_types, _result, context) => {
       const zone = zoneOf(context);
-      const write = oldWriters();
-      const hasZone = rememberLast(namesZone);
+      const write = oldWriters(zone);
       return (seconds: Whole, pattern = standard) => {
         const instant = Number(wrapLong(multiplyWhole(seconds, 1000)));
-        const ms = zone.toLocal(instant);
-        if (Math.abs(ms) > distanceMsMax) return null;
-        return write(zone !== utc && hasZone(pattern) ? withZone(pattern, zone, instant) : pattern)(ms);
+        return Math.abs(zone.toLocal(instant)) > distanceMsMax ? null : write(pattern)(instant);
       };
     },
   }),

@@ -1,10 +1,11 @@
 // Reads a local date and time with a pattern, as Java's DateTimeFormatter does, in English. Fields that the pattern does not have are taken from 1970-01-01
 // 00:00.
 
-import type { TimeZone } from "@blumfeld/core/java";
-import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "@blumfeld/core/java";
-import { dayNames, type Element, monthNames, parsePattern } from "./format-pattern.ts";
-import { isZoneLetter, readZoneField } from "./zone-fields.ts";
+import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "./calendar.ts";
+import { dateTimeFormatter, dayNames, eraNames, monthNames } from "./date-dialects.ts";
+import { type Field, type PatternPart, parseDatePattern } from "./date-pattern.ts";
+import type { TimeZone } from "./time-zone.ts";
+import { isZoneLetter, readZoneField } from "./zone-text.ts";
 
 export interface LocalTime {
   readonly ms: number;
@@ -19,9 +20,9 @@ interface Fields {
   zone: TimeZone | undefined;
 }
 
-/** Makes the function that reads texts by this pattern. It returns null for a text that does not fit. Throws an SqlError if the pattern is wrong. */
+/** Makes the function that reads texts by this pattern. It returns null for a text that does not fit. Throws if the pattern is wrong. */
 export function dateTimeReader(pattern: string): (text: string) => LocalTime | null {
-  const elements = parsePattern(pattern);
+  const elements = parseDatePattern(pattern, dateTimeFormatter);
   return (text) => {
     const fields: Fields = { values: new Map(), zone: undefined };
     return readAll(elements, text, 0, fields) === text.length ? resolved(fields) : null;
@@ -32,7 +33,7 @@ export function dateTimeReader(pattern: string): (text: string) => LocalTime | n
  * Reads the elements of a pattern from position `from` of the text on, and puts what it finds into `fields`. Returns the position after the last element,
  * or −1 if the text does not fit.
  */
-function readAll(elements: readonly Element[], text: string, from: number, fields: Fields): number {
+function readAll(elements: readonly PatternPart[], text: string, from: number, fields: Fields): number {
   let at = from;
   for (const [index, element] of elements.entries()) {
     if (element.kind === "text") {
@@ -40,7 +41,7 @@ function readAll(elements: readonly Element[], text: string, from: number, field
       at += element.text.length;
     } else if (element.kind === "optional") {
       const own = { values: new Map(fields.values), zone: fields.zone };
-      const end = readAll(element.elements, text, at, own);
+      const end = readAll(element.parts, text, at, own);
       if (end < 0) continue;
       Object.assign(fields, own);
       at = end;
@@ -58,17 +59,17 @@ function readAll(elements: readonly Element[], text: string, from: number, field
   return at;
 }
 
-const numeric = (element: Element | undefined): element is Element & { readonly kind: "field" } =>
+const numeric = (element: PatternPart | undefined): element is Field =>
   element?.kind === "field" &&
   !"GEa".includes(element.letter) &&
   !isZoneLetter(element.letter) &&
   !("MLQqec".includes(element.letter) && element.count > 2);
 
-const isFixed = ({ count, letter }: Element & { readonly kind: "field" }): boolean =>
+const isFixed = ({ count, letter }: Field): boolean =>
   letter === "S" || (count === 2 && !"AnN".includes(letter)) || (letter === "D" && count === 3);
 
 /** How many digits must be left for the number fields that follow directly. In `yyyyMMdd`, the year must leave four digits for month and day. */
-function widthBehind(elements: readonly Element[], index: number): number {
+function widthBehind(elements: readonly PatternPart[], index: number): number {
   let width = 0;
   for (let at = index + 1; ; at++) {
     const element = elements[at];
@@ -79,7 +80,7 @@ function widthBehind(elements: readonly Element[], index: number): number {
 
 const namesOf = (letter: string, count: number): readonly string[] | null => {
   if (letter === "a") return ["AM", "PM"];
-  if (letter === "G") return count === 4 ? ["Before Christ", "Anno Domini"] : count === 5 ? ["B", "A"] : ["BC", "AD"];
+  if (letter === "G") return eraNames(count);
   if ("ML".includes(letter) && count > 2) return named(monthNames, count);
   if ("Eec".includes(letter) && (count > 2 || letter === "E")) return named(dayNames, count);
   return null;
