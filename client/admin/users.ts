@@ -38,7 +38,8 @@ export async function describeUsers(
   names: readonly string[] | null,
   options: CallOptions,
 ): Promise<ScramUser[]> {
-  const users = names?.map((name) => ({ name })) ?? null;
+  // Null also means all users, but Apache Kafka 4.3 never responds to it if the permission is missing.
+  const users = names?.map((name) => ({ name })) ?? [];
   const answer = await calls.any(ApiKey.DescribeUserScramCredentials, { users }, options, (whole) =>
     throwCode(whole.errorCode, "describe users", whole.errorMessage),
   );

@@ -1,5 +1,6 @@
 // The matrix of rights: every route and operation of every service, for each kind of user and each kind of login, directly
 // and through the console. The routes come from the running services, so a route without a row fails the test.
+// With BLUMFELD_SUBJECT=kafka and `-t "by (password|certificate)"`, the cluster is Apache Kafka.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connectTable } from "./rows/connect.ts";
 import { consoleTable } from "./rows/console.ts";

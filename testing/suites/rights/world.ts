@@ -10,7 +10,7 @@ import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
 import { Producer } from "@blumfeld/client";
 import { type RunningService, startService } from "@blumfeld/service";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
-import { basicOf, passwordOf, startSecuredCluster } from "../../support/service/secured-cluster.ts";
+import { basicOf, passwordOf, startSecuredCluster, startSecuredKafka } from "../../support/service/secured-cluster.ts";
 import { authority } from "../security/certificates.ts";
 import { type Actor, actors, rulesOf, secrets, who } from "./actors.ts";
 
@@ -39,7 +39,9 @@ export async function startWorld(login: Login) {
   mkdirSync(folder);
   writeFileSync(privateFile, `${secrets.file.text}\n`);
   const provider = await startProvider();
-  const cluster = await startSecuredCluster(who.users, provider.brokerProperties);
+  const cluster = await (process.env.BLUMFELD_SUBJECT === "kafka"
+    ? startSecuredKafka(who.users)
+    : startSecuredCluster(who.users, provider.brokerProperties));
   await cluster.admin.createTopics(["payroll", "payroll-copy", "other"].map((name) => ({ name, partitions: 1 })));
   await cluster.add(...Object.values(rulesOf(folder)).flat());
   await using producer = new Producer(cluster.as("admin"));

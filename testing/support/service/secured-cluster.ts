@@ -12,12 +12,10 @@ export const basicOf = (name: string): string =>
 export type AuditEntry = Readonly<Record<string, unknown>>;
 export type SecuredCluster = Awaited<ReturnType<typeof startSecuredCluster>>;
 
-/** `properties` override the broker's settings; null leaves one out. */
-export async function startSecuredCluster(
-  users: readonly string[],
-  properties: Readonly<Record<string, string | null>> = {},
-) {
-  const all: Record<string, string | null> = {
+type Properties = Readonly<Record<string, string | null>>;
+
+function brokerProperties(properties: Properties): Record<string, string> {
+  const all: Properties = {
     "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
     "inter.broker.listener.name": "PLAINTEXT",
     "sasl.enabled.mechanisms": mechanism,
@@ -29,18 +27,39 @@ export async function startSecuredCluster(
     "group.initial.rebalance.delay.ms": "0",
     ...properties,
   };
-  const broker = await startBroker({
-    storage: "memory",
-    port: 0,
-    properties: Object.fromEntries(Object.entries(all).filter((pair): pair is [string, string] => pair[1] !== null)),
-    firstAccess: {
-      users: ["service", "admin", ...users].map((name) => ({
-        name,
-        mechanism,
-        secret: { password: passwordOf(name) },
-      })),
-    },
+  return Object.fromEntries(Object.entries(all).filter((pair): pair is [string, string] => pair[1] !== null));
+}
+
+const loginOf = (name: string): string =>
+  `${scramLoginModule} required username="${name}" password="${passwordOf(name)}";`;
+
+/** `properties` override the broker's settings; null leaves one out. */
+export async function startSecuredCluster(users: readonly string[], properties: Properties = {}) {
+  const userOf = (name: string) => ({ name, mechanism, secret: { password: passwordOf(name) } }) as const;
+  const firstAccess = { users: ["service", "admin", ...users].map(userOf) };
+  return clusterOf(
+    await startBroker({ storage: "memory", port: 0, properties: brokerProperties(properties), firstAccess }),
+  );
+}
+
+/** The same with Apache Kafka, which has no audit log. It needs Java and Maven. */
+export async function startSecuredKafka(users: readonly string[]) {
+  const { startKafka } = await import("../../commands/compat/runner/kafka.ts");
+  const kafka = await startKafka({
+    properties: brokerProperties({
+      "listener.name.plaintext.scram-sha-512.sasl.jaas.config": loginOf("admin"),
+      // The broker reaches its controller without a login.
+      "super.users": "User:service;User:admin;User:ANONYMOUS",
+    }),
+    formatArguments: ["service", "admin", ...users].flatMap((name) => [
+      "--add-scram",
+      `${mechanism}=[name=${name},password=${passwordOf(name)}]`,
+    ]),
   });
+  return clusterOf({ bootstrap: kafka.bootstrap, close: () => kafka.stop() });
+}
+
+function clusterOf<Broker extends { readonly bootstrap: string; close(): Promise<unknown> }>(broker: Broker) {
   const as = (username: string): ClientOptions => ({
     bootstrapServers: broker.bootstrap,
     sasl: { mechanism, username, password: passwordOf(username) },
@@ -54,7 +73,7 @@ export async function startSecuredCluster(
     serviceProperties: (clusterPrefix = "") => ({
       [`${clusterPrefix}security.protocol`]: "SASL_PLAINTEXT",
       [`${clusterPrefix}sasl.mechanism`]: mechanism,
-      [`${clusterPrefix}sasl.jaas.config`]: `${scramLoginModule} required username="service" password="${passwordOf("service")}";`,
+      [`${clusterPrefix}sasl.jaas.config`]: loginOf("service"),
       "authentication.method": "BASIC",
     }),
     /** Each rule as for `blum acl add`: `allow alice read topic:orders-*`. */
