@@ -44,11 +44,12 @@ test("a number is accepted if JSON.parse accepts it, and refused otherwise", () 
 test("damaged texts are read as JSON.parse reads them", () => {
   const samples = [
     '{"a":[1,-0.5e+3,true,null,{"b":{}}],"c":"x\\n\\u00e4\\"\\\\","__proto__":{"a":false},"a":2}',
+    '[{"a":"x","b":-10.5e-3,"c":true,"d":null,"e":{"f":0,"g":false,"h":"ä"},"i":[]}]',
     ' [ "\\ud83d\\ude00" , "ä€😀" , 12345678901234567890 , [ ] , { } ] ',
   ];
   const random = seededRandom(11);
   const letters = '{}[]",:\\ \n\t\v0129-+.eEutrfalsn/bä';
-  const texts = Array.from({ length: 1_500 }, (_, round) => {
+  const texts = Array.from({ length: 2_000 }, (_, round) => {
     const text = samples[round % samples.length]!;
     const at = random.below(text.length);
     return text.slice(0, at) + letters[random.below(letters.length)]! + text.slice(at + random.below(3));

@@ -35,6 +35,10 @@ export class ChunkWriter {
     this.#end += this.#buffer.write(text, this.#end, "utf8");
   }
 
+  base64(bytes: Buffer, start: number, end: number): void {
+    this.ascii(bytes.toString("base64", start, end));
+  }
+
   bytes(bytes: Buffer, start: number, end: number): void {
     this.#reserve(end - start);
     this.#end += bytes.copy(this.#buffer, this.#end, start, end);

@@ -34,13 +34,7 @@ export class DataReader {
    * the format that the consumer instance was created with.
    */
   write(writer: ChunkWriter, cursor: RecordCursor, place: RecordPlace): Promise<void> | null {
-    if (this.#format === "binary") {
-      const { buffer, keyLength, keyPosition, valueLength, valuePosition } = cursor;
-      const [key, value] = [base64Json(buffer, keyPosition, keyLength), base64Json(buffer, valuePosition, valueLength)];
-      writer.ascii(`${this.#startOf(place.topic)}${key},"value":${value}${endOf(cursor, place)}`);
-      return null;
-    }
-    if (this.#format !== "json") return this.#writeWithSchemas(writer, cursor, place);
+    if (this.#format !== "binary" && this.#format !== "json") return this.#writeWithSchemas(writer, cursor, place);
     writer.ascii(this.#startOf(place.topic));
     this.#part(writer, cursor, place, cursor.keyPosition, cursor.keyLength);
     writer.ascii(',"value":');
@@ -60,6 +54,11 @@ export class DataReader {
 
   #part(writer: ChunkWriter, cursor: RecordCursor, place: RecordPlace, start: number, length: number): void {
     if (length < 0) return writer.ascii("null");
+    if (this.#format === "binary") {
+      writer.ascii('"');
+      writer.base64(cursor.buffer, start, start + length);
+      return writer.ascii('"');
+    }
     const bytes = cursor.buffer.subarray(start, start + length);
     const json = jsonIn(bytes);
     if (json === null) throw unreadable(place, cursor, "is not valid JSON");
@@ -124,9 +123,6 @@ export class DataReader {
 
 const endOf = ({ offset }: RecordCursor, { partition }: RecordPlace): string =>
   `,"partition":${partition},"offset":${offset}}`;
-
-const base64Json = (bytes: Buffer, start: number, length: number): string =>
-  length < 0 ? "null" : `"${bytes.toString("base64", start, start + length)}"`;
 
 /** Many programs write keys without a schema. Text is returned as it is, and other bytes as one character each. */
 const plainKey = (bytes: Buffer): string =>

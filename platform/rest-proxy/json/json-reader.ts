@@ -16,7 +16,7 @@ export interface JsonPlace {
 export const problemAtByte = (reason: string, at: number): JsonProblem => new JsonProblem(reason, `at byte ${at}`);
 
 /** A string that needs no decoding. V8 would keep the whole body alive for a longer part of it. */
-const shortAscii = /^[ -[\]-~]{0,12}$/;
+const shortAscii = /"[ !#-[\]-~]{0,12}"/y;
 
 export class JsonReader extends JsonCursor {
   readonly bytes: Buffer;
@@ -29,7 +29,7 @@ export class JsonReader extends JsonCursor {
     this.bytes = bytes;
     this.#before = before;
     // Skips a byte order mark, which some programs write in front of their files.
-    if (this.text.startsWith("\xef\xbb\xbf")) this.at = 3;
+    if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) this.at = 3;
   }
 
   override fail(reason: string, at = this.at): never {
@@ -49,13 +49,17 @@ export class JsonReader extends JsonCursor {
   /** `otherwise`: the message if there is another kind of value here. */
   override string(otherwise = "a string is expected"): string {
     if (this.peek() !== 0x22) this.#refuseKind(otherwise);
-    return this.stringAt(this.skip(), this.at);
+    const start = this.at;
+    shortAscii.lastIndex = start;
+    if (!shortAscii.test(this.text)) return JSON.parse(this.bytes.toString("utf8", this.skip(), this.at)) as string;
+    this.at = shortAscii.lastIndex;
+    return this.text.slice(start + 1, this.at - 1);
   }
 
-  /** Decodes a string that the reader has passed. */
-  stringAt(start: number, end: number): string {
-    const inner = this.text.slice(start + 1, end - 1);
-    return shortAscii.test(inner) ? inner : (JSON.parse(this.bytes.toString("utf8", start, end)) as string);
+  /** The content of a string in UTF-8. This is a view of the body, unless the string has escapes. */
+  stringBytes({ end, start }: JsonPlace): Buffer {
+    if (!this.text.slice(start, end).includes("\\")) return this.bytes.subarray(start + 1, end - 1);
+    return Buffer.from(JSON.parse(this.bytes.toString("utf8", start, end)) as string);
   }
 
   /** Reads an integer that JavaScript represents exactly. */
@@ -77,7 +81,7 @@ export class JsonReader extends JsonCursor {
   /** Returns the bytes of a value without white space outside its strings: a view if it has none, otherwise a copy. */
   compact({ end, hasSpace, start }: JsonPlace): Buffer {
     const { bytes } = this;
-    if (!hasSpace) return bytes.subarray(start, end);
+    if (!hasSpace) return end - start === bytes.length ? bytes : bytes.subarray(start, end);
     const result = Buffer.allocUnsafe(end - start);
     let length = 0;
     let isString = false;

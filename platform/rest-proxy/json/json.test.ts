@@ -8,6 +8,7 @@ import { ObjectSplitter } from "./object-splitter.ts";
 const samples = [
   '{"a":[1,-0.5e+3,true,null,{"b":{}}],"c":"x\\n\\u00e4\\"\\\\"}',
   ' [ "\\ud83d\\ude00" , "ä€😀" , 12345678901234567890 , [ ] , { } ] ',
+  '{"a":"x","b":-10.5e-3,"c":true,"d":null,"e":{"f":0,"g":false,"h":"ä"},"i":[]}',
   `{"long":"${"text ".repeat(30)}\\t${"more ".repeat(30)}","e":1E5}`,
 ];
 
@@ -41,7 +42,7 @@ test("what is valid JSON for JavaScript is valid here, and means the same withou
 });
 
 test("objects are the same wherever their stream is split, also behind a byte order mark", () => {
-  const objects = [samples[0]!, "{}", samples[2]!, '{"\\\\":"}{\\""}'];
+  const objects = [samples[0]!, "{}", samples[3]!, '{"\\\\":"}{\\""}'];
   const stream = Buffer.from(`\ufeff${objects.join(" \n")}`);
   const split = (chunks: readonly Buffer[]): string[] => {
     const found: string[] = [];

@@ -4,7 +4,8 @@ import { ByteCollector } from "@blumfeld/service";
 import { restLimits } from "../base/limits.ts";
 import { problemAtByte } from "./json-reader.ts";
 
-const [quote, backslash] = [0x22, 0x5c];
+const quote = 0x22;
+const backslash = 0x5c;
 /** Some programs write this mark at the beginning of a text in UTF-8. It is skipped there. */
 const byteOrderMark = [0xef, 0xbb, 0xbf];
 /** The end of a text is searched byte by byte up to this length, and then with `Buffer.indexOf`, which is faster only for long texts. */

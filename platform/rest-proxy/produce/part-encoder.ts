@@ -72,7 +72,7 @@ export class PartEncoder {
     if (data === null) return { bytes: null, report: report("STRING", 0) };
     if (reader.bytes[data.start] !== 0x22)
       throw refusal(restCodes.dataConversion, "Data of the type STRING is a string");
-    const bytes = Buffer.from(reader.stringAt(data.start, data.end));
+    const bytes = reader.stringBytes(data);
     return { bytes, report: report("STRING", bytes.length) };
   }
 

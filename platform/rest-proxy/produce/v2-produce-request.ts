@@ -73,15 +73,9 @@ async function readRecords(reader: JsonReader, pause: () => Promise<void>): Prom
 
 function* withRest(kept: readonly V2Record[], reader: JsonReader, restAt: number): Generator<V2Record> {
   yield* kept;
-  let at = restAt;
-  for (let hasItem = true; hasItem; ) {
-    // Encoding a record moves the reader.
-    reader.at = at;
-    const record = readRecord(reader);
-    hasItem = reader.nextItem();
-    at = reader.at;
-    yield record;
-  }
+  reader.at = restAt;
+  do yield readRecord(reader);
+  while (reader.nextItem());
 }
 
 export const unknownV2Field = (name: string): Error => unprocessable(`Unrecognized field: ${name.slice(0, 100)}`);

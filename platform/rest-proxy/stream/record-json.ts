@@ -68,7 +68,9 @@ export class RecordJson {
       }
       if (isUtf8(bytes)) return writer.text(`{"type":"STRING","data":${JSON.stringify(bytes.toString("utf8"))}}`);
     }
-    writer.ascii(`{"type":"BINARY","data":"${buffer.toString("base64", start, end)}"}`);
+    writer.ascii('{"type":"BINARY","data":"');
+    writer.base64(buffer, start, end);
+    writer.ascii('"}');
   }
 
   /** The JSON for a key or value that has a schema. Null if it names none, or if the schema is not found. */
