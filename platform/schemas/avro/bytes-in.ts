@@ -30,15 +30,6 @@ const floatBytes = new Uint8Array(floats.buffer);
  */
 const shortTextMax = 12;
 
-/**
- * The function that `toString` calls after it has checked its arguments. It is called directly here, because this check takes a fifth of the time. Node.js does
- * not document the function, so it may be removed some day.
- */
-const { utf8Slice } = Buffer.prototype as { readonly utf8Slice?: (start: number, end: number) => string };
-
-const utf8 = (bytes: Buffer, start: number, end: number): string =>
-  utf8Slice === undefined ? bytes.toString("utf8", start, end) : utf8Slice.call(bytes, start, end);
-
 export class BytesIn {
   readonly bytes: Buffer;
   position = 0;
@@ -195,17 +186,17 @@ export class BytesIn {
     const { bytes, position } = this;
     const end = position + length;
     this.position = end;
-    if (length > shortTextMax) return utf8(bytes, position, end);
+    if (length > shortTextMax) return bytes.toString(undefined, position, end);
     let text = "";
     let index = position;
     for (; index + 4 <= end; index += 4) {
       const [one, two, three, four] = [bytes[index]!, bytes[index + 1]!, bytes[index + 2]!, bytes[index + 3]!];
-      if ((one | two | three | four) > 0x7f) return utf8(bytes, position, end);
+      if ((one | two | three | four) > 0x7f) return bytes.toString(undefined, position, end);
       text += String.fromCharCode(one, two, three, four);
     }
     for (; index < end; index++) {
       const byte = bytes[index]!;
-      if (byte > 0x7f) return utf8(bytes, position, end);
+      if (byte > 0x7f) return bytes.toString(undefined, position, end);
       text += String.fromCharCode(byte);
     }
     return text;

@@ -1,7 +1,6 @@
 // Reads strings. Short ones are created from their character codes, which is three times as fast as a call into Node.js.
 import { ValueError } from "../../schema.ts";
 import { mayGenerateCode } from "./code.ts";
-import { sliceUtf8 } from "./node-strings.ts";
 
 const shortLengthMax = 24;
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -24,14 +23,14 @@ function makeReader(length: number): ReadShort {
 
 /** Reads a string. Bytes that are not valid UTF-8 become U+FFFD. */
 export function readString(buffer: Buffer, start: number, end: number): string {
-  return shortReaders[end - start]?.(buffer, start) ?? sliceUtf8(buffer, start, end);
+  return shortReaders[end - start]?.(buffer, start) ?? buffer.toString(undefined, start, end);
 }
 
 /** Reads a string. Throws a `ValueError` if the bytes are not valid UTF-8. */
 export function readText(buffer: Buffer, start: number, end: number): string {
   const short = shortReaders[end - start]?.(buffer, start);
   if (short !== undefined) return short;
-  const text = sliceUtf8(buffer, start, end);
+  const text = buffer.toString(undefined, start, end);
   if (text.includes("\ufffd")) {
     try {
       decoder.decode(buffer.subarray(start, end));

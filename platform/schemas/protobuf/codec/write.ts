@@ -4,8 +4,6 @@
 // No function checks whether the buffer has room: bytes past its end are lost without an error. The caller notices this from the returned position, and starts
 // again with a larger buffer.
 
-import { writeUtf8 } from "./node-strings.ts";
-
 const doubles = new Float64Array(1);
 const floats = new Float32Array(1);
 const longs = new BigInt64Array(1);
@@ -142,7 +140,7 @@ export function writeString(buffer: Buffer, position: number, value: string): nu
   // buffer.
   if (position + 5 + length * 3 > buffer.length) return position + 5 + length * 3;
   const start = position + sizeOfVarint(length);
-  const size = writeUtf8(buffer, value, start);
+  const size = buffer.write(value, start);
   if (size !== length && loneSurrogate.test(value)) return -1;
   return closeLength(buffer, position, start, start + size);
 }
