@@ -1,8 +1,7 @@
 // Asks the leaders of thousands of partitions for an offset. The leaders come from the table of topics, so the client keeps no picture of the whole cluster in
 // memory for this.
 import type { Admin } from "@blumfeld/client";
-import type { ByteReader } from "@blumfeld/core/base";
-import { ApiKey, type ResponseOf } from "@blumfeld/core/protocol";
+import { ApiKey } from "@blumfeld/core/protocol";
 import type { TopicTable } from "./topic-table.ts";
 
 /** The special timestamps in ListOffsets requests. They stand for the end of a partition, its beginning, and the record with the highest timestamp. */
@@ -15,8 +14,6 @@ export const specs = { latest: -1, earliest: -2, newest: -3 } as const;
 export type TakeOffset = (row: number, at: number, offset: number, timeMs: number) => void;
 
 const answerMsMax = 10_000;
-/** The newest version of ListOffsets that `readOffsets` can read. */
-const readVersionMax = 11;
 
 /** Asks the leaders for an offset of each partition of the topics in these rows of `table`. Leaves out partitions that cannot be asked now. */
 export async function askLeaders(
@@ -42,44 +39,20 @@ export async function askLeaders(
     [...byLeader].map(async ([nodeId, topics]) => {
       try {
         const body = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: answerMsMax };
-        await admin.request({ nodeId }, ApiKey.ListOffsets, body, {
+        const response = await admin.request({ nodeId }, ApiKey.ListOffsets, body, {
           timeoutMs: answerMsMax,
-          versionMax: readVersionMax,
           // Older brokers take -3 for an ordinary timestamp, and return the first record.
           versionMin: timestamp === specs.newest ? 7 : 1,
-          readAnswer: (reader, version) => readOffsets(reader, version, table, take),
         });
+        for (const { name, partitions } of response.topics) {
+          const row = table.rowOf(name);
+          for (const { errorCode, offset, partitionIndex, timestamp: timeMs } of partitions)
+            if (errorCode === 0 && row !== undefined)
+              take(row, table.starts[row]! + partitionIndex, Number(offset), Number(timeMs));
+        }
       } catch {
         // This broker does not answer. The offsets that were known for its partitions stay, and the next description of the topics names the new leaders.
       }
     }),
   );
 }
-
-/** Reads the body of an answer to ListOffsets. Passes the offsets on one by one, because thousands of them as objects would take much memory. */
-function readOffsets(
-  reader: ByteReader,
-  version: number,
-  table: TopicTable,
-  take: TakeOffset,
-): ResponseOf<typeof ApiKey.ListOffsets> {
-  const isFlexible = version >= 6;
-  const throttleTimeMs = version >= 2 ? reader.int32() : 0;
-  for (let topics = isFlexible ? reader.compactArrayCount(3) : reader.arrayCount(6); topics > 0; topics--) {
-    const row = table.rowOf(isFlexible ? reader.compactString() : reader.string());
-    for (let left = isFlexible ? reader.compactArrayCount(23) : reader.arrayCount(22); left > 0; left--) {
-      const index = reader.int32();
-      const errorCode = reader.int16();
-      const timeMs = wholeNumber(reader);
-      const offset = wholeNumber(reader);
-      if (version >= 4) reader.int32();
-      if (isFlexible) reader.skipTaggedFields();
-      if (errorCode === 0 && row !== undefined) take(row, table.starts[row]! + index, offset, timeMs);
-    }
-    if (isFlexible) reader.skipTaggedFields();
-  }
-  return { throttleTimeMs, topics: [] };
-}
-
-/** Reads 8 bytes as a number. Offsets and times are far below 2^53. */
-const wholeNumber = (reader: ByteReader): number => reader.int32() * 0x1_0000_0000 + reader.uint32();

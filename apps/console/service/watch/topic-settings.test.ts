@@ -1,8 +1,9 @@
-// Tests reading the settings of topics from the bytes of an answer.
+// Tests reading the settings of topics from a response.
+import type { Admin } from "@blumfeld/client";
 import { ByteReader, ByteWriter } from "@blumfeld/core/base";
-import { ErrorCode, encodeDescribeConfigsResponse } from "@blumfeld/core/protocol";
+import { decodeDescribeConfigsResponse, ErrorCode, encodeDescribeConfigsResponse } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
-import { SettingsReader, type TopicSettings } from "./topic-settings.ts";
+import { readTopicSettings, type TopicSettings } from "./topic-settings.ts";
 
 const topic = (resourceName: string, keptMs: string, configSource = 5) => ({
   resourceName,
@@ -20,7 +21,7 @@ const topic = (resourceName: string, keptMs: string, configSource = 5) => ({
   ].map((config) => ({ ...config, readOnly: false, isSensitive: false })),
 });
 
-test.each([1, 2, 3, 4])("version %i: each topic gets its own settings, and equal ones are shared", (version) => {
+test.each([1, 2, 3, 4])("version %i: each topic gets its own settings, and equal ones are shared", async (version) => {
   const refused = {
     ...topic("secret", ""),
     configs: [],
@@ -31,8 +32,9 @@ test.each([1, 2, 3, 4])("version %i: each topic gets its own settings, and equal
   const writer = new ByteWriter();
   encodeDescribeConfigsResponse(writer, { throttleTimeMs: 7, results }, version);
   const found = new Map<string, TopicSettings>();
-  const answers = new SettingsReader((name, settings) => found.set(name, settings));
-  expect(answers.read(new ByteReader(Buffer.concat(writer.finish())), version)).toBe(7);
+  const response = decodeDescribeConfigsResponse(new ByteReader(Buffer.concat(writer.finish())), version);
+  const admin = { request: () => Promise.resolve(response) } as unknown as Admin;
+  await readTopicSettings(admin, ["a", "b", "c", "d", "secret"], (name, settings) => found.set(name, settings));
   const usual = { keptMs: 1000, isCompacted: false, own: {} };
   const changed = { keptMs: 1001, isCompacted: false, own: { "retention.ms": "1001" } };
   expect(Object.fromEntries(found)).toEqual({ a: usual, b: usual, c: changed, d: usual });
