@@ -2,6 +2,7 @@
 // received, never with a declared length. Copies only strings: the methods `bytes` and `records` return views, which are valid as long as the buffer is.
 // Invalid input always throws MalformedMessage and no other error.
 import { isUtf8 } from "node:buffer";
+import { ByteCursor } from "./byte-cursor.ts";
 import { limits } from "./limits.ts";
 import { uuidAt } from "./recent-uuids.ts";
 import type { Uuid } from "./uuid.ts";
@@ -42,32 +43,12 @@ function seenText(buffer: Buffer, start: number, end: number, hash: number): str
   return text;
 }
 
-export class ByteReader {
-  readonly buffer: Buffer;
-  /** The position of the next byte to read. */
-  position: number;
-  /** The position after the last byte that may be read. */
-  readonly end: number;
+export class ByteReader extends ByteCursor {
   /** How many more array elements may be read from the message before it is refused as malformed. */
   elementsLeft: number = limits.messageElementCountMax;
 
-  constructor(buffer: Buffer, position = 0, end = buffer.length) {
-    this.buffer = buffer;
-    this.position = position;
-    this.end = end;
-  }
-
-  /** The number of bytes that have not been read yet. */
-  get rest(): number {
-    return this.end - this.position;
-  }
-
-  /** Moves past the next `size` bytes and returns their position. Throws if fewer remain. */
-  private take(size: number): number {
-    const position = this.position;
-    if (size > this.end - position) throw new MalformedMessage(`${size} bytes needed, ${this.end - position} left`);
-    this.position = position + size;
-    return position;
+  protected malformed(reason: string): Error {
+    return new MalformedMessage(reason);
   }
 
   bool(): boolean {
@@ -84,20 +65,10 @@ export class ByteReader {
     return (((buffer[at]! << 8) | buffer[at + 1]!) << 16) >> 16;
   }
 
-  uint16(): number {
-    const at = this.take(2);
-    const buffer = this.buffer;
-    return (buffer[at]! << 8) | buffer[at + 1]!;
-  }
-
   int32(): number {
     const at = this.take(4);
     const buffer = this.buffer;
     return (buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!;
-  }
-
-  uint32(): number {
-    return this.int32() >>> 0;
   }
 
   int64(): bigint {
@@ -225,13 +196,6 @@ export class ByteReader {
       return length > seenTextBytesMax ? buffer.toString("latin1", start, end) : seenText(buffer, start, end, hash);
     if (!isUtf8(buffer.subarray(position, end))) throw new MalformedMessage("string is not UTF-8");
     return buffer.toString("utf8", start, end);
-  }
-
-  /** A view of the next `length` bytes. */
-  view(length: number): Buffer {
-    if (length < 0) throw new MalformedMessage(`length is ${length}`);
-    const start = this.take(length);
-    return this.buffer.subarray(start, start + length);
   }
 
   bytes(): Buffer {

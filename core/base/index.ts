@@ -2,6 +2,7 @@ export * from "./assert.ts";
 export * from "./backoff.ts";
 export * from "./binary-heap.ts";
 export * from "./brand.ts";
+export * from "./byte-cursor.ts";
 export * from "./bytes.ts";
 export { ownFile, requireInstalled } from "./installed.ts";
 export * from "./ip-address.ts";

@@ -1,6 +1,8 @@
 // Reads JKS, Java's own key store format, as keytool writes it. A digest protects the whole file, and a SHA-1 key stream encrypts the private keys;
 // both depend on the password.
+
 import { createHash, createPrivateKey } from "node:crypto";
+import { ByteCursor } from "../../base/index.ts";
 import { childOf, derTag, readDer } from "./der.ts";
 import { type KeyStore, KeyStoreProblem, pemCertificate, type StoredKey } from "./stored-key.ts";
 
@@ -24,49 +26,37 @@ export function readJks(content: Buffer, password: string | null, keyPassword: s
       throw new KeyStoreProblem("cannot be opened: the password is wrong, or the file is damaged");
   }
   const reader = new JksReader(content.subarray(0, end));
+  // The magic number and the version.
+  reader.take(8);
   const keys: StoredKey[] = [];
   const certificates: string[] = [];
-  for (let left = reader.number(8); left > 0; left--) {
-    const kind = reader.number();
+  for (let left = reader.uint32(); left > 0; left--) {
+    const kind = reader.uint32();
     reader.text();
     reader.take(8);
     if (kind === entryKind.certificate) certificates.push(reader.certificate());
     else if (kind === entryKind.privateKey) {
-      const hidden = reader.take(reader.number());
+      const hidden = reader.view(reader.uint32());
       const chain: string[] = [];
-      for (let length = reader.number(); length > 0; length--) chain.push(reader.certificate());
+      for (let length = reader.uint32(); length > 0; length--) chain.push(reader.certificate());
       keys.push({ privateKey: uncover(hidden, keyPassword), certificateChain: chain.join("\n") });
     } else throw new KeyStoreProblem("is a JKS store with entries of an unknown type");
   }
   return { keys, certificates };
 }
 
-class JksReader {
-  private readonly bytes: Buffer;
-  private at = 0;
-
-  constructor(bytes: Buffer) {
-    this.bytes = bytes;
-  }
-
-  take(length: number): Buffer {
-    if (this.at + length > this.bytes.length) throw new KeyStoreProblem("is a JKS store that ends too early");
-    this.at += length;
-    return this.bytes.subarray(this.at - length, this.at);
-  }
-
-  number(skip = 0): number {
-    this.take(skip);
-    return this.take(4).readUInt32BE(0);
+class JksReader extends ByteCursor {
+  protected malformed(): Error {
+    return new KeyStoreProblem("is a JKS store that ends too early");
   }
 
   text(): string {
-    return this.take(this.take(2).readUInt16BE(0)).toString("utf8");
+    return this.utf8(this.uint16());
   }
 
   certificate(): string {
     this.text();
-    return pemCertificate(this.take(this.number()));
+    return pemCertificate(this.view(this.uint32()));
   }
 }
 

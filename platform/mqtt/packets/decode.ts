@@ -1,6 +1,5 @@
 // Decodes one packet of a client. Throws an MqttProblem for everything that the MQTT standards call malformed or a protocol error.
 import { nameProblem } from "../topics/topic-name.ts";
-import { ByteReader } from "./byte-reader.ts";
 import {
   type AckPacket,
   type AckType,
@@ -16,6 +15,7 @@ import {
   type Version,
   type Will,
 } from "./packet.ts";
+import { PacketReader } from "./packet-reader.ts";
 import { noProperties, readProperties, willProperties } from "./properties.ts";
 import { MqttProblem, malformed, protocolError, reason, UnsupportedVersion } from "./reason-codes.ts";
 
@@ -41,7 +41,7 @@ export function decodePacket(
 ): ClientPacket {
   const type = firstByte >> 4;
   const flags = firstByte & 0x0f;
-  const reader = new ByteReader(buffer, start, end);
+  const reader = new PacketReader(buffer, start, end);
   if (version === null) {
     if (type !== packetType.connect) throw protocolError("the first packet is not a CONNECT packet");
     if (flags !== 0) throw malformed("CONNECT has flags in its first byte");
@@ -54,7 +54,7 @@ export function decodePacket(
   return packet;
 }
 
-function readOther(reader: ByteReader, type: number, version: Version): ClientPacket {
+function readOther(reader: PacketReader, type: number, version: Version): ClientPacket {
   switch (type) {
     case packetType.puback:
     case packetType.pubrec:
@@ -80,7 +80,7 @@ function readOther(reader: ByteReader, type: number, version: Version): ClientPa
 
 const bridgeBit = 0x80;
 
-function readConnect(reader: ByteReader): ConnectPacket {
+function readConnect(reader: PacketReader): ConnectPacket {
   const protocol = reader.string();
   const levelByte = reader.uint8();
   const level = levelByte & ~bridgeBit;
@@ -118,7 +118,7 @@ function readConnect(reader: ByteReader): ConnectPacket {
   return packet;
 }
 
-function readWill(reader: ByteReader, version: Version, qos: Qos, retain: boolean): Will {
+function readWill(reader: PacketReader, version: Version, qos: Qos, retain: boolean): Will {
   const properties = version === 5 ? readProperties(reader, willProperties) : noProperties;
   const topic = reader.string();
   checkTopicName(topic);
@@ -143,7 +143,7 @@ function checkTopicName(name: string): void {
   if (name.length <= checkedNameCharsMax) checkedNames.add(name);
 }
 
-function readPublish(reader: ByteReader, flags: number, version: Version): PublishPacket {
+function readPublish(reader: PacketReader, flags: number, version: Version): PublishPacket {
   const qos = (flags >> 1) & 0x03;
   if (qos === 3) throw malformed("PUBLISH has QoS 3");
   const isDuplicate = (flags & 0x08) !== 0;
@@ -155,18 +155,18 @@ function readPublish(reader: ByteReader, flags: number, version: Version): Publi
   if (properties.subscriptionIds !== undefined) throw protocolError("a client's PUBLISH has a subscription identifier");
   if (topic !== "" || properties.topicAlias === undefined) checkTopicName(topic);
   checkResponseTopic(properties.responseTopic);
-  const payload = reader.isAtEnd ? noBytes : reader.rest();
+  const payload = reader.isAtEnd ? noBytes : reader.view(reader.rest);
   const retain = (flags & 0x01) !== 0;
   return { type: packetType.publish, topic, payload, qos: qos as Qos, retain, isDuplicate, packetId, properties };
 }
 
-function readPacketId(reader: ByteReader): number {
+function readPacketId(reader: PacketReader): number {
   const packetId = reader.uint16();
   if (packetId === 0) throw protocolError("the packet identifier is 0");
   return packetId;
 }
 
-function readAck(reader: ByteReader, type: AckType, version: Version): AckPacket {
+function readAck(reader: PacketReader, type: AckType, version: Version): AckPacket {
   const packetId = readPacketId(reader);
   if (version === 4 || reader.isAtEnd) return { type, packetId, code: reason.success };
   const code = reader.uint8();
@@ -188,7 +188,7 @@ const ackCodes: Readonly<Record<AckType, ReadonlySet<number>>> = {
   [packetType.pubcomp]: released,
 };
 
-function readSubscribe(reader: ByteReader, version: Version): SubscribePacket {
+function readSubscribe(reader: PacketReader, version: Version): SubscribePacket {
   const packetId = readPacketId(reader);
   const properties = version === 5 ? readProperties(reader, packetType.subscribe) : noProperties;
   const filters: SubscribePacket["filters"][number][] = [];
@@ -212,7 +212,7 @@ function readSubscribe(reader: ByteReader, version: Version): SubscribePacket {
   return { type: packetType.subscribe, packetId, filters, properties };
 }
 
-function readUnsubscribe(reader: ByteReader, version: Version): UnsubscribePacket {
+function readUnsubscribe(reader: PacketReader, version: Version): UnsubscribePacket {
   const packetId = readPacketId(reader);
   if (version === 5) readProperties(reader, packetType.unsubscribe);
   const filters: string[] = [];
@@ -225,7 +225,7 @@ const disconnectCodes = new Set<number>([
   ...[0x00, 0x04, 0x80, 0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99],
 ]);
 
-function readDisconnect(reader: ByteReader, version: Version): DisconnectPacket {
+function readDisconnect(reader: PacketReader, version: Version): DisconnectPacket {
   const type = packetType.disconnect;
   if (version === 4 || reader.isAtEnd) return { type, code: reason.success, properties: noProperties };
   const code = reader.uint8();
@@ -233,7 +233,7 @@ function readDisconnect(reader: ByteReader, version: Version): DisconnectPacket 
   return { type, code, properties: reader.isAtEnd ? noProperties : readProperties(reader, type) };
 }
 
-function readAuth(reader: ByteReader): AuthPacket {
+function readAuth(reader: PacketReader): AuthPacket {
   const type = packetType.auth;
   if (reader.isAtEnd) return { type, code: reason.success, properties: noProperties };
   const code = reader.uint8();

@@ -1,7 +1,8 @@
 // The properties of MQTT 5: one table with their ids, types and the packets that may have them, for reading and writing.
-import type { ByteReader } from "./byte-reader.ts";
+
 import type { ByteWriter } from "./byte-writer.ts";
 import { packetType } from "./packet.ts";
+import type { PacketReader } from "./packet-reader.ts";
 import { protocolError } from "./reason-codes.ts";
 
 export interface Properties {
@@ -95,7 +96,7 @@ const byName = new Map(definitions.map((one) => [one.name, one]));
 export const willProperties = will;
 
 /** Reads the properties of a packet, which begin with their length. `type`: the type of the packet, or `willProperties`. */
-export function readProperties(reader: ByteReader, type: number): Properties {
+export function readProperties(reader: PacketReader, type: number): Properties {
   const length = reader.varint();
   if (length === 0) return noProperties;
   const end = reader.position + length;
@@ -112,7 +113,7 @@ export function readProperties(reader: ByteReader, type: number): Properties {
   return found;
 }
 
-function readOne(reader: ByteReader, { kind, least = 0, name }: Definition, found: Properties, type: number): void {
+function readOne(reader: PacketReader, { kind, least = 0, name }: Definition, found: Properties, type: number): void {
   if (kind === "pair") {
     found.userProperties ??= [];
     found.userProperties.push([reader.string(), reader.string()]);
@@ -129,7 +130,7 @@ function readOne(reader: ByteReader, { kind, least = 0, name }: Definition, foun
   } else (found as Record<string, unknown>)[name] = value;
 }
 
-function readValue(reader: ByteReader, kind: Exclude<Kind, "pair">): number | string | Buffer {
+function readValue(reader: PacketReader, kind: Exclude<Kind, "pair">): number | string | Buffer {
   switch (kind) {
     case "flag":
     case "uint8":

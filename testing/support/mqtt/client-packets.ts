@@ -1,7 +1,8 @@
 // The client's side of MQTT for tests: makes the packets that clients send, and reads those that servers send.
-import { ByteReader } from "@blumfeld/mqtt/packets/byte-reader.ts";
+
 import { ByteWriter } from "@blumfeld/mqtt/packets/byte-writer.ts";
 import { packetType, type Version } from "@blumfeld/mqtt/packets/packet.ts";
+import { PacketReader } from "@blumfeld/mqtt/packets/packet-reader.ts";
 import { noProperties, type Properties, readProperties, writeProperties } from "@blumfeld/mqtt/packets/properties.ts";
 
 const writer = new ByteWriter();
@@ -158,12 +159,12 @@ export class ServerPackets {
         if (byte < 0x80) break;
       }
       if (this.rest.length < 2 || this.rest[at - 1]! >= 0x80 || this.rest.length < at + length) return packets;
-      packets.push(this.read(this.rest[0]!, new ByteReader(this.rest, at, at + length)));
+      packets.push(this.read(this.rest[0]!, new PacketReader(this.rest, at, at + length)));
       this.rest = this.rest.subarray(at + length);
     }
   }
 
-  private read(first: number, reader: ByteReader): ServerPacket {
+  private read(first: number, reader: PacketReader): ServerPacket {
     const type = first >> 4;
     const isFive = this.version === 5;
     const empty = {
@@ -186,7 +187,7 @@ export class ServerPackets {
       const topic = reader.string();
       const packetId = flags.qos > 0 ? reader.uint16() : 0;
       const properties = isFive ? readProperties(reader, type) : noProperties;
-      return { ...packet, topic, packetId, properties, payload: reader.rest().toString("utf8") };
+      return { ...packet, topic, packetId, properties, payload: reader.view(reader.rest).toString("utf8") };
     }
     if (type === packetType.pingresp) return packet;
     if (type === packetType.disconnect || type === packetType.auth)
@@ -198,7 +199,7 @@ export class ServerPackets {
     const packetId = reader.uint16();
     const isList = type === packetType.suback || type === packetType.unsuback;
     if (isList && isFive) readProperties(reader, type);
-    const codes = [...reader.rest()];
+    const codes = [...reader.view(reader.rest)];
     return { ...packet, packetId, codes, code: codes[0] ?? 0 };
   }
 }

@@ -1,6 +1,6 @@
 // Decodes CBOR (RFC 8949) to JSON text that keeps every digit.
 import { isUtf8 } from "node:buffer";
-import { ByteReader, listText, objectText } from "./byte-reader.ts";
+import { listText, objectText, ValueReader } from "./value-reader.ts";
 import { valueText } from "./value-text.ts";
 
 /** Tags that only say what the value after them means, and do not change how it is shown: times, URIs, and the tag that marks bytes as CBOR. */
@@ -15,11 +15,11 @@ const lengthUnknown = 31;
 const breakByte = 0xff;
 
 export function cborText(bytes: Buffer): string {
-  const reader = new ByteReader(bytes);
-  return reader.end(textOf(reader, reader.byte()));
+  const reader = new ValueReader(bytes);
+  return reader.last(textOf(reader, reader.uint8()));
 }
 
-function textOf(reader: ByteReader, first: number): string {
+function textOf(reader: ValueReader, first: number): string {
   const [type, info] = [first >> 5, first & 0x1f];
   switch (type) {
     case 0:
@@ -37,7 +37,7 @@ function textOf(reader: ByteReader, first: number): string {
       return reader.nested(() => listText(each(reader, info, (item) => textOf(reader, item))));
     case 5:
       return reader.nested(() =>
-        objectText(each(reader, info, (key) => [textOf(reader, key), textOf(reader, reader.byte())] as const)),
+        objectText(each(reader, info, (key) => [textOf(reader, key), textOf(reader, reader.uint8())] as const)),
       );
     case 6:
       return reader.nested(() => taggedText(reader, argument(reader, info)));
@@ -47,18 +47,18 @@ function textOf(reader: ByteReader, first: number): string {
 }
 
 /** Reads the number at the beginning of each CBOR value: an integer itself, a length or a tag. */
-function argument(reader: ByteReader, info: number): bigint {
+function argument(reader: ValueReader, info: number): bigint {
   if (info < 24) return BigInt(info);
   if (info < 28) return reader.whole(2 ** (info - 24));
   throw new RangeError(`no value has the additional information ${info}`);
 }
 
 /** Reads the items of a list or a map. `read` gets the first byte of each. */
-function each<Item>(reader: ByteReader, info: number, read: (first: number) => Item): Item[] {
+function each<Item>(reader: ValueReader, info: number, read: (first: number) => Item): Item[] {
   const items: Item[] = [];
   const count = info === lengthUnknown ? null : argument(reader, info);
   while (count === null || items.length < count) {
-    const first = reader.byte();
+    const first = reader.uint8();
     if (count === null && first === breakByte) break;
     items.push(read(first));
   }
@@ -66,9 +66,9 @@ function each<Item>(reader: ByteReader, info: number, read: (first: number) => I
 }
 
 /** Reads the bytes of a byte string or a text, which may come in several pieces. */
-function bytesOf(reader: ByteReader, first: number): Buffer {
+function bytesOf(reader: ValueReader, first: number): Buffer {
   const [type, info] = [first >> 5, first & 0x1f];
-  const take = (length: bigint): Buffer => reader.take(Number(length));
+  const take = (length: bigint): Buffer => reader.view(Number(length));
   if (info !== lengthUnknown) return take(argument(reader, info));
   return Buffer.concat(
     each(reader, info, (piece) => {
@@ -78,8 +78,8 @@ function bytesOf(reader: ByteReader, first: number): Buffer {
   );
 }
 
-function taggedText(reader: ByteReader, tag: bigint): string {
-  const first = reader.byte();
+function taggedText(reader: ValueReader, tag: bigint): string {
+  const first = reader.uint8();
   const bigNumber = bigNumberTags[String(tag)];
   if (bigNumber !== undefined && first >> 5 === 2) return String(bigNumber(bytesOf(reader, first)));
   const value = textOf(reader, first);
@@ -91,7 +91,7 @@ function taggedText(reader: ByteReader, tag: bigint): string {
       ]);
 }
 
-function simpleText(reader: ByteReader, info: number): string {
+function simpleText(reader: ValueReader, info: number): string {
   switch (info) {
     case 20:
       return "false";
@@ -101,11 +101,11 @@ function simpleText(reader: ByteReader, info: number): string {
     case 23:
       return "null";
     case 25:
-      return valueText(halfFloat(reader.take(2).readUInt16BE(0)));
+      return valueText(halfFloat(reader.view(2).readUInt16BE(0)));
     case 26:
-      return valueText(reader.take(4).readFloatBE(0));
+      return valueText(reader.view(4).readFloatBE(0));
     case 27:
-      return valueText(reader.take(8).readDoubleBE(0));
+      return valueText(reader.view(8).readDoubleBE(0));
     default:
       return objectText([["simple", String(argument(reader, info))]]);
   }

@@ -1,21 +1,21 @@
 // Decodes MessagePack to JSON text that keeps every digit: https://github.com/msgpack/msgpack/blob/master/spec.md
 import { isUtf8 } from "node:buffer";
-import { ByteReader, listText, objectText } from "./byte-reader.ts";
+import { listText, objectText, ValueReader } from "./value-reader.ts";
 import { valueText } from "./value-text.ts";
 
 const timestampType = -1;
 
 export function messagePackText(bytes: Buffer): string {
-  const reader = new ByteReader(bytes);
-  return reader.end(textOf(reader));
+  const reader = new ValueReader(bytes);
+  return reader.last(textOf(reader));
 }
 
-function textOf(reader: ByteReader): string {
-  const first = reader.byte();
+function textOf(reader: ValueReader): string {
+  const first = reader.uint8();
   if (first < 0x80) return String(first);
   if (first < 0x90) return mapText(reader, first & 0x0f);
   if (first < 0xa0) return arrayText(reader, first & 0x0f);
-  if (first < 0xc0) return stringText(reader.take(first & 0x1f));
+  if (first < 0xc0) return stringText(reader.view(first & 0x1f));
   if (first >= 0xe0) return String(first - 0x100);
   /** Reads a length. MessagePack has three types in a row whose lengths take 1, 2 and 4 bytes; `from` is the code of the first type. */
   const sized = (from: number): number => reader.count(2 ** (first - from));
@@ -29,15 +29,15 @@ function textOf(reader: ByteReader): string {
     case 0xc4:
     case 0xc5:
     case 0xc6:
-      return valueText(reader.take(sized(0xc4)));
+      return valueText(reader.view(sized(0xc4)));
     case 0xc7:
     case 0xc8:
     case 0xc9:
       return extensionText(reader, sized(0xc7));
     case 0xca:
-      return valueText(reader.take(4).readFloatBE(0));
+      return valueText(reader.view(4).readFloatBE(0));
     case 0xcb:
-      return valueText(reader.take(8).readDoubleBE(0));
+      return valueText(reader.view(8).readDoubleBE(0));
     case 0xcc:
     case 0xcd:
     case 0xce:
@@ -57,7 +57,7 @@ function textOf(reader: ByteReader): string {
     case 0xd9:
     case 0xda:
     case 0xdb:
-      return stringText(reader.take(sized(0xd9)));
+      return stringText(reader.view(sized(0xd9)));
     case 0xdc:
     case 0xdd:
       return arrayText(reader, reader.count(first === 0xdc ? 2 : 4));
@@ -72,15 +72,15 @@ function textOf(reader: ByteReader): string {
 /** A string should be UTF-8, but older programs write bytes as strings too. */
 const stringText = (bytes: Buffer): string => valueText(isUtf8(bytes) ? bytes.toString("utf8") : bytes);
 
-const arrayText = (reader: ByteReader, count: number): string =>
+const arrayText = (reader: ValueReader, count: number): string =>
   reader.nested(() => listText(Array.from({ length: count }, () => textOf(reader))));
 
-const mapText = (reader: ByteReader, count: number): string =>
+const mapText = (reader: ValueReader, count: number): string =>
   reader.nested(() => objectText(Array.from({ length: count }, () => [textOf(reader), textOf(reader)] as const)));
 
-function extensionText(reader: ByteReader, length: number): string {
+function extensionText(reader: ValueReader, length: number): string {
   const type = Number(reader.signed(1));
-  const bytes = reader.take(length);
+  const bytes = reader.view(length);
   const time = type === timestampType ? timeText(bytes) : null;
   return (
     time ??

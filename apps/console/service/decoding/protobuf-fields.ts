@@ -1,6 +1,6 @@
 // Decodes Protobuf without its schema, as far as that is possible: the fields have numbers instead of names, and their types are guessed from the bytes.
 import { isUtf8 } from "node:buffer";
-import { ByteReader, listText, objectText } from "./byte-reader.ts";
+import { listText, objectText, ValueReader } from "./value-reader.ts";
 import { valueText } from "./value-text.ts";
 
 const varintBytesMax = 10;
@@ -10,7 +10,7 @@ const controlCharacter = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
 /** Returns the fields as JSON. A field that occurs several times is a list. Throws if the bytes are no message. */
 export function protobufText(bytes: Buffer): string {
   if (bytes.length === 0) throw new RangeError("a message without fields has no bytes");
-  const reader = new ByteReader(bytes);
+  const reader = new ValueReader(bytes);
   const fields = new Map<string, string[]>();
   while (!reader.isAtEnd) {
     const tag = varint(reader);
@@ -25,16 +25,16 @@ export function protobufText(bytes: Buffer): string {
   );
 }
 
-function fieldText(reader: ByteReader, type: number): string {
+function fieldText(reader: ValueReader, type: number): string {
   switch (type) {
     case 0:
       return String(varint(reader));
     case 1:
-      return valueText(reader.take(8).readDoubleLE(0));
+      return valueText(reader.view(8).readDoubleLE(0));
     case 2:
-      return partText(reader.take(Number(varint(reader))));
+      return partText(reader.view(Number(varint(reader))));
     case 5:
-      return valueText(reader.take(4).readFloatLE(0));
+      return valueText(reader.view(4).readFloatLE(0));
     default:
       throw new RangeError(`no field has the type ${type}`);
   }
@@ -54,10 +54,10 @@ function partText(bytes: Buffer): string {
 }
 
 /** Reads an integer that is written in pieces of seven bits, the lowest first. */
-function varint(reader: ByteReader): bigint {
+function varint(reader: ValueReader): bigint {
   let value = 0n;
   for (let at = 0; at < varintBytesMax; at++) {
-    const byte = reader.byte();
+    const byte = reader.uint8();
     value |= BigInt(byte & 0x7f) << BigInt(at * 7);
     if (byte < 0x80) return BigInt.asUintN(64, value);
   }

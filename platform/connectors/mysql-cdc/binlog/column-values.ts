@@ -1,9 +1,9 @@
 // Reads the values of columns from the rows of the binlog. The binlog does not say everything about a value, such as whether a number is unsigned: for that,
 // the table's definition is needed later.
 import { inflateRawSync, inflateSync } from "node:zlib";
-import { type ByteReader, MalformedEvent } from "./byte-reader.ts";
 import { readDecimal } from "./decimal-value.ts";
 import { columnTypes as t } from "./event-types.ts";
+import { type LittleEndianReader, MalformedEvent } from "./little-endian-reader.ts";
 import {
   readDate,
   readDatetime2,
@@ -23,7 +23,7 @@ import {
  *   string   JSON, if the event had only the differences from the old document
  */
 export type BinlogValue = number | bigint | string | Buffer | null;
-export type ValueReader = (reader: ByteReader) => BinlogValue;
+export type ValueReader = (reader: LittleEndianReader) => BinlogValue;
 
 /** How large a column's value may be after it is decompressed. In practice MySQL limits a LONGBLOB to the same size, by `max_allowed_packet`. */
 const inflatedBytesMax = 1024 * 1024 * 1024;
@@ -66,12 +66,12 @@ export function valueReader(type: number, metadata: number): ValueReader {
       return (reader) => readTimestamp2(reader, metadata);
     case t.bit: {
       const bits = (metadata & 0xff) + (metadata >> 8) * 8;
-      return (reader) => reader.bytes((bits + 7) >> 3);
+      return (reader) => reader.view((bits + 7) >> 3);
     }
     case t.varchar:
     case t.varString: {
       const lengthBytes = metadata > 255 ? 2 : 1;
-      return (reader) => reader.bytes(reader.uint(lengthBytes));
+      return (reader) => reader.view(reader.uint(lengthBytes));
     }
     case t.string:
       return stringReader(metadata);
@@ -86,19 +86,19 @@ export function valueReader(type: number, metadata: number): ValueReader {
     case t.geometry:
     case t.vector:
     case t.json:
-      return (reader) => reader.bytes(reader.uint(metadata));
+      return (reader) => reader.view(reader.uint(metadata));
     case t.mariadbCompressedBlob:
-      return (reader) => inflatedColumn(reader.bytes(reader.uint(metadata)));
+      return (reader) => inflatedColumn(reader.view(reader.uint(metadata)));
     case t.mariadbCompressedVarchar: {
       const lengthBytes = metadata > 255 ? 2 : 1;
-      return (reader) => inflatedColumn(reader.bytes(reader.uint(lengthBytes)));
+      return (reader) => inflatedColumn(reader.view(reader.uint(lengthBytes)));
     }
     default:
       throw new MalformedEvent(`the column type ${type} is unknown`);
   }
 }
 
-function readYear(reader: ByteReader): number {
+function readYear(reader: LittleEndianReader): number {
   const year = reader.uint8();
   return year === 0 ? 0 : year + 1900;
 }
@@ -113,13 +113,13 @@ function stringReader(metadata: number): ValueReader {
   if (first === t.set) return setReader(second);
   const length = (first & 0x30) === 0x30 ? second : second | (((first & 0x30) ^ 0x30) << 4);
   const lengthBytes = length > 255 ? 2 : 1;
-  return (reader) => reader.bytes(reader.uint(lengthBytes));
+  return (reader) => reader.view(reader.uint(lengthBytes));
 }
 
 function setReader(bytes: number): ValueReader {
   return (reader) => {
     let bits = 0n;
-    const value = reader.bytes(bytes);
+    const value = reader.view(bytes);
     for (let index = bytes - 1; index >= 0; index--) bits = (bits << 8n) | BigInt(value[index]!);
     return bits;
   };

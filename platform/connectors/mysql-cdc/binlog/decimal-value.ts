@@ -1,7 +1,7 @@
 // The binlog's format of DECIMAL: groups of nine digits in four bytes each, with shorter groups at both ends. The highest bit is 1 for positive numbers, and
 // all bytes of a negative number are inverted.
 import { Decimal } from "@blumfeld/connect";
-import { type ByteReader, MalformedEvent } from "./byte-reader.ts";
+import { type LittleEndianReader, MalformedEvent } from "./little-endian-reader.ts";
 
 /** How many bytes a group of 0 to 9 digits takes. */
 const groupBytes = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
@@ -11,7 +11,7 @@ export function decimalBytes(precision: number, scale: number): number {
   return Math.floor(whole / 9) * 4 + groupBytes[whole % 9]! + Math.floor(scale / 9) * 4 + groupBytes[scale % 9]!;
 }
 
-export function readDecimal(reader: ByteReader, precision: number, scale: number): Decimal {
+export function readDecimal(reader: LittleEndianReader, precision: number, scale: number): Decimal {
   if (scale > precision)
     throw new MalformedEvent(`a decimal has ${precision} digits, ${scale} of them after the point`);
   const whole = precision - scale;

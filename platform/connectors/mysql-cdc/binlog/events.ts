@@ -2,9 +2,9 @@
 // have.
 import { crc32 } from "node:zlib";
 import { codecByName, DecompressionProblem } from "@blumfeld/core/compression";
-import { ByteReader, MalformedEvent } from "./byte-reader.ts";
 import { eventTypes as t } from "./event-types.ts";
 import { type GtidEvent, readGtidEvent, readMariadbGtidEvent, readTaggedGtidEvent } from "./gtid-events.ts";
+import { LittleEndianReader, MalformedEvent } from "./little-endian-reader.ts";
 import { type QueryEvent, readQueryEvent } from "./query-event.ts";
 import { isRowsEvent, type RowsEvent, readRowsEvent } from "./rows.ts";
 import { type TableMap, TableMaps } from "./table-map.ts";
@@ -62,7 +62,7 @@ export class EventDecoder {
   }
 
   decode(bytes: Buffer): BinlogEvent {
-    const header = readHeader(new ByteReader(bytes));
+    const header = readHeader(new LittleEndianReader(bytes));
     if (header.bytes !== bytes.length)
       throw new MalformedEvent(`an event says that it has ${header.bytes} bytes, and has ${bytes.length}`);
     // A FORMAT_DESCRIPTION event ends with the number of the checksum's method and room for a checksum, even if checksums are off.
@@ -71,13 +71,13 @@ export class EventDecoder {
     const raw = bytes.subarray(0, bodyEnd);
     if (this.#hasChecksums && crc32(raw) !== bytes.readUInt32LE(bodyEnd))
       throw new MalformedEvent(`the checksum of the event before position ${header.endPosition} is wrong`);
-    return { header, body: readBody(header, new ByteReader(bytes, headerBytes, bodyEnd), this.#tables), raw };
+    return { header, body: readBody(header, new LittleEndianReader(bytes, headerBytes, bodyEnd), this.#tables), raw };
   }
 }
 
 /** Decodes the `raw` bytes of an event. */
 export function decodeAgain(raw: Buffer, tables: TableMaps): BinlogEvent {
-  const reader = new ByteReader(raw);
+  const reader = new LittleEndianReader(raw);
   const header = readHeader(reader);
   return { header, body: raw.length === headerBytes ? other : readBody(header, reader, tables), raw };
 }
@@ -91,7 +91,7 @@ export function withoutContent({ header, raw }: BinlogEvent): BinlogEvent {
     : { header, body: other, raw: Buffer.from(raw.subarray(0, headerBytes)) };
 }
 
-function readHeader(reader: ByteReader): EventHeader {
+function readHeader(reader: LittleEndianReader): EventHeader {
   const seconds = reader.uint32();
   const type = reader.uint8();
   const serverId = reader.uint32();
@@ -101,7 +101,7 @@ function readHeader(reader: ByteReader): EventHeader {
   return { seconds, type, serverId, bytes, endPosition };
 }
 
-function readBody(header: EventHeader, reader: ByteReader, tables: TableMaps): EventBody {
+function readBody(header: EventHeader, reader: LittleEndianReader, tables: TableMaps): EventBody {
   if (isRowsEvent(header.type)) return readRowsEvent(header.type, reader);
   switch (header.type) {
     case t.tableMap:
@@ -122,7 +122,7 @@ function readBody(header: EventHeader, reader: ByteReader, tables: TableMaps): E
     case t.mariadbGtid:
       return readMariadbGtidEvent(reader, header.serverId);
     case t.rotate:
-      return { kind: "rotate", position: reader.safeUint64(), file: reader.text(reader.rest) };
+      return { kind: "rotate", position: reader.safeUint64(), file: reader.utf8(reader.rest) };
     case t.rowsQuery:
       reader.take(1);
       return { kind: "statement", sql: reader.restBytes() };
@@ -132,7 +132,7 @@ function readBody(header: EventHeader, reader: ByteReader, tables: TableMaps): E
       return readTransaction(reader, tables);
     case t.incident:
       reader.take(2);
-      return { kind: "incident", message: reader.text(reader.uint8()) };
+      return { kind: "incident", message: reader.utf8(reader.uint8()) };
     case t.heartbeat:
     case t.heartbeatV2:
       return { kind: "heartbeat" };
@@ -141,11 +141,11 @@ function readBody(header: EventHeader, reader: ByteReader, tables: TableMaps): E
   }
 }
 
-function readXaPrepare(reader: ByteReader): EventBody {
+function readXaPrepare(reader: LittleEndianReader): EventBody {
   const isOnePhase = reader.uint8() !== 0;
   if (isOnePhase) return { kind: "commit" };
   const format = reader.uint32();
-  const parts = [reader.uint32(), reader.uint32()].map((length) => `X'${reader.bytes(length).toString("hex")}'`);
+  const parts = [reader.uint32(), reader.uint32()].map((length) => `X'${reader.view(length).toString("hex")}'`);
   return { kind: "commit", preparedXid: `${parts.join(",")},${format}` };
 }
 
@@ -153,7 +153,7 @@ const payloadFields = { end: 0, bytes: 1, compression: 2 } as const;
 const zstdCompression = 0;
 const noCompression = 255;
 
-function readTransaction(reader: ByteReader, tables: TableMaps): EventBody {
+function readTransaction(reader: LittleEndianReader, tables: TableMaps): EventBody {
   let compression = noCompression;
   for (let field = reader.varint(); field !== payloadFields.end; field = reader.varint()) {
     const end = reader.varint() + reader.position;
@@ -166,7 +166,7 @@ function readTransaction(reader: ByteReader, tables: TableMaps): EventBody {
   const bytes = compression === noCompression ? payload : unpack(payload);
   const events: BinlogEvent[] = [];
   for (let position = 0; position < bytes.length; ) {
-    const header = readHeader(new ByteReader(bytes, position));
+    const header = readHeader(new LittleEndianReader(bytes, position));
     const end = position + header.bytes;
     if (header.bytes < headerBytes || end > bytes.length)
       throw new MalformedEvent("a compressed transaction is cut off");

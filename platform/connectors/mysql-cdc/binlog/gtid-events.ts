@@ -1,6 +1,6 @@
 // The events with which a transaction begins on a server that gives each transaction a global id (GTID).
-import type { ByteReader } from "./byte-reader.ts";
-import { MalformedEvent } from "./byte-reader.ts";
+import type { LittleEndianReader } from "./little-endian-reader.ts";
+import { MalformedEvent } from "./little-endian-reader.ts";
 
 export interface GtidEvent {
   readonly kind: "gtid";
@@ -16,16 +16,16 @@ export interface GtidEvent {
 
 const uuidText = (hex: string): string => hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 
-export function readGtidEvent(reader: ByteReader, isAnonymous: boolean): GtidEvent {
+export function readGtidEvent(reader: LittleEndianReader, isAnonymous: boolean): GtidEvent {
   reader.take(1);
-  const uuid = uuidText(reader.bytes(16).toString("hex"));
+  const uuid = uuidText(reader.view(16).toString("hex"));
   const number = reader.uint64();
   // The logical clock's type (1 byte) and its two numbers (16 bytes) come before the time. Old servers leave all of them out.
   const committedMicros = reader.rest >= 24 ? readCommitTime(reader) : null;
   return { kind: "gtid", gtid: isAnonymous ? null : `${uuid}:${number}`, committedMicros, isStandalone: false };
 }
 
-function readCommitTime(reader: ByteReader): number {
+function readCommitTime(reader: LittleEndianReader): number {
   reader.take(17);
   const low = reader.uint(4);
   const high = reader.uint(3);
@@ -35,7 +35,7 @@ function readCommitTime(reader: ByteReader): number {
 
 const standaloneFlag = 1;
 
-export function readMariadbGtidEvent(reader: ByteReader, serverId: number): GtidEvent {
+export function readMariadbGtidEvent(reader: LittleEndianReader, serverId: number): GtidEvent {
   const number = reader.uint64();
   const domain = reader.uint32();
   const isStandalone = (reader.uint8() & standaloneFlag) !== 0;
@@ -52,7 +52,7 @@ export function readMariadbGtidEvent(reader: ByteReader, serverId: number): Gtid
  * Reads the event for GTIDs that may have tags, which MySQL has since 8.3. Each field begins with a number that says which field it is. All numbers in the
  * event have a variable length: the 1 bits at the low end of a number's first byte say how many further bytes follow.
  */
-export function readTaggedGtidEvent(reader: ByteReader): GtidEvent {
+export function readTaggedGtidEvent(reader: LittleEndianReader): GtidEvent {
   const version = readNumber(reader);
   if (version !== 1n) throw new MalformedEvent(`a GTID event has the unknown format ${version}`);
   readNumber(reader); // Skips the length of the fields.
@@ -66,7 +66,7 @@ export function readTaggedGtidEvent(reader: ByteReader): GtidEvent {
     if (field === taggedFields.uuid) {
       for (let index = 0; index < 16; index++) uuid += readNumber(reader).toString(16).padStart(2, "0");
     } else if (field === taggedFields.number) number = readSignedNumber(reader);
-    else if (field === taggedFields.tag) tag = reader.text(Number(readNumber(reader)));
+    else if (field === taggedFields.tag) tag = reader.utf8(Number(readNumber(reader)));
     else if (field === taggedFields.committed) committedMicros = Number(readNumber(reader));
     else if (field > taggedFields.committed) break;
     else readNumber(reader);
@@ -77,7 +77,7 @@ export function readTaggedGtidEvent(reader: ByteReader): GtidEvent {
 
 const taggedFields = { uuid: 1, number: 2, tag: 3, committed: 6 } as const;
 
-function readNumber(reader: ByteReader): bigint {
+function readNumber(reader: LittleEndianReader): bigint {
   const first = reader.uint8();
   let further = 0;
   while (further < 8 && ((first >> further) & 1) === 1) further++;
@@ -88,7 +88,7 @@ function readNumber(reader: ByteReader): bigint {
 }
 
 /** Reads a signed number, whose lowest bit is the sign. */
-function readSignedNumber(reader: ByteReader): bigint {
+function readSignedNumber(reader: LittleEndianReader): bigint {
   const value = readNumber(reader);
   return (value & 1n) === 0n ? value >> 1n : -(value >> 1n) - 1n;
 }

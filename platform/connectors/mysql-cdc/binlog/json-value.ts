@@ -1,9 +1,9 @@
 // Reads MySQL's binary format of JSON into arrays, maps and the JSON texts of its scalars, so that numbers keep all their digits. A PARTIAL_UPDATE_ROWS event
 // may have only the differences from the old document; `applyJsonDiffs` makes the new one from them.
 import type { Decimal } from "@blumfeld/connect";
-import { ByteReader, MalformedEvent } from "./byte-reader.ts";
 import { readDecimal } from "./decimal-value.ts";
 import { columnTypes } from "./event-types.ts";
+import { LittleEndianReader, MalformedEvent } from "./little-endian-reader.ts";
 
 /** A JSON document. A scalar is kept as its JSON text. */
 export type JsonNode = string | JsonNode[] | Map<string, JsonNode>;
@@ -49,7 +49,7 @@ class JsonReader {
   }
 
   value(type: number, start: number, depthLeft: number): JsonNode {
-    const reader = new ByteReader(this.#bytes, start);
+    const reader = new LittleEndianReader(this.#bytes, start);
     if (type <= types.largeArray) return this.#container(type, start, depthLeft);
     if (type === types.literal) return literalText(reader.uint8());
     if (type === types.int16) return String((reader.uint16() << 16) >> 16);
@@ -59,8 +59,8 @@ class JsonReader {
     if (type === types.int64) return String(BigInt.asIntN(64, reader.uint64()));
     if (type === types.uint64) return String(reader.uint64());
     if (type === types.double) return doubleText(this.#bytes.readDoubleLE(reader.take(8)));
-    if (type === types.string) return JSON.stringify(reader.text(readLength(reader)));
-    if (type === types.opaque) return opaqueText(reader.uint8(), reader.bytes(readLength(reader)));
+    if (type === types.string) return JSON.stringify(reader.utf8(readLength(reader)));
+    if (type === types.opaque) return opaqueText(reader.uint8(), reader.view(readLength(reader)));
     throw new MalformedEvent(`JSON has a value of the unknown type ${type}`);
   }
 
@@ -69,7 +69,7 @@ class JsonReader {
     const isLarge = type === types.largeObject || type === types.largeArray;
     const isObject = type === types.smallObject || type === types.largeObject;
     const numberBytes = isLarge ? 4 : 2;
-    const reader = new ByteReader(this.#bytes, start);
+    const reader = new LittleEndianReader(this.#bytes, start);
     const count = reader.uint(numberBytes);
     reader.take(numberBytes);
     this.#elementsLeft -= count;
@@ -77,7 +77,7 @@ class JsonReader {
     const keys: string[] = [];
     for (let index = 0; isObject && index < count; index++) {
       const offset = reader.uint(numberBytes);
-      keys.push(new ByteReader(this.#bytes, start + offset).text(reader.uint16()));
+      keys.push(new LittleEndianReader(this.#bytes, start + offset).utf8(reader.uint16()));
     }
     const values: JsonNode[] = [];
     for (let index = 0; index < count; index++) {
@@ -100,7 +100,7 @@ function literalText(literal: number): string {
 }
 
 /** Reads a length, which is stored in groups of seven bits, the lowest first. */
-function readLength(reader: ByteReader): number {
+function readLength(reader: LittleEndianReader): number {
   let length = 0;
   for (let factor = 1; factor <= 2 ** 28; factor *= 128) {
     const byte = reader.uint8();
@@ -121,12 +121,12 @@ const pad = (value: number, width = 2): string => String(value).padStart(width, 
 /** The text of a value whose type JSON itself does not have, such as a date, as the server prints it. */
 function opaqueText(type: number, bytes: Buffer): string {
   if (type === columnTypes.newDecimal) {
-    const number: Decimal = readDecimal(new ByteReader(bytes, 2), bytes[0]!, bytes[1]!);
+    const number: Decimal = readDecimal(new LittleEndianReader(bytes, 2), bytes[0]!, bytes[1]!);
     return number.toString();
   }
   const isDate = type === columnTypes.date || type === columnTypes.datetime || type === columnTypes.timestamp;
   if (!isDate && type !== columnTypes.time) return JSON.stringify(`base64:type${type}:${bytes.toString("base64")}`);
-  const packed = BigInt.asIntN(64, new ByteReader(bytes).uint64());
+  const packed = BigInt.asIntN(64, new LittleEndianReader(bytes).uint64());
   const size = packed < 0n ? -packed : packed;
   const micros = pad(Number(size & 0xff_ffffn), 6);
   const rest = Number(size >> 24n);
@@ -152,12 +152,12 @@ const diffKinds = { replace: 0, insert: 1, remove: 2 } as const;
 
 /** Applies the differences in `diffs`, one after another, to a document. Returns the new document. */
 export function applyJsonDiffs(document: JsonNode, diffs: Buffer): JsonNode {
-  const reader = new ByteReader(diffs);
+  const reader = new LittleEndianReader(diffs);
   let changed = document;
   while (reader.rest > 0) {
     const kind = reader.uint8();
-    const path = parsePath(reader.text(reader.varint()));
-    const value = kind === diffKinds.remove ? null : readJson(reader.bytes(reader.varint()));
+    const path = parsePath(reader.utf8(reader.varint()));
+    const value = kind === diffKinds.remove ? null : readJson(reader.view(reader.varint()));
     const last = path.pop();
     if (last === undefined) {
       if (kind !== diffKinds.replace) throw new MalformedEvent("a JSON difference has an empty path");

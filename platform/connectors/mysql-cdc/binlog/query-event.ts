@@ -1,6 +1,7 @@
 // Reads the QUERY event, which has the text of a statement: BEGIN, COMMIT, and every change of a table's definition.
-import type { ByteReader } from "./byte-reader.ts";
+
 import { eventTypes } from "./event-types.ts";
+import type { LittleEndianReader } from "./little-endian-reader.ts";
 import { inflate } from "./mariadb-compression.ts";
 
 export interface QueryEvent {
@@ -33,7 +34,7 @@ export interface StatementSession {
   readonly isWithoutEffect?: boolean;
 }
 
-export function readQueryEvent(reader: ByteReader, type: number): QueryEvent {
+export function readQueryEvent(reader: LittleEndianReader, type: number): QueryEvent {
   const threadId = reader.uint32();
   reader.take(4);
   const databaseBytes = reader.uint8();
@@ -42,7 +43,7 @@ export function readQueryEvent(reader: ByteReader, type: number): QueryEvent {
   // The event of LOAD DATA also says where its file is.
   if (type === eventTypes.executeLoadQuery) reader.take(13);
   const session = readSession(reader, sessionBytes + reader.position);
-  const database = reader.text(databaseBytes);
+  const database = reader.utf8(databaseBytes);
   reader.take(1);
   const rest = reader.restBytes();
   const isCompressed = type === eventTypes.mariadbCompressedQuery;
@@ -70,7 +71,7 @@ const sizes = new Map([
 const textWithZeroCode = 2;
 const textCodes = new Set([5, 6]);
 
-function readSession(reader: ByteReader, end: number): StatementSession {
+function readSession(reader: LittleEndianReader, end: number): StatementSession {
   let sqlMode = 0n;
   let clientCollation: number | null = null;
   let serverCollation: number | null = null;
@@ -102,7 +103,7 @@ function readSession(reader: ByteReader, end: number): StatementSession {
     } else if (code === 12) {
       const count = reader.uint8();
       // The count 254 stands for more databases than the event can name. No names follow then.
-      for (let left = count === 254 ? 0 : count; left > 0; left--) reader.textToZero();
+      for (let left = count === 254 ? 0 : count; left > 0; left--) reader.utf8ToZero();
     }
     // A newer server has sent a variable whose size is not known here, so the rest cannot be read. Servers write the most important variables first, so nothing
     // that is needed is lost.

@@ -1,8 +1,9 @@
 // Reads the events that hold rows. Each has rows of one table that a statement has inserted, updated or deleted.
-import { ByteReader, MalformedEvent } from "./byte-reader.ts";
+
 import type { BinlogValue } from "./column-values.ts";
 import { eventTypes as t } from "./event-types.ts";
 import { applyJsonDiffs, jsonText, readJson } from "./json-value.ts";
+import { LittleEndianReader, MalformedEvent } from "./little-endian-reader.ts";
 import { inflate } from "./mariadb-compression.ts";
 import { isJson, type TableMap } from "./table-map.ts";
 
@@ -57,15 +58,15 @@ export const isRowsEvent = (type: number): boolean => forms.has(type);
 /** Whether the bit with the number `index` is set. */
 const hasBit = (bits: Buffer, index: number): boolean => ((bits[index >> 3]! >> (index & 7)) & 1) === 1;
 
-export function readRowsEvent(type: number, reader: ByteReader): RowsEvent {
+export function readRowsEvent(type: number, reader: LittleEndianReader): RowsEvent {
   const form = forms.get(type)!;
   const tableId = reader.uint(6);
   reader.take(2);
   if (form.version === 2) reader.take(Math.max(0, reader.uint16() - 2));
   const columnCount = reader.varint();
   const bitmapBytes = (columnCount + 7) >> 3;
-  const first = reader.bytes(bitmapBytes);
-  const second = form.change === "update" ? reader.bytes(bitmapBytes) : first;
+  const first = reader.view(bitmapBytes);
+  const second = form.change === "update" ? reader.view(bitmapBytes) : first;
   const data = reader.restBytes();
   let isIncomplete = false;
   for (let index = 0; index < columnCount; index++) isIncomplete ||= !hasBit(first, index) || !hasBit(second, index);
@@ -78,7 +79,7 @@ export function readRowsEvent(type: number, reader: ByteReader): RowsEvent {
       if (map.types.length !== columnCount)
         throw new MalformedEvent(`rows have ${columnCount} columns, but the TABLE_MAP event has ${map.types.length}`);
       const rows: RowChange[] = [];
-      const rowReader = new ByteReader(form.isCompressed ? inflate(data) : data);
+      const rowReader = new LittleEndianReader(form.isCompressed ? inflate(data) : data);
       while (rowReader.rest > 0) {
         const old = form.change === "insert" ? null : readRow(rowReader, map, first);
         const isNew = form.change !== "delete";
@@ -91,7 +92,7 @@ export function readRowsEvent(type: number, reader: ByteReader): RowsEvent {
 }
 
 function readRow(
-  reader: ByteReader,
+  reader: LittleEndianReader,
   { readers }: TableMap,
   present: Buffer,
   partial: ReadonlySet<number> | null = null,
@@ -100,13 +101,13 @@ function readRow(
   const count = readers.length;
   let presentCount = count;
   for (let index = 0; index < count; index++) if (!hasBit(present, index)) presentCount--;
-  const nulls = reader.bytes((presentCount + 7) >> 3);
+  const nulls = reader.view((presentCount + 7) >> 3);
   const row: Row = new Array(count);
   for (let index = 0, bit = 0; index < count; index++) {
     // A column that an update's new row leaves out is unchanged.
     if (!hasBit(present, index)) row[index] = old?.[index];
     else if (hasBit(nulls, bit++)) row[index] = null;
-    else if (partial?.has(index)) row[index] = changedJson(old?.[index], reader.bytes(reader.uint32()));
+    else if (partial?.has(index)) row[index] = changedJson(old?.[index], reader.view(reader.uint32()));
     else row[index] = readers[index]!(reader);
   }
   return row;
@@ -121,10 +122,10 @@ function changedJson(old: BinlogValue | undefined, diffs: Buffer): string {
 }
 
 /** Returns the JSON columns for which the event has only the differences from the old document, not the whole new document. Null if there are none. */
-function readPartialColumns(reader: ByteReader, { types }: TableMap): Set<number> | null {
+function readPartialColumns(reader: LittleEndianReader, { types }: TableMap): Set<number> | null {
   const hasPartialJson = (reader.varint() & 1) === 1;
   if (!hasPartialJson) return null;
   const columns = types.flatMap((type, index) => (isJson(type) ? [index] : []));
-  const bits = reader.bytes((columns.length + 7) >> 3);
+  const bits = reader.view((columns.length + 7) >> 3);
   return new Set(columns.filter((_, bit) => hasBit(bits, bit)));
 }

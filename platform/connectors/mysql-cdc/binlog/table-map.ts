@@ -1,7 +1,8 @@
 // Reads the TABLE_MAP event, which stands before the rows of a table: the table's name, and how the values of its columns are stored.
-import { ByteReader, MalformedEvent } from "./byte-reader.ts";
+
 import { metadataBytes, type ValueReader, valueReader } from "./column-values.ts";
 import { columnTypes } from "./event-types.ts";
+import { LittleEndianReader, MalformedEvent } from "./little-endian-reader.ts";
 
 export interface TableMap {
   /** The number by which the events with rows refer to the table. */
@@ -23,7 +24,7 @@ export class TableMaps {
   readonly #known = new Map<number, { readonly bytes: Buffer; readonly map: TableMap }>();
 
   read(bytes: Buffer): TableMap {
-    const reader = new ByteReader(bytes);
+    const reader = new LittleEndianReader(bytes);
     const id = reader.uint(6);
     const known = this.#known.get(id);
     if (known?.bytes.equals(bytes)) return known.map;
@@ -35,13 +36,13 @@ export class TableMaps {
   }
 }
 
-function readTableMap(id: number, reader: ByteReader): TableMap {
+function readTableMap(id: number, reader: LittleEndianReader): TableMap {
   reader.take(2);
-  const database = reader.text(reader.uint8());
+  const database = reader.utf8(reader.uint8());
   reader.take(1);
-  const table = reader.text(reader.varint());
+  const table = reader.utf8(reader.varint());
   reader.take(1);
-  const types = [...reader.bytes(reader.varint())];
+  const types = [...reader.view(reader.varint())];
   const metadataEnd = reader.varint() + reader.position;
   if (metadataEnd > reader.end) throw new MalformedEvent("a TABLE_MAP event is cut off");
   const metadata = types.map((type) => reader.uint(metadataBytes(type)));

@@ -1,7 +1,7 @@
 // Reads the binlog's formats of dates and times. The types whose names end in 2 store their highest byte first, and a fraction with one byte for every two
 // digits.
 import { dayOf } from "@blumfeld/core/java";
-import type { ByteReader } from "./byte-reader.ts";
+import type { LittleEndianReader } from "./little-endian-reader.ts";
 
 /**
  * How many days after 1970-01-01 a date is. Null for zero dates and impossible ones such as 2024-02-00, which MySQL can store but Kafka Connect and other
@@ -30,24 +30,24 @@ function fractionMicros(value: number, bytes: number): number {
   return value * 100 ** (3 - bytes);
 }
 
-function readFraction(reader: ByteReader, digits: number): number {
+function readFraction(reader: LittleEndianReader, digits: number): number {
   const bytes = fractionBytes(digits);
   return bytes === 0 ? 0 : fractionMicros(reader.buffer.readUIntBE(reader.take(bytes), bytes), bytes);
 }
 
-export function readDate(reader: ByteReader): number | null {
+export function readDate(reader: LittleEndianReader): number | null {
   const packed = reader.uint(3);
   return daysOfDate(packed >> 9, (packed >> 5) & 15, packed & 31);
 }
 
 /** Reads a TIMESTAMP, in microseconds since 1970. Null for the zero timestamp. */
-export function readTimestamp2(reader: ByteReader, digits: number): bigint | null {
+export function readTimestamp2(reader: LittleEndianReader, digits: number): bigint | null {
   const seconds = reader.buffer.readUInt32BE(reader.take(4));
   const micros = seconds * 1_000_000 + readFraction(reader, digits);
   return micros === 0 ? null : BigInt(micros);
 }
 
-export function readDatetime2(reader: ByteReader, digits: number): bigint | null {
+export function readDatetime2(reader: LittleEndianReader, digits: number): bigint | null {
   const packed = reader.buffer.readUIntBE(reader.take(5), 5) - 0x80_0000_0000;
   const clock = packed % 0x2_0000;
   const day = Math.floor(packed / 0x2_0000);
@@ -57,7 +57,7 @@ export function readDatetime2(reader: ByteReader, digits: number): bigint | null
 }
 
 /** Reads a TIME, in microseconds. It may be negative or longer than a day. */
-export function readTime2(reader: ByteReader, digits: number): number {
+export function readTime2(reader: LittleEndianReader, digits: number): number {
   const bytes = fractionBytes(digits);
   const size = 3 + bytes;
   // A negative time is stored as the complement of all its bytes, the fraction included.
@@ -73,21 +73,21 @@ export function readTime2(reader: ByteReader, digits: number): number {
  * Reads a TIME in the format of MySQL 5.5, which MariaDB still uses with `mysql56_temporal_format=OFF`: hours, minutes and seconds are the decimal digits of
  * one number. In the same way, `readOldDatetime` reads a DATETIME.
  */
-export function readOldTime(reader: ByteReader): number {
+export function readOldTime(reader: LittleEndianReader): number {
   const digits = reader.buffer.readIntLE(reader.take(3), 3);
   const size = Math.abs(digits);
   const seconds = Math.floor(size / 10_000) * 3600 + (Math.floor(size / 100) % 100) * 60 + (size % 100);
   return Math.sign(digits) * seconds * 1_000_000 + 0;
 }
 
-export function readOldDatetime(reader: ByteReader): bigint | null {
+export function readOldDatetime(reader: LittleEndianReader): bigint | null {
   const digits = reader.safeUint64();
   const part = (from: number, width: number): number => Math.floor(digits / 10 ** from) % 10 ** width;
   const seconds = part(4, 2) * 3600 + part(2, 2) * 60 + part(0, 2);
   return microsOfClock(daysOfDate(part(10, 4), part(8, 2), part(6, 2)), seconds, 0);
 }
 
-export function readOldTimestamp(reader: ByteReader): bigint | null {
+export function readOldTimestamp(reader: LittleEndianReader): bigint | null {
   const seconds = reader.uint32();
   return seconds === 0 ? null : BigInt(seconds) * 1_000_000n;
 }

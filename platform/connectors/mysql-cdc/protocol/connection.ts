@@ -1,7 +1,7 @@
 // A connection to a MySQL or MariaDB server, on which the login is done. It runs statements, streams the rows of large results, and receives the binlog: one of
 // these at a time.
 import type { Duplex } from "node:stream";
-import { ByteReader } from "../binlog/byte-reader.ts";
+import { LittleEndianReader } from "../binlog/little-endian-reader.ts";
 import { ConnectionLost, ServerError } from "./errors.ts";
 import { commandPacket, PacketCutter } from "./packets.ts";
 
@@ -115,7 +115,7 @@ export class ServerConnection {
             this.#isBusy = false;
             return;
           }
-          columnCount = new ByteReader(packet).varint();
+          columnCount = new LittleEndianReader(packet).varint();
           columnsLeft = columnCount;
         } else if (first === endMark && packet.length < 9) {
           // The server sends an end packet twice: after the descriptions of the columns, and after the rows.
@@ -168,9 +168,9 @@ export class ServerConnection {
 }
 
 function readColumn(packet: Buffer): ResultColumn {
-  const reader = new ByteReader(packet);
+  const reader = new LittleEndianReader(packet);
   // The catalog, the database, the table's alias and name, the column's alias and name.
-  const texts = Array.from({ length: 6 }, () => reader.text(reader.varint()));
+  const texts = Array.from({ length: 6 }, () => reader.utf8(reader.varint()));
   // MariaDB may send more after these, so the type is found from the end.
   return { name: texts[4]!, table: texts[3]!, type: packet.at(-6)! };
 }
@@ -178,13 +178,13 @@ function readColumn(packet: Buffer): ResultColumn {
 const nullMark = 0xfb;
 
 function readRow(packet: Buffer, columnCount: number): TextRow {
-  const reader = new ByteReader(packet);
+  const reader = new LittleEndianReader(packet);
   const row: (Buffer | null)[] = new Array(columnCount);
   for (let index = 0; index < columnCount; index++) {
     if (packet[reader.position] === nullMark) {
       reader.position++;
       row[index] = null;
-    } else row[index] = reader.bytes(reader.varint());
+    } else row[index] = reader.view(reader.varint());
   }
   return row;
 }

@@ -1,5 +1,6 @@
 // Decodes the messages of PostgreSQL's replication protocol and of its output plugin pgoutput, version 1. Does no I/O. Texts and rows are copied, because the
 // bytes of a message are valid only until the next one.
+import { ByteCursor } from "@blumfeld/core/base";
 import { unavailable } from "../../cdc/index.ts";
 
 /**
@@ -61,46 +62,51 @@ const [nullValue, unchangedValue, textValue] = [text("n"), text("u"), text("t")]
 /** Decodes a message of pgoutput, which begins at `start`. Throws if the bytes are no such message. */
 export function decodeMessage(bytes: Buffer, start: number): Message {
   const reader = new Reader(bytes, start);
-  const kind = String.fromCharCode(reader.byte());
+  const kind = String.fromCharCode(reader.uint8());
   switch (kind) {
     case "B":
-      return { kind: "begin", finalLsn: reader.int64(), timeUs: timeUsOf(reader.int64()), xid: reader.int32() };
+      return { kind: "begin", finalLsn: reader.int64(), timeUs: timeUsOf(reader.int64()), xid: reader.uint32() };
     case "C":
-      reader.skip(9);
+      reader.take(9);
       return { kind: "commit", endLsn: reader.int64() };
     case "O":
-      return { kind: "origin", lsn: reader.int64(), name: reader.text() };
+      return { kind: "origin", lsn: reader.int64(), name: reader.utf8ToZero() };
     case "R":
       return relation(reader);
     case "Y":
-      return { kind: "type", oid: reader.int32(), namespace: reader.text() || "pg_catalog", name: reader.text() };
+      return {
+        kind: "type",
+        oid: reader.uint32(),
+        namespace: reader.utf8ToZero() || "pg_catalog",
+        name: reader.utf8ToZero(),
+      };
     case "I": {
-      const oid = reader.int32();
-      reader.skip(1);
+      const oid = reader.uint32();
+      reader.take(1);
       return { kind: "insert", oid, row: reader.row() };
     }
     case "U": {
-      const oid = reader.int32();
-      const mark = String.fromCharCode(reader.byte());
+      const oid = reader.uint32();
+      const mark = String.fromCharCode(reader.uint8());
       if (mark === "N") return { kind: "update", oid, old: null, row: reader.row() };
       const old = { isWhole: mark === "O", row: reader.row() };
-      reader.skip(1);
+      reader.take(1);
       return { kind: "update", oid, old, row: reader.row() };
     }
     case "D": {
-      const oid = reader.int32();
-      return { kind: "delete", oid, old: { isWhole: reader.byte() === text("O"), row: reader.row() } };
+      const oid = reader.uint32();
+      return { kind: "delete", oid, old: { isWhole: reader.uint8() === text("O"), row: reader.row() } };
     }
     case "T": {
-      const count = reader.int32();
-      reader.skip(1);
-      return { kind: "truncate", oids: Array.from({ length: count }, () => reader.int32()) };
+      const count = reader.uint32();
+      reader.take(1);
+      return { kind: "truncate", oids: Array.from({ length: count }, () => reader.uint32()) };
     }
     case "M": {
-      const isTransactional = reader.byte() === 1;
+      const isTransactional = reader.uint8() === 1;
       const lsn = reader.int64();
-      const prefix = reader.text();
-      return { kind: "message", isTransactional, lsn, prefix, content: reader.bytes(reader.int32()) };
+      const prefix = reader.utf8ToZero();
+      return { kind: "message", isTransactional, lsn, prefix, content: Buffer.from(reader.view(reader.uint32())) };
     }
     default:
       throw new Error(`PostgreSQL has sent a message of the unknown kind ${JSON.stringify(kind)}`);
@@ -108,76 +114,35 @@ export function decodeMessage(bytes: Buffer, start: number): Message {
 }
 
 function relation(reader: Reader): Message {
-  const oid = reader.int32();
-  const namespace = reader.text() || "pg_catalog";
-  const name = reader.text();
-  const identity = String.fromCharCode(reader.byte());
-  const columns = Array.from({ length: reader.int16() }, () => ({
-    isIdentity: (reader.byte() & 1) === 1,
-    name: reader.text(),
-    type: reader.int32(),
-    modifier: reader.int32() | 0,
+  const oid = reader.uint32();
+  const namespace = reader.utf8ToZero() || "pg_catalog";
+  const name = reader.utf8ToZero();
+  const identity = String.fromCharCode(reader.uint8());
+  const columns = Array.from({ length: reader.uint16() }, () => ({
+    isIdentity: (reader.uint8() & 1) === 1,
+    name: reader.utf8ToZero(),
+    type: reader.uint32(),
+    modifier: reader.uint32() | 0,
   }));
   return { kind: "relation", oid, namespace, name, identity, columns };
 }
 
-class Reader {
-  readonly #bytes: Buffer;
-  #at: number;
-
-  constructor(bytes: Buffer, start: number) {
-    this.#bytes = bytes;
-    this.#at = start;
-  }
-
-  skip(count: number): void {
-    this.#at += count;
-  }
-
-  byte(): number {
-    return this.#bytes.readUInt8(this.#at++);
-  }
-
-  int16(): number {
-    this.#at += 2;
-    return this.#bytes.readUInt16BE(this.#at - 2);
-  }
-
-  int32(): number {
-    this.#at += 4;
-    return this.#bytes.readUInt32BE(this.#at - 4);
+class Reader extends ByteCursor {
+  protected malformed(reason: string): Error {
+    return new RangeError(`a message of PostgreSQL's log is cut off: ${reason}`);
   }
 
   int64(): bigint {
-    this.#at += 8;
-    return this.#bytes.readBigInt64BE(this.#at - 8);
-  }
-
-  text(): string {
-    const end = this.#bytes.indexOf(0, this.#at);
-    if (end < 0) throw new RangeError("a string in PostgreSQL's log is not terminated");
-    const found = this.#bytes.toString("utf8", this.#at, end);
-    this.#at = end + 1;
-    return found;
-  }
-
-  bytes(length: number): Buffer {
-    this.#at += length;
-    return Buffer.from(this.#bytes.subarray(this.#at - length, this.#at));
+    return this.buffer.readBigInt64BE(this.take(8));
   }
 
   row(): TextRow {
-    const count = this.int16();
+    const count = this.uint16();
     const row: TextRow = new Array(count);
     for (let index = 0; index < count; index++) {
-      const kind = this.byte();
-      if (kind === textValue) {
-        const length = this.int32();
-        const start = this.#at;
-        this.#at += length;
-        if (this.#at > this.#bytes.length) throw new RangeError("a row of PostgreSQL's log is cut off");
-        row[index] = this.#bytes.toString("utf8", start, this.#at);
-      } else if (kind === nullValue) row[index] = null;
+      const kind = this.uint8();
+      if (kind === textValue) row[index] = this.utf8(this.uint32());
+      else if (kind === nullValue) row[index] = null;
       else if (kind === unchangedValue) row[index] = unavailable;
       else throw new Error(`a value in PostgreSQL's log is of the unknown kind ${kind}`);
     }

@@ -1,6 +1,7 @@
 // Reads the fields of one packet: integers, strings and binary data. Every read checks that the packet has the bytes. Payloads are views of the packet's
 // buffer.
 import { isUtf8 } from "node:buffer";
+import { ByteCursor } from "@blumfeld/core/base";
 import { malformed } from "./reason-codes.ts";
 
 /** How many checked topic names are remembered. A publisher uses few names, and looking one up is cheaper than checking it again. */
@@ -9,33 +10,9 @@ const knownNamesMax = 4_096;
 const knownNameBytesMax = 256;
 const knownNames = new Map<string, string>();
 
-export class ByteReader {
-  readonly buffer: Buffer;
-  position: number;
-  readonly end: number;
-
-  constructor(buffer: Buffer, position: number, end: number) {
-    this.buffer = buffer;
-    this.position = position;
-    this.end = end;
-  }
-
-  get isAtEnd(): boolean {
-    return this.position >= this.end;
-  }
-
-  uint8(): number {
-    if (this.position >= this.end) throw malformed("the packet ends within a field");
-    return this.buffer[this.position++]!;
-  }
-
-  uint16(): number {
-    const at = this.skip(2);
-    return (this.buffer[at]! << 8) | this.buffer[at + 1]!;
-  }
-
-  uint32(): number {
-    return this.buffer.readUInt32BE(this.skip(4));
+export class PacketReader extends ByteCursor {
+  protected malformed(): Error {
+    return malformed("the packet ends within a field");
   }
 
   /** Reads a variable byte integer: one to four bytes with seven bits of the number in each. */
@@ -52,21 +29,19 @@ export class ByteReader {
   }
 
   bytes(): Buffer {
-    const length = this.uint16();
-    const at = this.skip(length);
-    return this.buffer.subarray(at, at + length);
+    return this.view(this.uint16());
   }
 
   string(): string {
     const length = this.uint16();
-    const at = this.skip(length);
+    const at = this.take(length);
     return checkedText(this.buffer, at, at + length);
   }
 
   /** Reads a string that often comes again, such as a topic name. The last strings are remembered, so their bytes need not be checked again. */
   name(): string {
     const length = this.uint16();
-    const at = this.skip(length);
+    const at = this.take(length);
     const end = at + length;
     if (length > knownNameBytesMax) return checkedText(this.buffer, at, end);
     const raw = this.buffer.toString("latin1", at, end);
@@ -77,20 +52,6 @@ export class ByteReader {
       knownNames.set(raw, name);
     }
     return name;
-  }
-
-  rest(): Buffer {
-    const from = this.position;
-    this.position = this.end;
-    return this.buffer.subarray(from, this.end);
-  }
-
-  /** Skips the next bytes, and returns the position at which they begin. */
-  private skip(length: number): number {
-    const at = this.position;
-    if (length > this.end - at) throw malformed("the packet ends within a field");
-    this.position = at + length;
-    return at;
   }
 }
 

@@ -1,34 +1,19 @@
 // Reads one value after another from bytes, for formats that need no schema. Every read beyond the end throws, so damaged bytes are noticed.
+import { ByteCursor } from "@blumfeld/core/base";
 
 /** How deep values may be nested. */
 const depthMax = 100;
 
-export class ByteReader {
-  readonly #bytes: Buffer;
-  #at = 0;
+export class ValueReader extends ByteCursor {
   #depth = 0;
 
-  constructor(bytes: Buffer) {
-    this.#bytes = bytes;
-  }
-
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
-  }
-
-  take(length: number): Buffer {
-    if (length > this.#bytes.length - this.#at) throw new RangeError(`it ends at byte ${this.#bytes.length} too early`);
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
-  }
-
-  byte(): number {
-    return this.take(1)[0]!;
+  protected malformed(): Error {
+    return new RangeError(`it ends at byte ${this.end} too early`);
   }
 
   /** Reads an integer of up to eight bytes, the highest byte first. */
   whole(length: number): bigint {
-    return BigInt(`0x${this.take(length).toString("hex") || "0"}`);
+    return BigInt(`0x${this.view(length).toString("hex") || "0"}`);
   }
 
   signed(length: number): bigint {
@@ -38,7 +23,7 @@ export class ByteReader {
   /** Reads a length or a count. Throws if it is larger than the number of bytes that are left, because each counted item takes at least one byte. */
   count(length: number): number {
     const count = this.whole(length);
-    if (count > BigInt(this.#bytes.length - this.#at)) throw new RangeError(`it has no room for ${count} more`);
+    if (count > BigInt(this.rest)) throw new RangeError(`it has no room for ${count} more`);
     return Number(count);
   }
 
@@ -51,8 +36,8 @@ export class ByteReader {
   }
 
   /** Returns the value. Throws if there are bytes left after it. */
-  end<Value>(value: Value): Value {
-    if (!this.isAtEnd) throw new RangeError(`the value ends at byte ${this.#at} of ${this.#bytes.length}`);
+  last<Value>(value: Value): Value {
+    if (!this.isAtEnd) throw new RangeError(`the value ends at byte ${this.position} of ${this.end}`);
     return value;
   }
 }
