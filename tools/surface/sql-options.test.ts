@@ -4,7 +4,7 @@
 //    original-options.test.ts describes. The heading is `[sql:kafka]` for a connector, and `[sql:format:csv]` for a
 //    format, whose options are written without `csv.`.
 //
-// 2. Read each option with `TableOptions` or `FormatOptions`, whatever the other options say, or declare it there with
+// 2. Read each option with `TableOptions`, whatever the other options say, or declare it there with
 //    `refuse` or `withoutEffect`. An option that changes a result on Flink may not be without effect.
 
 import type { ConnectedTable } from "@blumfeld/sql/connectors/connector.ts";

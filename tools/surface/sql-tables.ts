@@ -5,7 +5,6 @@ import type { ConnectedTable } from "@blumfeld/sql/connectors/connector.ts";
 import { builtInConnectors } from "@blumfeld/sql/connectors/index.ts";
 import { TableOptions } from "@blumfeld/sql/connectors/table-options.ts";
 import { SqlError } from "@blumfeld/sql/errors.ts";
-import { FormatOptions } from "@blumfeld/sql/formats/base/options.ts";
 import { formatFinder, formatsWith } from "@blumfeld/sql/formats/index.ts";
 import type { SqlType } from "@blumfeld/sql/types/type.ts";
 
@@ -36,7 +35,7 @@ export function sqlTableLines(): string[] {
   const ofConnectors = builtInConnectors(formatFinder(), connectors).flatMap((connector) => {
     const lines = new Set<string>([""]);
     for (const start of startingOptions[connector.name] ?? [{}])
-      explore(TableOptions, new Map(Object.entries(start)), lines, (options) => {
+      explore("connector", new Map(Object.entries(start)), lines, (options) => {
         const table = { options, partitionKeys: [] } as unknown as ConnectedTable["table"];
         const { metadata } = connector.abilities({ path: ["c", "d", "t"], table, columns, primaryKey: [0] });
         for (const key of metadata.keys()) lines.add(` metadata ${key}`);
@@ -46,7 +45,7 @@ export function sqlTableLines(): string[] {
   const ofFormats = formatsWith(null).flatMap((format) => {
     const lines = new Set(["", ...Array.from(format.metadata.keys(), (key) => ` metadata ${key}`)]);
     const table = { columns: [{ name: "string", type: text }], topic: "t", isKey: false, timeZone: "UTC" };
-    explore(FormatOptions, new Map(), lines, (options) => format.check({ ...table, options, dropped() {} }));
+    explore("format", new Map(), lines, (options) => format.check({ ...table, options, dropped() {} }));
     return Array.from(lines, (line) => `sql format ${format.name}${line}`);
   });
   return [...ofConnectors, ...ofFormats];
@@ -57,14 +56,14 @@ export function sqlTableLines(): string[] {
  * further options.
  */
 function explore(
-  reader: typeof TableOptions | typeof FormatOptions,
+  kind: TableOptions["kind"],
   start: Options,
   lines: Set<string>,
   check: (options: Options) => void,
 ): void {
   const waiting = [start];
   for (const options of waiting) {
-    const restore = watch(reader.prototype, (method, [name, ...rest]) => {
+    const restore = watch(kind, (method, [name, ...rest]) => {
       if (method === "withoutEffect") {
         for (const each of Object.keys(name as object)) lines.add(` option ${each}`);
         return;
@@ -92,13 +91,13 @@ function explore(
 const readingMethods = ["text", "choice", "number", "duration", "size", "below", "withoutEffect"];
 
 /** Reports each call of a reader's methods, until the returned function is called. */
-function watch(prototype: object, report: (method: string, args: unknown[]) => void): () => void {
-  const methods = prototype as Record<string, (...args: unknown[]) => unknown>;
+function watch(kind: TableOptions["kind"], report: (method: string, args: unknown[]) => void): () => void {
+  const methods = TableOptions.prototype as unknown as Record<string, (...args: unknown[]) => unknown>;
   const originals = readingMethods.filter((name) => name in methods).map((name) => [name, methods[name]!] as const);
   for (const [name, original] of originals)
-    methods[name] = function (this: unknown, ...args) {
-      // The reader of a format is a subclass of that of a connector, and its options are listed separately.
-      if (Object.getPrototypeOf(this) === prototype) report(name, args);
+    methods[name] = function (this: TableOptions, ...args) {
+      // A connector also checks its format, whose options are listed separately.
+      if (this.kind === kind) report(name, args);
       return original.apply(this, args);
     };
   return () => Object.assign(methods, Object.fromEntries(originals));

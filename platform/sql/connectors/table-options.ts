@@ -36,6 +36,7 @@ export class OptionsError extends SqlError {
 }
 
 export class TableOptions {
+  readonly kind: "connector" | "format";
   readonly #owner: string;
   /** What stands before each name in the WITH clause, such as `csv.`. */
   readonly #prefix: string;
@@ -47,6 +48,7 @@ export class TableOptions {
 
   /** The options of a format are given without the format's name before them. */
   constructor(name: string, options: ReadonlyMap<string, string>, kind: "connector" | "format" = "connector") {
+    this.kind = kind;
     this.#owner = `the ${kind} '${name}'`;
     this.#prefix = kind === "format" ? `${name}.` : "";
     this.#options = options;

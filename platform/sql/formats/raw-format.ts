@@ -1,11 +1,11 @@
 // The format `raw`: the whole record is the value of the table's only column.
 
+import { TableOptions } from "../connectors/table-options.ts";
 import { SqlError } from "../errors.ts";
 import { rowKinds } from "../operators/index.ts";
 import { type SqlType, typeText } from "../types/index.ts";
 import type { Value, Whole } from "../values/value.ts";
 import { whole } from "../values/whole.ts";
-import { FormatOptions } from "./base/options.ts";
 import { utf8Text } from "./base/records.ts";
 import type { Format, FormatTable } from "./format.ts";
 
@@ -98,7 +98,7 @@ function codecOf(type: SqlType, text: RawCodec, isLittle: boolean): RawCodec {
 }
 
 function codec(table: FormatTable): RawCodec {
-  const options = new FormatOptions("raw", table.options);
+  const options = new TableOptions("raw", table.options, "format");
   const isLittle = options.choice("endianness", ["big-endian", "little-endian"], "big-endian") === "little-endian";
   const charset = options.text("charset") ?? "UTF-8";
   const encoding = charsets[charset.toUpperCase()];

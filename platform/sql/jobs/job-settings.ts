@@ -1,8 +1,8 @@
 // The settings of an SQL session that change how its jobs run, with Flink's names.
+
 import { temporaryDirectory } from "@blumfeld/host/process";
 import { sizeBytes } from "../connectors/table-options.ts";
-import { durationMs } from "../duration.ts";
-import { SqlError } from "../errors.ts";
+import { SettingReader } from "../setting-reader.ts";
 import { folderOf } from "./savepoint.ts";
 import { bytesLimitSetting, recordsLimitSetting } from "./state-limit.ts";
 
@@ -54,135 +54,69 @@ export interface JobSettings {
 /** The default time between two checkpoints. Flink's default is to take none, so a failed job begins from the start there. */
 const checkpointMsDefault = 10_000;
 
-/** The names of Flink's state backends, and whether they keep the state on disk. ROCKSDB and FORST mean the same here. */
-const backends = { HASHMAP: false, ROCKSDB: true, FORST: true } as const;
-
+/** The first is the default. */
 const retentions: Readonly<Record<string, CheckpointRetention>> = {
-  NO_EXTERNALIZED_CHECKPOINTS: "never",
-  DELETE_ON_CANCELLATION: "afterFailure",
-  RETAIN_ON_CANCELLATION: "always",
+  delete_on_cancellation: "afterFailure",
+  no_externalized_checkpoints: "never",
+  retain_on_cancellation: "always",
 };
 
 export function readJobSettings(settings: ReadonlyMap<string, string>): JobSettings {
   const read = new SettingReader(settings);
-  const retention = "execution.checkpointing.externalized-checkpoint-retention";
+  const folder = (...names: string[]) => read.read(names, null, "a folder", (text, name) => folderOf(name, text));
+  const retention = read.choice("execution.checkpointing.externalized-checkpoint-retention", Object.keys(retentions));
+  // As in Flink, a parallelism of -1 counts as not set.
+  const parallelisms = ["table.exec.resource.default-parallelism", "parallelism.default"].filter(
+    (name) => Number(settings.get(name)) !== -1,
+  );
   return {
     isBatch: settings.get("execution.runtime-mode")?.toUpperCase() === "BATCH",
-    parallelism: read.parallelism("table.exec.resource.default-parallelism", "parallelism.default"),
+    parallelism: read.integer(parallelisms, 1, 1),
     checkpointIntervalMs: read.duration("execution.checkpointing.interval", checkpointMsDefault),
     idleTimeoutMs: read.duration("table.exec.source.idle-timeout", 0),
     ...restartSettings(read),
-    stateRecordsMax: read.count(recordsLimitSetting, Number.POSITIVE_INFINITY),
-    stateBytesMax: read.size(bytesLimitSetting),
-    isStateOnDisk: read.choice(
-      read.has("state.backend.type") ? "state.backend.type" : "state.backend",
-      backends,
+    stateRecordsMax: read.integer(recordsLimitSetting, Number.POSITIVE_INFINITY, 0),
+    stateBytesMax: read.read(bytesLimitSetting, undefined, "a size such as '512 mb'", sizeBytes),
+    isStateOnDisk: read.choice(["state.backend.type", "state.backend"], ["hashmap", "rocksdb", "forst"]) !== "hashmap",
+    temporaryDirectory: folder("io.tmp.dirs") ?? temporaryDirectory(),
+    savepoint: folder("execution.state-recovery.path", "execution.savepoint.path"),
+    ignoresUnclaimedState: read.flag(
+      ["execution.state-recovery.ignore-unclaimed-state", "execution.savepoint.ignore-unclaimed-state"],
       false,
     ),
-    temporaryDirectory: read.folder("io.tmp.dirs") ?? temporaryDirectory(),
-    savepoint: read.folder("execution.state-recovery.path", "execution.savepoint.path"),
-    ignoresUnclaimedState: read.flag(
-      "execution.state-recovery.ignore-unclaimed-state",
-      "execution.savepoint.ignore-unclaimed-state",
-    ),
-    retention: read.choice(retention, retentions, "afterFailure"),
-    checkpointDirectory: read.folder("execution.checkpointing.dir", "state.checkpoints.dir"),
+    retention: retentions[retention]!,
+    checkpointDirectory: folder("execution.checkpointing.dir", "state.checkpoints.dir"),
   };
 }
 
 type RestartSettings = Pick<JobSettings, "restartsMax" | "restartDelayMs" | "restartDelayMsMax" | "failureRate">;
 
 function restartSettings(read: SettingReader): RestartSettings {
-  const none = { restartsMax: 0, restartDelayMs: 0, restartDelayMsMax: 0 };
+  const words = ["exponential_delay", "fixed_delay", "failure_rate", "none", "off", "disable"] as const;
   const fixed = (delayMs: number) => ({ restartDelayMs: delayMs, restartDelayMsMax: delayMs });
-  const strategies: Readonly<Record<string, () => RestartSettings>> = {
-    NONE: () => none,
-    OFF: () => none,
-    DISABLE: () => none,
-    FIXED_DELAY: () => ({
-      restartsMax: read.count("restart-strategy.fixed-delay.attempts", 1),
-      ...fixed(read.duration("restart-strategy.fixed-delay.delay", 1000)),
-    }),
-    FAILURE_RATE: () => ({
-      restartsMax: Number.MAX_SAFE_INTEGER,
-      ...fixed(read.duration("restart-strategy.failure-rate.delay", 1000)),
-      failureRate: {
-        failuresMax: read.count("restart-strategy.failure-rate.max-failures-per-interval", 1),
-        intervalMs: read.duration("restart-strategy.failure-rate.failure-rate-interval", 60_000),
-      },
-    }),
-    EXPONENTIAL_DELAY: () => ({
-      restartsMax: read.count(
-        "restart-strategy.exponential-delay.attempts-before-reset-backoff",
-        Number.MAX_SAFE_INTEGER,
-      ),
-      restartDelayMs: read.duration("restart-strategy.exponential-delay.initial-backoff", 1000),
-      restartDelayMsMax: read.duration("restart-strategy.exponential-delay.max-backoff", 60_000),
-    }),
-  };
-  const name = read.has("restart-strategy.type") ? "restart-strategy.type" : "restart-strategy";
-  return read.choice(name, strategies, strategies.EXPONENTIAL_DELAY!)();
-}
-
-/** Reads settings, and refuses wrong values. A setting may have an older name, which counts if the new one is not set. */
-class SettingReader {
-  readonly #settings: ReadonlyMap<string, string>;
-
-  constructor(settings: ReadonlyMap<string, string>) {
-    this.#settings = settings;
-  }
-
-  has(name: string): boolean {
-    return this.#settings.has(name);
-  }
-
-  duration(name: string, otherwise: number): number {
-    const text = this.#settings.get(name);
-    if (text === undefined) return otherwise;
-    return durationMs(text) ?? this.#refuse(name, "a time such as '10 s' or 'PT10S'");
-  }
-
-  count(name: string, otherwise: number): number {
-    const text = this.#settings.get(name);
-    if (text === undefined) return otherwise;
-    const found = Number(text);
-    return Number.isInteger(found) && found >= 0 ? found : this.#refuse(name, "an integer of at least 0");
-  }
-
-  size(name: string): number | undefined {
-    const text = this.#settings.get(name);
-    return text === undefined ? undefined : (sizeBytes(text) ?? this.#refuse(name, "a size such as '512 mb'"));
-  }
-
-  /** Reads the first of these settings that is set. As in Flink, -1 means that it is not. */
-  parallelism(...names: readonly string[]): number {
-    const name = names.find((each) => this.has(each) && Number(this.#settings.get(each)) !== -1);
-    if (name === undefined) return 1;
-    const found = Number(this.#settings.get(name));
-    return Number.isInteger(found) && found >= 1 ? found : this.#refuse(name, "an integer of at least 1");
-  }
-
-  flag(...names: readonly string[]): boolean {
-    const name = names.find((each) => this.has(each));
-    return name !== undefined && this.choice(name, { TRUE: true, FALSE: false }, false);
-  }
-
-  folder(...names: readonly string[]): string | null {
-    const name = names.find((each) => this.has(each));
-    return name === undefined ? null : folderOf(name, this.#settings.get(name)!);
-  }
-
-  /** Reads one of several words. Small letters count like capital ones, and `-` like `_`. */
-  choice<Choice>(name: string, choices: Readonly<Record<string, Choice>>, otherwise: Choice): Choice {
-    const text = this.#settings.get(name);
-    if (text === undefined) return otherwise;
-    const word = text.trim().toUpperCase().replaceAll("-", "_");
-    return Object.hasOwn(choices, word)
-      ? choices[word]!
-      : this.#refuse(name, Object.keys(choices).join(", ").toLowerCase());
-  }
-
-  #refuse(name: string, wanted: string): never {
-    throw new SqlError("validate", `${name} is '${this.#settings.get(name)}': it must be ${wanted}`);
+  const endless = Number.MAX_SAFE_INTEGER;
+  switch (read.choice(["restart-strategy.type", "restart-strategy"], words)) {
+    case "exponential_delay":
+      return {
+        restartsMax: read.integer("restart-strategy.exponential-delay.attempts-before-reset-backoff", endless, 0),
+        restartDelayMs: read.duration("restart-strategy.exponential-delay.initial-backoff", 1000),
+        restartDelayMsMax: read.duration("restart-strategy.exponential-delay.max-backoff", 60_000),
+      };
+    case "fixed_delay":
+      return {
+        restartsMax: read.integer("restart-strategy.fixed-delay.attempts", 1, 0),
+        ...fixed(read.duration("restart-strategy.fixed-delay.delay", 1000)),
+      };
+    case "failure_rate":
+      return {
+        restartsMax: endless,
+        ...fixed(read.duration("restart-strategy.failure-rate.delay", 1000)),
+        failureRate: {
+          failuresMax: read.integer("restart-strategy.failure-rate.max-failures-per-interval", 1, 0),
+          intervalMs: read.duration("restart-strategy.failure-rate.failure-rate-interval", 60_000),
+        },
+      };
+    default:
+      return { restartsMax: 0, ...fixed(0) };
   }
 }

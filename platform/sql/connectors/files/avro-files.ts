@@ -1,4 +1,5 @@
 // The format `avro` in files: container files, each with the schema of its rows in its header.
+
 import { type FileHandle, open } from "node:fs/promises";
 import {
   type AvroCompression,
@@ -11,9 +12,9 @@ import {
 import { SqlError } from "../../errors.ts";
 import { schemaTextOf } from "../../formats/avro/avro-format.ts";
 import { blockReader } from "../../formats/avro/block-reader.ts";
-import { FormatOptions } from "../../formats/base/options.ts";
 import type { FormatTable } from "../../formats/format.ts";
 import { rowKinds } from "../../operators/index.ts";
+import { TableOptions } from "../table-options.ts";
 import type { FileEncoder } from "./file-sink.ts";
 import type { ReadFile } from "./file-source.ts";
 
@@ -57,7 +58,7 @@ export function avroReading(table: FormatTable, wanted: readonly number[]): Read
 
 /** Reads the option `avro.codec`, whose default is Flink's. Throws an SqlError if files cannot be written with that codec. */
 export function compressionOf({ options }: FormatTable): AvroCompression {
-  const own = new FormatOptions("avro", new Map([...options].filter(([name]) => name === "codec")));
+  const own = new TableOptions("avro", new Map([...options].filter(([name]) => name === "codec")), "format");
   const compression = own.choice("codec", avroCompressions, "snappy");
   own.finish();
   return compression;

@@ -1,15 +1,15 @@
 // The format `avro`: records have no schema with them, so they are read and written with the one that follows from the table's columns.
 
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
+import { TableOptions } from "../../connectors/table-options.ts";
 import { SqlError } from "../../errors.ts";
 import { rowKinds } from "../../operators/index.ts";
-import { FormatOptions } from "../base/options.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { type SchemaStyle, tableSchema } from "./schema-of.ts";
 import { rowFromStored, rowToStored } from "./values.ts";
 
 function styleOf(table: FormatTable): SchemaStyle {
-  const options = new FormatOptions("avro", table.options);
+  const options = new TableOptions("avro", table.options, "format");
   const isLegacy = options.boolean("timestamp_mapping.legacy", true);
   options.choice("encoding", ["binary"], "binary");
   // The option `codec` is for the connector `filesystem`: it names the compression of the blocks in Avro files, and records have no blocks.

@@ -1,7 +1,7 @@
 // The format `csv`: a record is a line with a field for each column.
+import { TableOptions } from "../../connectors/table-options.ts";
 import { rowKinds } from "../../operators/index.ts";
 import type { Value } from "../../values/value.ts";
-import { FormatOptions } from "../base/options.ts";
 import { countLeftOver, refuseRecord, sampleOf, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowWriter } from "../format.ts";
 import { BadCsv, type CsvStyle, quoter, splitLine } from "./line.ts";
@@ -19,7 +19,7 @@ interface CsvOptions extends CsvValueOptions {
 const named: Readonly<Record<string, string>> = { "\\t": "\t", "\\\\": "\\", "\\0": "\0", "\\u0001": "\u0001" };
 
 export function csvOptionsOf(table: FormatTable): CsvOptions {
-  const options = new FormatOptions(name, table.options);
+  const options = new TableOptions(name, table.options, "format");
   const character = (option: string, otherwise: string | null): string | null => {
     const text = options.text(option);
     if (text === null) return otherwise;

@@ -195,7 +195,7 @@ export function debeziumConfluent(session: SessionRegistry): Format {
     registryOptions(name, table, session, (options) => {
       for (const option of ["schema", "subject"])
         if (table.options.has(option)) options.problem(`'${name}.${option}' is not supported: the format only reads`);
-      return { schemaId: options.integer("schema-id") };
+      return { schemaId: options.number("schema-id", null, 0, 999_999_999) };
     });
   return {
     name,

@@ -1,10 +1,11 @@
 // What the formats of change data capture such as `debezium-json` have in common. Each record is a JSON object, the message, that says whether a row was
 // inserted, updated or deleted, and has the row in one of its fields.
+
 import { JsonCursor, JsonProblem } from "@blumfeld/core/json";
+import { TableOptions } from "../../connectors/table-options.ts";
 import { type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Field, SqlType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
-import { FormatOptions } from "../base/options.ts";
 import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
 import { type JsonOptions, jsonOptions } from "./options.ts";
@@ -38,10 +39,10 @@ export interface ChangeFormat {
    */
   fields(
     parts: { readonly row: ReadJson; readonly oldRow: ReadJson; readonly text: ReadJson },
-    options: FormatOptions,
+    options: TableOptions,
   ): Readonly<Record<string, ReadJson>>;
   /** The name of the record's field that the message is in. Null: the whole record is the message. */
-  inside?(options: FormatOptions): string | null;
+  inside?(options: TableOptions): string | null;
   /** Calls `take` for each row change that a message stands for. */
   changes(message: Message, take: RowTaker, table: FormatTable): void;
   /** The fields of the message that this format writes for a row. `row` is the type of the row. */
@@ -101,7 +102,7 @@ interface Opened {
 }
 
 function opened(format: ChangeFormat, table: FormatTable, columns: readonly Field[]): Opened {
-  const options = new FormatOptions(format.name, table.options);
+  const options = new TableOptions(format.name, table.options, "format");
   const shared = jsonOptions(options, table);
   const parts = {
     row: orNull(rowReader(columns, shared.read, null)),

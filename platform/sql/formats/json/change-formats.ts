@@ -1,5 +1,6 @@
 // The formats of change data capture with JSON messages: `debezium-json`, `canal-json`, `maxwell-json` and `ogg-json` (Oracle GoldenGate).
 
+import type { TableOptions } from "../../connectors/table-options.ts";
 import { rowKinds } from "../../operators/index.ts";
 import {
   arrayType,
@@ -14,7 +15,6 @@ import {
 } from "../../types/index.ts";
 import { timestampOf } from "../../values/calendar.ts";
 import type { MapValue, Row, Value } from "../../values/value.ts";
-import type { FormatOptions } from "../base/options.ts";
 import { readTimestamp } from "../base/times.ts";
 import type { RowTaker } from "../format.ts";
 import {
@@ -114,7 +114,7 @@ function selected(read: ReadJson, pattern: RegExp): ReadJson {
 }
 
 function selection(
-  options: FormatOptions,
+  options: TableOptions,
   name: "database" | "table",
   read: ReadJson,
 ): Readonly<Record<string, ReadJson>> {

@@ -1,7 +1,8 @@
 // The format `json`: each record is a JSON object with a field for each column, or an array of such objects.
+
 import { JsonCursor, JsonProblem } from "@blumfeld/core/json";
+import { TableOptions } from "../../connectors/table-options.ts";
 import { rowKinds } from "../../operators/index.ts";
-import { FormatOptions } from "../base/options.ts";
 import { countLeftOver, refuseRecord, utf8Text } from "../base/records.ts";
 import type { Format, FormatTable, RowReader, RowTaker, RowWriter } from "../format.ts";
 import { type JsonOptions, jsonOptions } from "./options.ts";
@@ -12,14 +13,14 @@ import { rowWriter } from "./write-values.ts";
 const name = "json";
 
 function optionsOf(table: FormatTable): JsonOptions {
-  const options = new FormatOptions(name, table.options);
+  const options = new TableOptions(name, table.options, "format");
   const read = rowOptions(options, name, table);
   options.finish();
   return read;
 }
 
 /** Reads the options of formats whose records are rows as JSON. `format`: the name of the format, for errors. */
-export function rowOptions(options: FormatOptions, format: string, table: FormatTable): JsonOptions {
+export function rowOptions(options: TableOptions, format: string, table: FormatTable): JsonOptions {
   const shared = jsonOptions(options, table);
   const failsOnMissingField = options.boolean("fail-on-missing-field");
   if (failsOnMissingField && shared.read.ignoresErrors)

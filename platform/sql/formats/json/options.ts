@@ -1,5 +1,5 @@
 // The options that `json` and the formats of change data capture with JSON have in common.
-import type { FormatOptions } from "../base/options.ts";
+import type { TableOptions } from "../../connectors/table-options.ts";
 import type { FormatTable } from "../format.ts";
 import type { JsonReadOptions } from "./read-values.ts";
 import type { JsonWriteOptions } from "./write-values.ts";
@@ -9,7 +9,7 @@ export interface JsonOptions {
   readonly write: JsonWriteOptions;
 }
 
-export function jsonOptions(options: FormatOptions, table: FormatTable): JsonOptions {
+export function jsonOptions(options: TableOptions, table: FormatTable): JsonOptions {
   const timestamps = options.choice("timestamp-format.standard", ["SQL", "ISO-8601"], "SQL");
   options.boolean("decode.json-parser.enabled");
   options.withoutEffect({

@@ -1,9 +1,10 @@
 // The format `parquet` and its options. It stores whole files by columns, so only the connector `filesystem` can use it.
+
 import { type ParquetCodec, parquetCodecs } from "@blumfeld/connectors/parquet";
 import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
+import { TableOptions } from "../../connectors/table-options.ts";
 import { SqlError } from "../../errors.ts";
 import { rowKinds } from "../../operators/index.ts";
-import { FormatOptions } from "../base/options.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { parquetRowWriter, type TimeUnit } from "./write-values.ts";
 
@@ -16,7 +17,7 @@ interface ParquetOptions {
 }
 
 export function parquetOptionsOf(table: FormatTable): ParquetOptions {
-  const options = new FormatOptions("parquet", table.options);
+  const options = new TableOptions("parquet", table.options, "format");
   const codec = options.choice("compression", parquetCodecs, "SNAPPY");
   const unit = options.choice("timestamp.time.unit", ["MILLIS", "MICROS", "NANOS"], "MICROS");
   const isUtc = options.boolean("utc-timezone", true);

@@ -17,7 +17,7 @@ const optionsOf = (table: FormatTable, session: SessionRegistry) =>
      * The id of the registered schema that rows are written with. Null: they are written with the schema in the option `schema` or, if that is not set, with
      * one that is made from the table's columns.
      */
-    schemaId: options.integer("schema-id"),
+    schemaId: options.number("schema-id", null, 0, 999_999_999),
     /** The full name of the message that rows are written as. Undefined: the schema's first one. */
     message: options.text("message-name") ?? undefined,
   }));

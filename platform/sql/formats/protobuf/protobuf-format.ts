@@ -1,10 +1,10 @@
 // The format `protobuf`: records have no schema with them. The schema is in the table's option `protobuf.schema`, or follows from the table's columns.
 
 import { ProtobufSchema } from "@blumfeld/schemas";
+import { TableOptions } from "../../connectors/table-options.ts";
 import { SqlError } from "../../errors.ts";
 import { rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
-import { FormatOptions } from "../base/options.ts";
 import { refuseRecord } from "../base/records.ts";
 import type { Format, FormatTable } from "../format.ts";
 import { protobufSchema } from "./schema-of.ts";
@@ -14,7 +14,7 @@ const name = "protobuf";
 
 /** Reads the format's options. `protobuf.schema` is the text of a .proto file; without it, the schema is made from the table's columns. */
 function optionsOf(table: FormatTable) {
-  const options = new FormatOptions(name, table.options);
+  const options = new TableOptions(name, table.options, "format");
   const text = options.text("schema");
   // Flink's option `message-class-name` names a generated Java class. The last part of that name is the name of the message.
   const message = options.text("message-name") ?? options.text("message-class-name")?.split(/[.$]/).at(-1);

@@ -1,8 +1,9 @@
 // The options of the formats whose schemas are in a Schema Registry, such as `avro-confluent`.
+
 import type { SerdeContext } from "@blumfeld/client";
 import { type RegistryConnection, registryFromProperties } from "@blumfeld/registry/client";
 import { isAmong } from "../../connectors/addresses.ts";
-import { FormatOptions } from "../base/options.ts";
+import { TableOptions } from "../../connectors/table-options.ts";
 import type { FormatTable } from "../format.ts";
 
 /** Flink's options for the connection to the registry, and the settings of Confluent's clients that mean the same. */
@@ -35,9 +36,9 @@ export function registryOptions<More = undefined>(
   format: string,
   table: FormatTable,
   session: SessionRegistry,
-  more?: (options: FormatOptions) => More,
+  more?: (options: TableOptions) => More,
 ): RegistryOptions<More> {
-  const options = new FormatOptions(format, table.options);
+  const options = new TableOptions(format, table.options, "format");
   const url = options.text("url") ?? options.text("schema-registry.url");
   options.refuse("properties", `write each setting as an option of its own: '${format}.properties.NAME'`);
   if (url === null && session === null)

@@ -1,8 +1,7 @@
 // How the asynchronous calls of a query run: lookups in tables, and the asynchronous functions of users. The settings and their defaults are Flink's.
 
-import { durationMs } from "../../duration.ts";
-import { SqlError } from "../../errors.ts";
 import type { CallLimits } from "../../operators/index.ts";
+import type { SettingReader } from "../../setting-reader.ts";
 
 export interface AsyncLimits {
   /** The limits for lookup joins, from the settings `table.exec.async-lookup.*`. */
@@ -37,49 +36,26 @@ export const hinted = (limits: CallLimits, hint: LookUpHint | null): CallLimits 
 
 const timeoutMsDefault = 180_000;
 
-export function readAsyncLimits(settings: ReadonlyMap<string, string>): AsyncLimits {
-  const refuse = (name: string, text: string, wanted: string): never => {
-    throw new SqlError("validate", `${name} is '${text}': it must be ${wanted}`);
-  };
-  /** Reads the first of these settings that is there. The others are its older names. */
-  const count = (names: readonly string[], least: number, otherwise: number): number => {
-    const name = names.find((each) => settings.has(each));
-    if (name === undefined) return otherwise;
-    const found = Number(settings.get(name));
-    return Number.isInteger(found) && found >= least
-      ? found
-      : refuse(name, settings.get(name)!, `an integer of at least ${least}`);
-  };
-  const duration = (name: string, otherwise: number): number => {
-    const text = settings.get(name);
-    return text === undefined
-      ? otherwise
-      : (durationMs(text) ?? refuse(name, text, "a time such as '10 s' or 'PT10S'"));
-  };
-  const choice = (name: string, choices: readonly [string, string]): boolean => {
-    const text = settings.get(name);
-    const found = text === undefined ? 0 : choices.indexOf(text.toUpperCase().replaceAll("-", "_"));
-    return found < 0 ? refuse(name, text!, choices.join(" or ")) : found === 0;
-  };
+export function readAsyncLimits(read: SettingReader): AsyncLimits {
   const ofFunctions = (kind: string, olderNames: readonly string[], retries: string): CallLimits => {
     const name = (last: string): string => `table.exec.async-${kind}.${last}`;
-    const isRetried = choice(name("retry-strategy"), ["FIXED_DELAY", "NO_RETRY"]);
-    const retriesMax = count([name(retries)], 0, 3);
+    const isRetried = read.choice(name("retry-strategy"), ["FIXED_DELAY", "NO_RETRY"]) === "FIXED_DELAY";
+    const retriesMax = read.integer(name(retries), 3, 0);
     return {
       isOrdered: true,
-      callsMax: count([name("max-concurrent-operations"), ...olderNames.map(name)], 1, 10),
+      callsMax: read.integer(["max-concurrent-operations", ...olderNames].map(name), 10, 1),
       callMsMax: 0,
-      totalMsMax: duration(name("timeout"), timeoutMsDefault),
+      totalMsMax: read.duration(name("timeout"), timeoutMsDefault),
       retriesMax: isRetried ? retriesMax : 0,
-      retryDelayMs: duration(name("retry-delay"), 100),
+      retryDelayMs: read.duration(name("retry-delay"), 100),
     };
   };
   return {
     lookUps: {
-      isOrdered: choice("table.exec.async-lookup.output-mode", ["ORDERED", "ALLOW_UNORDERED"]),
-      callsMax: count(["table.exec.async-lookup.buffer-capacity"], 1, 100),
+      isOrdered: read.choice("table.exec.async-lookup.output-mode", ["ORDERED", "ALLOW_UNORDERED"]) === "ORDERED",
+      callsMax: read.integer("table.exec.async-lookup.buffer-capacity", 100, 1),
       callMsMax: 0,
-      totalMsMax: duration("table.exec.async-lookup.timeout", timeoutMsDefault),
+      totalMsMax: read.duration("table.exec.async-lookup.timeout", timeoutMsDefault),
       retriesMax: 0,
       retryDelayMs: 0,
     },

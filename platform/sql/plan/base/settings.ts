@@ -1,8 +1,8 @@
 // The settings of a session that change how a query is planned.
 
 import { timeZone } from "@blumfeld/core/java";
-import { durationMs } from "../../duration.ts";
 import { SqlError } from "../../errors.ts";
+import { SettingReader } from "../../setting-reader.ts";
 import { sessionZoneName, timeZoneSetting } from "../../values/session-zone.ts";
 import { type AsyncLimits, readAsyncLimits } from "./call-limits.ts";
 
@@ -46,10 +46,6 @@ export interface PlanSettings {
   readonly joinsSeveral: boolean;
 }
 
-function invalid(name: string, value: string, wanted: string): never {
-  throw new SqlError("validate", `${name} is '${value}': it must be ${wanted}`);
-}
-
 /** Settings that change results on Flink, and of which only one value is built here: that value, and what to do. */
 const fixedSettings: Readonly<Record<string, readonly [value: string, advice: string]>> = {
   "table.exec.legacy-cast-behaviour": ["disabled", "write TRY_CAST where a CAST that fails should give null"],
@@ -70,51 +66,39 @@ function refuseFixedSettings(settings: ReadonlyMap<string, string>): void {
 
 /** Reads the settings of a session. Those that are missing have Flink's defaults, except the watermark interval. */
 export function readPlanSettings(settings: ReadonlyMap<string, string>): PlanSettings {
-  const duration = (name: string, otherwise: number): number => {
-    const text = settings.get(name);
-    return text === undefined
-      ? otherwise
-      : (durationMs(text) ?? invalid(name, text, "a time such as '10 min' or 'PT10S'"));
-  };
-  const flag = (name: string, otherwise: boolean): boolean => {
-    const text = settings.get(name)?.toLowerCase();
-    if (text === undefined) return otherwise;
-    return text === "true" || (text !== "false" && invalid(name, text, "true or false"));
-  };
-  const choice = <const Choice extends string>(name: string, choices: readonly Choice[]): Choice => {
-    const text = settings.get(name) ?? choices[0]!;
-    const found = choices.find((each) => each === text.toUpperCase().replaceAll("-", "_"));
-    return found ?? invalid(name, text, choices.join(", "));
-  };
+  const read = new SettingReader(settings);
   refuseFixedSettings(settings);
   const zoneName = sessionZoneName(settings);
-  if (timeZone(zoneName) === null) invalid(timeZoneSetting, zoneName, "a zone such as 'Europe/Berlin' or 'GMT+08:00'");
-  const sortLimit = Number(settings.get("table.exec.sort.default-limit") ?? -1);
-  if (!Number.isInteger(sortLimit))
-    invalid("table.exec.sort.default-limit", settings.get("table.exec.sort.default-limit")!, "an integer");
+  if (timeZone(zoneName) === null)
+    read.refuse(timeZoneSetting, "a zone such as 'Europe/Berlin' or 'GMT+08:00'", zoneName);
+  const sortLimit = read.integer("table.exec.sort.default-limit", -1);
   const rowsMax = Number(settings.get("table.exec.mini-batch.size") ?? -1);
-  const hasMiniBatch = flag("table.exec.mini-batch.enabled", false);
+  const hasMiniBatch = read.flag("table.exec.mini-batch.enabled", false);
   if (hasMiniBatch && !(rowsMax > 0))
-    invalid("table.exec.mini-batch.size", String(rowsMax), "above 0 if table.exec.mini-batch.enabled is true");
+    read.refuse("table.exec.mini-batch.size", "above 0 if table.exec.mini-batch.enabled is true", String(rowsMax));
   return {
-    isStreaming: choice("execution.runtime-mode", ["STREAMING", "BATCH", "AUTOMATIC"]) !== "BATCH",
+    isStreaming: read.choice("execution.runtime-mode", ["STREAMING", "BATCH", "AUTOMATIC"]) !== "BATCH",
     timeZone: zoneName,
-    stateTtlMs: duration("table.exec.state.ttl", 0),
-    miniBatch: hasMiniBatch ? { latencyMs: duration("table.exec.mini-batch.allow-latency", 0), rowsMax } : null,
-    hasTwoPhases: choice("table.optimizer.agg-phase-strategy", ["AUTO", "TWO_PHASE", "ONE_PHASE"]) !== "ONE_PHASE",
-    sourceRepeatsChanges: flag("table.exec.source.cdc-events-duplicate", false),
-    appliesChanges: flag("table.exec.source.cdc-events-duplicate", true),
-    dropsNullInNotNull: choice("table.exec.sink.not-null-enforcer", ["ERROR", "DROP"]) === "DROP",
-    lengthEnforcer: choice("table.exec.sink.type-length-enforcer", ["IGNORE", "TRIM_PAD", "ERROR"]),
-    nestedEnforcer: choice("table.exec.sink.nested-constraint-enforcer", ["IGNORE", "ROWS", "ROWS_AND_COLLECTIONS"]),
-    requiresOnConflict: flag("table.exec.sink.require-on-conflict", true),
-    upsertMaterialize: choice("table.exec.sink.upsert-materialize", ["AUTO", "NONE", "FORCE"]),
-    watermarkIntervalMs: duration("pipeline.auto-watermark-interval", 0),
+    stateTtlMs: read.duration("table.exec.state.ttl", 0),
+    miniBatch: hasMiniBatch ? { latencyMs: read.duration("table.exec.mini-batch.allow-latency", 0), rowsMax } : null,
+    hasTwoPhases: read.choice("table.optimizer.agg-phase-strategy", ["AUTO", "TWO_PHASE", "ONE_PHASE"]) !== "ONE_PHASE",
+    sourceRepeatsChanges: read.flag("table.exec.source.cdc-events-duplicate", false),
+    appliesChanges: read.flag("table.exec.source.cdc-events-duplicate", true),
+    dropsNullInNotNull: read.choice("table.exec.sink.not-null-enforcer", ["ERROR", "DROP"]) === "DROP",
+    lengthEnforcer: read.choice("table.exec.sink.type-length-enforcer", ["IGNORE", "TRIM_PAD", "ERROR"]),
+    nestedEnforcer: read.choice("table.exec.sink.nested-constraint-enforcer", [
+      "IGNORE",
+      "ROWS",
+      "ROWS_AND_COLLECTIONS",
+    ]),
+    requiresOnConflict: read.flag("table.exec.sink.require-on-conflict", true),
+    upsertMaterialize: read.choice("table.exec.sink.upsert-materialize", ["AUTO", "NONE", "FORCE"]),
+    watermarkIntervalMs: read.duration("pipeline.auto-watermark-interval", 0),
     sortLimit: sortLimit > 0 ? sortLimit : Number.POSITIVE_INFINITY,
     refusesRandomUpdates:
-      choice("table.optimizer.non-deterministic-update.strategy", ["IGNORE", "TRY_RESOLVE"]) === "TRY_RESOLVE",
-    joinsSeveral: flag("table.optimizer.multi-join.enabled", false),
-    asyncLimits: readAsyncLimits(settings),
-    intervalCleanupMs: duration("table.exec.interval-join.min-cleanup-interval", 0),
+      read.choice("table.optimizer.non-deterministic-update.strategy", ["IGNORE", "TRY_RESOLVE"]) === "TRY_RESOLVE",
+    joinsSeveral: read.flag("table.optimizer.multi-join.enabled", false),
+    asyncLimits: readAsyncLimits(read),
+    intervalCleanupMs: read.duration("table.exec.interval-join.min-cleanup-interval", 0),
   };
 }

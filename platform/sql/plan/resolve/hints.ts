@@ -3,6 +3,7 @@
 import type { CatalogTable } from "../../catalog/table.ts";
 import { durationMs } from "../../duration.ts";
 import { SqlError } from "../../errors.ts";
+import { SettingReader } from "../../setting-reader.ts";
 import type { HintNode } from "../../syntax/tree.ts";
 import type { LookUpHint } from "../base/call-limits.ts";
 
@@ -66,37 +67,22 @@ export function lookUpHints(hints: readonly HintNode[]): ReadonlyMap<string, Loo
 }
 
 function lookUpHint({ at, options }: HintNode): LookUpHint {
-  const refuse = (name: string, wanted: string): never => {
-    throw new SqlError("validate", `${name} of LOOKUP is '${options.get(name)}': it must be ${wanted}`, at);
-  };
+  const read = new SettingReader(options, { name: "LOOKUP", at });
   const unknown = [...options.keys()].find((name) => !lookUpOptions.includes(name));
   if (unknown !== undefined)
     throw new SqlError("validate", `LOOKUP has no option '${unknown}': it has ${lookUpOptions.join(", ")}`, at);
-  const word = (name: string, ...words: readonly string[]): string | null => {
-    const text = options.get(name)?.toLowerCase() ?? null;
-    return text === null || words.includes(text) ? text : refuse(name, words.join(" or "));
-  };
-  const count = (name: string): number | null => {
-    const text = options.get(name);
-    if (text === undefined) return null;
-    return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuse(name, "an integer of at least 1");
-  };
-  const duration = (name: string): number | null => {
-    const text = options.get(name);
-    return text === undefined ? null : (durationMs(text) ?? refuse(name, "a time such as '10 s'"));
-  };
   const missing = retryOptions.filter((name) => !options.has(name));
   if (missing.length > 0 && missing.length < retryOptions.length)
     throw new SqlError("validate", `To look again after a miss, LOOKUP also needs ${missing.join(", ")}`, at);
-  word("async", "true", "false");
-  word("retry-predicate", "lookup_miss");
-  word("retry-strategy", "fixed_delay");
-  const mode = word("output-mode", "ordered", "allow_unordered");
-  const [retriesMax, retryDelayMs] = [count("max-attempts"), duration("fixed-delay")];
+  read.flag("async", true);
+  read.choice("retry-predicate", ["lookup_miss"]);
+  read.choice("retry-strategy", ["fixed_delay"]);
+  const isOrdered = read.choice("output-mode", ["ordered", "allow_unordered"]) === "ordered";
+  const [retriesMax, retryDelayMs] = [read.integer("max-attempts", null, 1), read.duration("fixed-delay", null)];
   return {
-    isOrdered: mode === null ? null : mode === "ordered",
-    callsMax: count("capacity"),
-    totalMsMax: duration("timeout"),
+    isOrdered: options.has("output-mode") ? isOrdered : null,
+    callsMax: read.integer("capacity", null, 1),
+    totalMsMax: read.duration("timeout", null),
     misses: retriesMax === null ? null : { retriesMax, retryDelayMs: retryDelayMs! },
   };
 }
