@@ -32,7 +32,7 @@ const counting = (async () => {
     totals.set(value.customer, (totals.get(value.customer) ?? 0) + value.amount);
 })();
 
-async function textOf(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   let text = "";
   for await (const chunk of request) {
     text += chunk;
@@ -47,7 +47,7 @@ const server = createServer(async (request, response) => {
   };
   try {
     if (request.method === "POST" && request.url === "/orders") {
-      const value = checkedOrder(JSON.parse(await textOf(request)));
+      const value = checkedOrder(JSON.parse(await readBody(request)));
       const { offset, partition } = await producer.send({ topic: orders, key: value.customer, value });
       return answer(201, { partition, offset });
     }

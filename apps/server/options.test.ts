@@ -177,7 +177,7 @@ describe("letters beyond ASCII, which Java takes for ISO 8859-1", () => {
   test("are told with their line and the escape that both read alike; a secret is not", () => {
     const propertiesFile = fileOf(...lines);
     const { settings, warnings } = configureNode({ propertiesFile });
-    expect(settings.given.textOf(jaas)).toContain("Jäger");
+    expect(settings.given.formatValue(jaas)).toContain("Jäger");
     expect(warnings.map(({ name }) => name)).toEqual([jaas, "broker.rack"]);
     const [ofSecret, ofRack] = warnings.map(({ message }) => message);
     expect(ofSecret).toContain(`line ${combined.length + 3} of ${propertiesFile}`);

@@ -42,7 +42,7 @@ function principalOf(text: string): Principal {
   throw clientError("CLIENT_INVALID_ARGUMENT", `${text} is not a principal; write it as User:alice`);
 }
 
-function textOf({ principalName, principalType }: Principal): string {
+function formatPrincipal({ principalName, principalType }: Principal): string {
   return `${principalType}:${principalName}`;
 }
 
@@ -63,8 +63,8 @@ export async function createToken(calls: AdminCalls, token: NewToken, options: C
   return {
     id: answer.tokenId,
     hmac: Buffer.from(answer.hmac),
-    owner: textOf(answer),
-    requester: requester.principalName === "" ? textOf(answer) : textOf(requester),
+    owner: formatPrincipal(answer),
+    requester: requester.principalName === "" ? formatPrincipal(answer) : formatPrincipal(requester),
     renewers: token.renewers ?? [],
     issuedMs: Number(answer.issueTimestampMs),
     expiresMs: Number(answer.expiryTimestampMs),
@@ -111,12 +111,12 @@ export async function describeTokens(
   return answer.tokens.map((token) => ({
     id: token.tokenId,
     hmac: Buffer.from(token.hmac),
-    owner: textOf(token),
+    owner: formatPrincipal(token),
     requester:
       token.tokenRequesterPrincipalName === ""
-        ? textOf(token)
+        ? formatPrincipal(token)
         : `${token.tokenRequesterPrincipalType}:${token.tokenRequesterPrincipalName}`,
-    renewers: token.renewers.map(textOf),
+    renewers: token.renewers.map(formatPrincipal),
     issuedMs: Number(token.issueTimestamp),
     expiresMs: Number(token.expiryTimestamp),
     expiresMsMax: Number(token.maxTimestamp),

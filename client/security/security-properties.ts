@@ -31,7 +31,7 @@ export function isSecuritySetting(name: string, settings: Settings<Definitions>)
 }
 
 function saslFrom(settings: Settings<Definitions>): SaslOptions {
-  const credentials = credentialsFrom(String(settings.get("sasl.mechanism")), (name) => settings.textOf(name), {
+  const credentials = credentialsFrom(String(settings.get("sasl.mechanism")), (name) => settings.formatValue(name), {
     jaasSetting: "sasl.jaas.config",
     allowedUrls: listedIn(process.env[allowedUrlsVariable]),
   });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { textOf } from "./text.ts";
+import { decodeText } from "./text.ts";
 
 const text = "größe=1\r\nname=値\n";
 const utf16 = Buffer.from(`\ufeff${text}`, "utf16le");
@@ -12,10 +12,10 @@ test.each([
   ["UTF-16 as Windows writes it", utf16],
   ["UTF-16 the other way round", Buffer.from(utf16).swap16()],
 ])("%s reads as what was written", (_, source) => {
-  expect(textOf(source)).toBe(text);
+  expect(decodeText(source)).toBe(text);
 });
 
 test("what is no UTF-8 is ISO 8859-1", () => {
-  expect(textOf(Buffer.from("größe \x80", "latin1"))).toBe("größe \x80");
-  expect(textOf(new Uint8Array())).toBe("");
+  expect(decodeText(Buffer.from("größe \x80", "latin1"))).toBe("größe \x80");
+  expect(decodeText(new Uint8Array())).toBe("");
 });

@@ -44,9 +44,14 @@ export class Settings<D extends Definitions> {
   }
 
   /** The value as DescribeConfigs shows it; null if the setting's value is null. Secrets are included: check `isSensitive` before showing it. */
-  textOf(name: keyof D & string): string | null {
+  formatValue(name: keyof D & string): string | null {
     const given = this.#given.get(name);
     return given === undefined ? this.definitions[name]!.defaultText : given.text;
+  }
+
+  /** @deprecated The earlier name of `formatValue`, which Connect's plug-ins may call. */
+  textOf(name: keyof D & string): string | null {
+    return this.formatValue(name);
   }
 
   isGiven(name: string): boolean {

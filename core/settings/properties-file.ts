@@ -1,7 +1,7 @@
 // Parses and writes Java's `.properties` syntax, which Kafka's configuration files and meta.properties use. Works on text and bytes; the caller reads and
 // writes the files.
 
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 
 export interface Pair {
   readonly name: string;
@@ -18,7 +18,7 @@ const simpleEscapes: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "
  */
 export function parseProperties(source: Uint8Array | string): Pair[] {
   const pairs: Pair[] = [];
-  for (const { text, line } of logicalLines(textOf(source))) {
+  for (const { text, line } of logicalLines(decodeText(source))) {
     const end = nameEnd(text);
     const rest = text.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, "");
     pairs.push({ name: unescaped(text.slice(0, end)), value: unescaped(rest), line });
@@ -40,7 +40,7 @@ export interface UnlikeInJava {
  * with a byte order mark, for one that is not valid UTF-8, and for letters that are written as escapes.
  */
 export function pairsUnlikeInJava(source: Uint8Array): UnlikeInJava[] {
-  const text = textOf(source);
+  const text = decodeText(source);
   if (text.length === source.length || Buffer.byteLength(text) !== source.length) return [];
   const lines = text.split(lineEnd);
   const found: UnlikeInJava[] = [];

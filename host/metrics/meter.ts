@@ -172,12 +172,13 @@ class CollectedFamilies implements MetricReading {
     }
     const { lines } = family;
     return (value, labels) => {
-      if (lines.length < metricSeriesCountMax) lines.push(`${name}${this.#textOf(labels)} ${numberText(value)}\n`);
+      if (lines.length < metricSeriesCountMax)
+        lines.push(`${name}${this.#formatLabels(labels)} ${numberText(value)}\n`);
     };
   }
 
   /** The labels as text. The last result is cached, because collectors report several values with the same labels in a row. */
-  #textOf(labels: Labels): string {
+  #formatLabels(labels: Labels): string {
     if (labels !== this.#lastLabels) {
       this.#lastLabels = labels;
       this.#lastText = textOfLabels(labels);

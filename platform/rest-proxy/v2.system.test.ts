@@ -140,10 +140,10 @@ test.each([
   ["alike", (value: string) => `{"value":"${value}"}`, ","],
   ["spaces", (value: string) => `{ "key": null, "value": "${value}" }`, ",\n "],
   ["keys", (value: string, at: number) => `{"value":"${value}"${at % 90 === 7 ? ',"key":"AA=="' : ""}}`, ","],
-])("binary records are stored as they are, with an offset for each: %s", async (topic, textOf, separator) => {
+])("binary records are stored as they are, with an offset for each: %s", async (topic, encodeRecord, separator) => {
   const random = seededRandom(topic.length);
   const values = Array.from({ length: 500 }, () => random.bytes(random.below(3_000)));
-  const records = values.map((value, at) => textOf(value.toString(at % 3 === 0 ? "base64url" : "base64"), at));
+  const records = values.map((value, at) => encodeRecord(value.toString(at % 3 === 0 ? "base64url" : "base64"), at));
   const body = `{"records":[${records.join(separator)}]}`;
   const answer = await rest.ask("POST", `/topics/${topic}`, { body, headers: typeOf("binary") });
   const { offsets } = answer.body as { offsets: { partition: number; offset: number }[] };

@@ -187,7 +187,7 @@ export async function startService<D extends ServiceDefinitions>(
     if (prefix !== null && service.groupSetting !== undefined)
       removePredecessors(
         admin,
-        settings.textOf(service.groupSetting) ?? "",
+        settings.formatValue(service.groupSetting) ?? "",
         (id) => id.startsWith(prefix) && id !== clientId,
       ).catch((err: unknown) =>
         logger.info({ err }, "members that an earlier process has left in the group stay until their sessions end"),
@@ -293,7 +293,7 @@ function olderPlaceOf({ olderListener }: Pick<Service, "olderListener">, given: 
 function usualPortOf({ port, protocol }: Pick<Service, "port" | "protocol">, settings: Settings<HttpSettings>): number {
   const hasKey = settings.isGiven("ssl.keystore.location") || settings.isGiven("ssl.keystore.key");
   // Only the services that replace one of Confluent's have the setting `port`.
-  const given = Object.hasOwn(settings.definitions, "port") ? settings.textOf("port" as never) : null;
+  const given = Object.hasOwn(settings.definitions, "port") ? settings.formatValue("port" as never) : null;
   return given !== null ? Number(given) : hasKey && protocol !== undefined ? protocol.securePort : port;
 }
 

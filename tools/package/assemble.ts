@@ -5,7 +5,7 @@ import type { Metafile } from "esbuild";
 import { loadedByName } from "../build/bundle-options.mjs";
 import { bundledFiles, writeLegalFiles } from "../build/third-party.mjs";
 import { bundle, entryName, installedDependencies, internalName } from "./bundle.ts";
-import { declarationsOf, type Emission, packageOf, textOf, workspacesOf, writeFiles } from "./declarations.ts";
+import { declarationsOf, type Emission, packageOf, readProjectFile, workspacesOf, writeFiles } from "./declarations.ts";
 import { type PublishedPackage, version } from "./packages.ts";
 
 /** Empties `directory` and writes the package there. `emission`: the type declarations of all packages. */
@@ -86,7 +86,7 @@ function writeManifest(
   directory: string,
   dependencies: Readonly<Record<string, string>>,
 ): void {
-  const { engines } = JSON.parse(textOf(root, "apps/server/package.json"));
+  const { engines } = JSON.parse(readProjectFile(root, "apps/server/package.json"));
   const entries = Object.entries(wanted.entries);
   const typesOf = (as: string, file: string): string =>
     `./types/${file.replace(/\.ts$/, wanted.importedOnly?.includes(as) ? ".d.mts" : ".d.ts")}`;

@@ -5,13 +5,13 @@ import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 import { bundleOptions, threadEntries, threadOptions } from "../build/bundle-options.mjs";
 import { buildConsole } from "../build/console.mjs";
 import { clientHalf } from "./client-half.ts";
-import { packageOf, textOf, workspacesOf } from "./declarations.ts";
+import { packageOf, readProjectFile, workspacesOf } from "./declarations.ts";
 import { bundledLibraries, type PublishedPackage, publishedPackages } from "./packages.ts";
 
 /** The dependencies of these workspaces that npm installs beside a package, with their version ranges. */
 export function installedDependencies(root: string, workspaces: readonly string[]): Record<string, string> {
   const all = workspaces.flatMap((workspace) =>
-    Object.entries<string>(JSON.parse(textOf(root, `${workspace}/package.json`)).dependencies ?? {}),
+    Object.entries<string>(JSON.parse(readProjectFile(root, `${workspace}/package.json`)).dependencies ?? {}),
   );
   return Object.fromEntries(all.filter(([name]) => !isOwn(name) && !bundledLibraries.includes(name)));
 }

@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 const names = publishedPackages.map(({ name }) => name);
-const textOf = (...path: string[]): string => readFileSync(join(...path), "utf8");
+const readTextFile = (...path: string[]): string => readFileSync(join(...path), "utf8");
 const folderOf = (name: string): string => join(project, "node_modules", name);
 const filesIn = (folder: string, kind: RegExp): string[] =>
   readdirSync(folder).flatMap((file) => (kind.test(file) ? [join(folder, file)] : []));
@@ -29,10 +29,10 @@ function packageFolders(paths: Iterable<string>): Set<string> {
 
 /** The packages that have no heading in the folder's third-party licences, or whose licence file is not in them. */
 function withoutNotice(folder: string, bundled: Iterable<string>): string[] {
-  const notices = textOf(folder, "THIRD-PARTY-LICENSES.txt");
+  const notices = readTextFile(folder, "THIRD-PARTY-LICENSES.txt");
   return Array.from(bundled).filter((path) => {
-    const { license, name, version } = JSON.parse(textOf(projectDir, path, "package.json"));
-    const texts = filesIn(join(projectDir, path), /^(licen[cs]e|notice)(\.\w+)?$/i).map((file) => textOf(file));
+    const { license, name, version } = JSON.parse(readTextFile(projectDir, path, "package.json"));
+    const texts = filesIn(join(projectDir, path), /^(licen[cs]e|notice)(\.\w+)?$/i).map((file) => readTextFile(file));
     const wanted = [
       `\n${name} ${version} (${license})\n`,
       ...texts.map((text) => text.replaceAll("\r\n", "\n").trim()),
@@ -42,7 +42,7 @@ function withoutNotice(folder: string, bundled: Iterable<string>): string[] {
 }
 
 test("LICENSE is the whole Apache License", () => {
-  const text = textOf(projectDir, "LICENSE");
+  const text = readTextFile(projectDir, "LICENSE");
   for (const part of ["(a) You must give", "(d) If the Work includes", "APPENDIX: How to apply"])
     expect(text).toContain(part);
 });
@@ -51,10 +51,12 @@ test("LICENSE is the whole Apache License", () => {
 // the notices are made.
 test.each(publishedPackages)("$name has a README, our licence, and a notice for each bundled package", (wanted) => {
   const folder = folderOf(wanted.name);
-  expect(textOf(folder, "README.md")).toMatch(new RegExp(`^# ${wanted.name}\n.*npm install .*${wanted.name}`, "s"));
-  for (const file of ["LICENSE", "NOTICE"]) expect(textOf(folder, file)).toBe(textOf(projectDir, file));
+  expect(readTextFile(folder, "README.md")).toMatch(
+    new RegExp(`^# ${wanted.name}\n.*npm install .*${wanted.name}`, "s"),
+  );
+  for (const file of ["LICENSE", "NOTICE"]) expect(readTextFile(folder, file)).toBe(readTextFile(projectDir, file));
   const comments = filesIn(join(folder, "lib"), /\.[cm]js$/).flatMap((file) =>
-    Array.from(textOf(file).matchAll(/^\/\/ (\S*node_modules\/\S+)\n(?!\n)/gm), ([, path]) => path!),
+    Array.from(readTextFile(file).matchAll(/^\/\/ (\S*node_modules\/\S+)\n(?!\n)/gm), ([, path]) => path!),
   );
   const bundled = packageFolders(comments);
   // The page and the threads are minified, so they have no such comments.
@@ -66,17 +68,19 @@ test.each(publishedPackages)("$name has a README, our licence, and a notice for 
 
 test("dist/ has a notice for each package that its source maps name", () => {
   const dist = join(projectDir, "dist");
-  const sources = filesIn(dist, /\.map$/).flatMap((file): string[] => JSON.parse(textOf(file)).sources);
+  const sources = filesIn(dist, /\.map$/).flatMap((file): string[] => JSON.parse(readTextFile(file)).sources);
   const bundled = packageFolders(sources.map((path) => path.replace(/^\.\.\//, ""))).add("node_modules/preact");
   expect(bundled.size).toBeGreaterThan(50);
   expect(withoutNotice(dist, bundled)).toEqual([]);
   // This package has no licence file, and a part under a second licence, whose text is in that part's source.
-  expect(textOf(dist, "THIRD-PARTY-LICENSES.txt")).toContain("Copyright 2008 Google Inc.");
+  expect(readTextFile(dist, "THIRD-PARTY-LICENSES.txt")).toContain("Copyright 2008 Google Inc.");
 });
 
 // All tarballs are installed together, so a package would also find the dependencies of the others.
 test.each(names)("%s declares every package that it imports", async (name) => {
-  const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(textOf(folderOf(name), "package.json"));
+  const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
+    readTextFile(folderOf(name), "package.json"),
+  );
   const declared = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
   const entryPoints = filesIn(join(folderOf(name), "lib"), /\.mjs$/);
   const scan = { bundle: true, format: "esm", outdir: "unused", write: false } as const;
@@ -102,7 +106,7 @@ test("every module of every package loads", { timeout: 120_000 }, async () => {
 });
 
 test("the connectors have no copy of the client or of Connect's classes", () => {
-  const code = filesIn(join(folderOf("@blumfeld/connectors"), "lib"), /\.[cm]js$/).map((file) => textOf(file));
+  const code = filesIn(join(folderOf("@blumfeld/connectors"), "lib"), /\.[cm]js$/).map((file) => readTextFile(file));
   expect(code.flatMap((text) => text.match(/^\/\/ (client|platform\/connect)\/.*/gm) ?? [])).toEqual([]);
   expect(existsSync(join(folderOf("@blumfeld/connectors"), "node_modules", "@blumfeld"))).toBe(false);
 });

@@ -14,7 +14,9 @@ export interface Declarations {
 
 /** The folders of the workspaces whose code may be published. */
 export function workspacesOf(root: string): string[] {
-  const { workspaces } = JSON.parse(textOf(root, "package.json")) as { readonly workspaces: readonly string[] };
+  const { workspaces } = JSON.parse(readProjectFile(root, "package.json")) as {
+    readonly workspaces: readonly string[];
+  };
   return workspaces.filter((folder) => folder !== "testing");
 }
 
@@ -72,7 +74,7 @@ export function emitDeclarations(root: string, entries: readonly string[]): Emis
 function workspacePaths(root: string): Record<string, string[]> {
   const paths: Record<string, string[]> = {};
   for (const workspace of workspacesOf(root)) {
-    const { exports, name } = JSON.parse(textOf(root, `${workspace}/package.json`)) as {
+    const { exports, name } = JSON.parse(readProjectFile(root, `${workspace}/package.json`)) as {
       readonly name: string;
       readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
     };
@@ -154,6 +156,6 @@ export function writeFiles(directory: string, files: ReadonlyMap<string, string>
 }
 
 /** Reads a file of this project. */
-export function textOf(root: string, path: string): string {
+export function readProjectFile(root: string, path: string): string {
   return readFileSync(join(root, path), "utf8");
 }

@@ -41,9 +41,11 @@ function outcomeOf(prefix: string, name: string): "works" | "refused" | "without
   try {
     const { ignored, options } = streamsOptionsFromProperties({ ...others, [`${prefix}${name}`]: value });
     if (ignored.includes(`${prefix}${name}`)) return "withoutEffect";
-    const textOf = (each: object) =>
+    const stringifyOptions = (each: object) =>
       JSON.stringify(each, (_, part) => (typeof part === "function" ? "" : (part ?? null)));
-    return textOf(options) === textOf(streamsOptionsFromProperties(others).options) ? "lost" : "works";
+    return stringifyOptions(options) === stringifyOptions(streamsOptionsFromProperties(others).options)
+      ? "lost"
+      : "works";
   } catch (error) {
     if (String(error).includes(`${prefix}${name}=${value} is not a setting of KafkaStreams here`)) return "refused";
     throw error;

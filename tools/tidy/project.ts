@@ -9,13 +9,18 @@ export interface ProjectFacts {
 }
 
 export function projectFindings(files: readonly SourceFile[], facts: ProjectFacts): Finding[] {
-  const textOf = (path: string): string | null => files.find((file) => file.path === path)?.text ?? null;
+  const findFileText = (path: string): string | null => files.find((file) => file.path === path)?.text ?? null;
   return [
-    ...lockFindings(textOf("package-lock.json")),
-    ...readmeFindings(textOf("README.md")),
-    ...documentedFindings("docs/configuration.md", textOf("docs/configuration.md"), "setting", facts.settingNames),
-    ...documentedFindings("docs/errors.md", textOf("docs/errors.md"), "error", facts.errorNames),
-    ...documentedFindings("docs/metrics.md", textOf("docs/metrics.md"), "metric", metricNames(files)),
+    ...lockFindings(findFileText("package-lock.json")),
+    ...readmeFindings(findFileText("README.md")),
+    ...documentedFindings(
+      "docs/configuration.md",
+      findFileText("docs/configuration.md"),
+      "setting",
+      facts.settingNames,
+    ),
+    ...documentedFindings("docs/errors.md", findFileText("docs/errors.md"), "error", facts.errorNames),
+    ...documentedFindings("docs/metrics.md", findFileText("docs/metrics.md"), "metric", metricNames(files)),
   ];
 }
 

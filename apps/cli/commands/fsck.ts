@@ -64,7 +64,7 @@ async function fsck(io: CliIo, directory: string, flags: FsckFlags): Promise<voi
       check = checkDirectory(disk, target);
     }
     const seconds = (performance.now() - startMs) / 1000;
-    report(io, flags, answerOf(before, check, repaired), () => textOf(before, check, repaired, flags, seconds));
+    report(io, flags, answerOf(before, check, repaired), () => formatReport(before, check, repaired, flags, seconds));
     const hasLost = before.findings.some(({ severity }) => severity === "damage");
     if (hasLost || check.findings.some(({ severity }) => severity === "damage")) process.exitCode = exitCode.failed;
   } finally {
@@ -138,7 +138,7 @@ function answerOf(
   };
 }
 
-function textOf(
+function formatReport(
   before: DirectoryCheck,
   after: DirectoryCheck,
   repaired: readonly RepairedPartition[] | null,

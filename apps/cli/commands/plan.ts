@@ -1,7 +1,7 @@
 // `blum plan` and `blum apply`: topics, settings, ACLs, users and quotas of a cluster from one YAML file. `plan` shows the differences, `apply` makes the
 // changes.
 import { readFileSync } from "node:fs";
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
 import { type DesiredState, parseDesiredState } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
@@ -52,7 +52,7 @@ export function createApplyCommand(io: CliIo): Command {
 }
 
 function read(file: string): DesiredState {
-  return parseDesiredState(textOf(readFileSync(file)), file);
+  return parseDesiredState(decodeText(readFileSync(file)), file);
 }
 
 type Admin = Parameters<PlannedChange["make"]>[0];

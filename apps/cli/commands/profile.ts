@@ -1,7 +1,7 @@
 // `blum profile`: stores clusters' addresses and logins under a name, so that nobody has to type them.
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import {
@@ -108,8 +108,8 @@ async function propertiesText(io: CliIo, { properties, property }: CreateFlags):
   if (properties === "-") {
     const chunks: Uint8Array[] = [];
     for await (const chunk of inputOf(io)) chunks.push(chunk);
-    parts.push(textOf(Buffer.concat(chunks)));
-  } else if (properties !== undefined) parts.push(textOf(readFileSync(properties)));
+    parts.push(decodeText(Buffer.concat(chunks)));
+  } else if (properties !== undefined) parts.push(decodeText(readFileSync(properties)));
   for (const text of property) {
     if (text.indexOf("=") < 1)
       throw new CliFailure(`-X ${shownName(text)} is not name=value`, "write it as -X name=value", exitCode.usage);

@@ -33,10 +33,10 @@ export async function dryRun(
     const path = `/connector-plugins/${encodeURIComponent(config["connector.class"] ?? "none")}/config/dry-run`;
     all.push({ file, records: (await client.call("PUT", path, { ...config, name })) as Tried[] });
   }
-  report(io, flags, all, () => all.map(({ file, records }) => `${file}: ${textOf(records)}`).join(""));
+  report(io, flags, all, () => all.map(({ file, records }) => `${file}: ${formatRecords(records)}`).join(""));
 }
 
-function textOf(records: readonly Tried[]): string {
+function formatRecords(records: readonly Tried[]): string {
   if (records.length === 0) return "there are no records to test the transforms with yet\n";
   const lines = records.flatMap(({ record, steps, written }, at) => [
     `${at + 1}  ${lineOf(record)}`,

@@ -73,7 +73,7 @@ function connectionOf(
   const connection = {
     url,
     ...(own ?? (isForOther ? {} : { login: file.login, token: file.token })),
-    tls: ca === undefined ? file.tls : { ca: textOf(ca) },
+    tls: ca === undefined ? file.tls : { ca: readTextFile(ca) },
   };
   return { connection, isNamed: givenUrl !== undefined };
 }
@@ -92,7 +92,7 @@ function loginFrom(
   return { login };
 }
 
-function textOf(path: string): string {
+function readTextFile(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, extname, join, relative, sep } from "node:path";
 import { unescape as unescaped } from "node:querystring";
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 import type { NewSchema, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaReference, SchemaType } from "@blumfeld/schemas";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -70,7 +70,7 @@ export function readSchemaFile(path: string, subject?: string): SchemaFile {
   const referencesPath = join(dirname(path), `${name}${referencesEnding}`);
   const references = existsSync(referencesPath) ? readReferences(referencesPath) : [];
   // In Protobuf only a line feed ends a comment, so one would hide the rest of a file whose lines end with CR alone.
-  const text = textOf(readFileSync(path)).replace(/\r(?!\n)/g, "\n");
+  const text = decodeText(readFileSync(path)).replace(/\r(?!\n)/g, "\n");
   if (text.trim() === "") throw new CliFailure(`${path} is empty`, "write the schema into it, or remove it");
   return { path, subject: subject ?? unescaped(name), type, text, references };
 }
@@ -80,7 +80,7 @@ function readReferences(path: string): readonly SchemaReference[] {
     new CliFailure(`${path} ${reason}`, 'write [{"name":"money.proto","subject":"money","version":1}]');
   let list: unknown;
   try {
-    list = JSON.parse(textOf(readFileSync(path)));
+    list = JSON.parse(decodeText(readFileSync(path)));
   } catch (error) {
     throw error instanceof SyntaxError ? wrong(`is not JSON: ${error.message}`) : error;
   }

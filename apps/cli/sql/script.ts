@@ -1,7 +1,7 @@
 // Reads and parses the script of a command.
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 import { parseScript, type Statement } from "@blumfeld/sql/syntax";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -14,7 +14,7 @@ export async function readScript(io: CliIo, path: string): Promise<Script> {
   else for await (const chunk of io.input ?? process.stdin) chunks.push(chunk);
   const bytes = Buffer.concat(chunks);
   const file = path === "-" ? "standard input" : path;
-  const text = textOf(bytes);
+  const text = decodeText(bytes);
   const isUtf16 = bytes.length >= 2 && [0xfffe, 0xfeff].includes(bytes.readUInt16BE());
   // A wrong guess of the encoding would change the script's strings, and with them its results.
   if (isUtf16 || (isUtf8(bytes) && !text.includes("\0"))) return { file, text };

@@ -102,7 +102,7 @@ class StepSession {
   }
 
   #title({ key, timestamp, topic, value }: Input): string {
-    return `${this.#position}/${this.length} ${topic}  ${textOf(key)} = ${textOf(value)}  at ${timestamp}\n`;
+    return `${this.#position}/${this.length} ${topic}  ${formatBytes(key)} = ${formatBytes(value)}  at ${timestamp}\n`;
   }
 
   #written(driver: TopologyTestDriver): string {
@@ -174,7 +174,7 @@ async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncIterable<string>
 }
 
 function decoded(serde: Serde<unknown> | null, part: Uint8Array | null): string {
-  if (part === null || serde === null) return textOf(part);
+  if (part === null || serde === null) return formatBytes(part);
   const value = serde.deserialize(Buffer.from(part), { topic: "", part: "value" }, { header: () => undefined });
   return typeof value === "string" ? value : jsonOf(value);
 }
@@ -183,7 +183,7 @@ const jsonOf = (value: unknown): string =>
   JSON.stringify(value, (_name, each) => (typeof each === "bigint" ? String(each) : each));
 
 /** Shows bytes as text, or in hexadecimal digits if they are not valid text. */
-function textOf(part: Uint8Array | null): string {
+function formatBytes(part: Uint8Array | null): string {
   if (part === null) return "null";
   const text = Buffer.from(part).toString();
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters tell bytes from text.

@@ -3,7 +3,7 @@ import type { Message } from "@blumfeld/client";
 import { readEscapes } from "@blumfeld/terminal/records/delimited";
 import type { OutputSink } from "@blumfeld/terminal/records/streams";
 import { usageFailure } from "../base/kafka-tool.ts";
-import { deserializerOf, type TextOf } from "./deserializers.ts";
+import { deserializerOf, type Formatter } from "./deserializers.ts";
 
 /** The parts of a message, in the order in which they are printed. */
 const columns = ["timestamp", "partition", "offset", "delivery", "epoch", "headers", "key", "value"] as const;
@@ -32,9 +32,9 @@ export class ConsoleFormatter implements MessageFormatter {
   readonly #lineSeparator: string;
   readonly #headersSeparator: string;
   readonly #nullLiteral: string;
-  readonly #keyText: TextOf;
-  readonly #valueText: TextOf;
-  readonly #headerText: TextOf;
+  readonly #keyText: Formatter;
+  readonly #valueText: Formatter;
+  readonly #headerText: Formatter;
 
   constructor(properties: Readonly<Record<string, string>>) {
     for (const name of Object.keys(properties))
@@ -48,10 +48,10 @@ export class ConsoleFormatter implements MessageFormatter {
     this.#lineSeparator = readEscapes(properties["line.separator"] ?? "\\n");
     this.#headersSeparator = readEscapes(properties["headers.separator"] ?? ",");
     this.#nullLiteral = properties["null.literal"] ?? "null";
-    const textOf = (className = "ByteArrayDeserializer"): TextOf => deserializerOf(className);
-    this.#keyText = textOf(properties["key.deserializer"]);
-    this.#valueText = textOf(properties["value.deserializer"]);
-    this.#headerText = textOf(properties["headers.deserializer"] ?? properties["header.deserializer"]);
+    const chooseFormatter = (className = "ByteArrayDeserializer"): Formatter => deserializerOf(className);
+    this.#keyText = chooseFormatter(properties["key.deserializer"]);
+    this.#valueText = chooseFormatter(properties["value.deserializer"]);
+    this.#headerText = chooseFormatter(properties["headers.deserializer"] ?? properties["header.deserializer"]);
   }
 
   write(sink: OutputSink, message: ShownMessage): void {
@@ -86,8 +86,8 @@ export class ConsoleFormatter implements MessageFormatter {
     }
   }
 
-  #textOr(bytes: Buffer | null, textOf: TextOf): string | Uint8Array {
-    return bytes === null ? this.#nullLiteral : textOf(bytes);
+  #textOr(bytes: Buffer | null, format: Formatter): string | Uint8Array {
+    return bytes === null ? this.#nullLiteral : format(bytes);
   }
 
   #headers({ headers }: Message): (string | Uint8Array)[] {

@@ -5,26 +5,26 @@ import { javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { CliFailure } from "@blumfeld/terminal/failure";
 
 /** Converts the bytes of a key, value or header to text. Throws if the deserializer refuses the bytes. */
-export type TextOf = (bytes: Buffer) => string | Uint8Array;
+export type Formatter = (bytes: Buffer) => string | Uint8Array;
 
-function textOf<Value>({ deserialize }: Serde<Value>, print: (value: Value) => string = String): TextOf {
+function createFormatter<Value>({ deserialize }: Serde<Value>, print: (value: Value) => string = String): Formatter {
   const context = { topic: "", part: "value" } as const;
   return (bytes) => print(deserialize(bytes, context, { header: () => undefined }));
 }
 
-const asItIs: TextOf = (bytes) => bytes;
+const asItIs: Formatter = (bytes) => bytes;
 
-const deserializers: Readonly<Record<string, TextOf>> = {
+const deserializers: Readonly<Record<string, Formatter>> = {
   StringDeserializer: asItIs,
   ByteArrayDeserializer: asItIs,
   ByteBufferDeserializer: asItIs,
   BytesDeserializer: bytesText,
-  ShortDeserializer: textOf(int16()),
-  IntegerDeserializer: textOf(int32()),
-  LongDeserializer: textOf(int64()),
-  FloatDeserializer: textOf(float32(), javaFloatText),
-  DoubleDeserializer: textOf(float64(), javaDoubleText),
-  UUIDDeserializer: textOf(uuid()),
+  ShortDeserializer: createFormatter(int16()),
+  IntegerDeserializer: createFormatter(int32()),
+  LongDeserializer: createFormatter(int64()),
+  FloatDeserializer: createFormatter(float32(), javaFloatText),
+  DoubleDeserializer: createFormatter(float64(), javaDoubleText),
+  UUIDDeserializer: createFormatter(uuid()),
   BooleanDeserializer(bytes) {
     if (bytes.length === 1 && bytes[0]! <= 1) return String(bytes[0] === 1);
     throw new Error(`${bytes.length} bytes found; a boolean is one byte, 0 or 1`);
@@ -44,7 +44,7 @@ function bytesText(bytes: Buffer): string {
   return text;
 }
 
-export function deserializerOf(className: string): TextOf {
+export function deserializerOf(className: string): Formatter {
   const found = ownClass(className, deserializers);
   if (found !== undefined) return found;
   throw new CliFailure(

@@ -1,7 +1,7 @@
 // The partitions and offsets that the options of Kafka's group tools select for a reset.
 import { readFileSync } from "node:fs";
 import type { Admin } from "@blumfeld/client";
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 import type { LogPlace } from "@blumfeld/core/model";
 import { type Place, partitionsOf } from "@blumfeld/operations/groups/offsets";
 import { planOffsets, type ResetAim } from "@blumfeld/operations/groups/plan-offsets";
@@ -155,7 +155,7 @@ export interface FileOffset extends NewPlace {
 
 /** Reads a file written by `--export`, also after a spreadsheet program has saved it. */
 export function readOffsetFile(path: string): FileOffset[] {
-  const { data } = papa.parse(textOf(readFileSync(path)), { delimiter: "" });
+  const { data } = papa.parse(decodeText(readFileSync(path)), { delimiter: "" });
   return data.flatMap((row, index) => {
     const cells = row.map((cell) => cell.trim());
     if (cells.every((cell) => cell === "")) return [];

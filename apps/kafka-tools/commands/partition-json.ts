@@ -1,6 +1,6 @@
 // Reads the JSON files of Kafka's tools: lists of partitions with further values for each. Errors name the file.
 import { readFileSync } from "node:fs";
-import { textOf } from "@blumfeld/core/base";
+import { decodeText } from "@blumfeld/core/base";
 import { CliFailure } from "@blumfeld/terminal/failure";
 
 export interface JsonPartition {
@@ -11,7 +11,7 @@ export interface JsonPartition {
 
 export function readJson(path: string): unknown {
   try {
-    return JSON.parse(textOf(readFileSync(path)));
+    return JSON.parse(decodeText(readFileSync(path)));
   } catch (error) {
     throw new CliFailure(`${path} is not valid JSON: ${(error as Error).message}`);
   }

@@ -43,9 +43,9 @@ function files(texts: Readonly<Record<string, string>>): MetadataFolder {
 
 function filesOf<Value>(
   entries: Iterable<readonly [unknown, Value]>,
-  textOf: (value: Value) => string,
+  formatValue: (value: Value) => string,
 ): MetadataFolder {
-  return folder(Array.from(entries, ([name, value]) => [String(name), () => textOf(value)] as const));
+  return folder(Array.from(entries, ([name, value]) => [String(name), () => formatValue(value)] as const));
 }
 
 function imageFolder(image: MetadataImage, { epoch, offset, timestampMs }: Provenance): MetadataFolder {

@@ -144,11 +144,11 @@ function recordRow(record: LogRecord, isControl: boolean, topic: string): DumpRo
   if (decoded !== null) return { ...head, ...decoded };
   return {
     ...head,
-    key: textOf(key),
-    value: textOf(value),
+    key: formatBytes(key),
+    value: formatBytes(value),
     ...(headers.length === 0
       ? {}
-      : { headers: headers.map((header) => ({ key: header.key, value: textOf(header.value) })) }),
+      : { headers: headers.map((header) => ({ key: header.key, value: formatBytes(header.value) })) }),
   };
 }
 
@@ -166,13 +166,14 @@ function decodedRecord(key: Buffer | null, value: Buffer | null, isControl: bool
     if (topic === shareGroupStateTopic) return shareCoordinatorRecords.decode(key, value);
     return null;
   } catch (error) {
-    if (error instanceof MalformedMessage) return { problem: error.message, key: textOf(key), value: textOf(value) };
+    if (error instanceof MalformedMessage)
+      return { problem: error.message, key: formatBytes(key), value: formatBytes(value) };
     throw error;
   }
 }
 
 /** Returns the bytes as text if they are text, otherwise as `0x` and hexadecimal digits. */
-export function textOf(bytes: Buffer | null): string | null {
+export function formatBytes(bytes: Buffer | null): string | null {
   if (bytes === null) return null;
   const text = bytes.toString("utf8");
   // Control characters other than tabs and line ends mean that this is not text.

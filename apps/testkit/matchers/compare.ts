@@ -75,7 +75,7 @@ export function differencesOf(record: SeenRecord, expected: ExpectedRecord): str
 }
 
 function bytesDifferences(path: string, found: Uint8Array | null, expected: ExpectedBytes): string[] {
-  const text = found === null ? null : textOf(found);
+  const text = found === null ? null : decodeUtf8(found);
   const differs = (): string[] => [`${path}: expected ${shown(expected)}, found ${shownBytes(found)}`];
   if (expected === null || text === null || found === null)
     return expected === found || (typeof expected === "function" && expected(text)) ? [] : differs();
@@ -135,14 +135,14 @@ function jsonOf(text: string): { readonly value: unknown } | undefined {
 /** In the messages of failed tests, texts that are longer than this are truncated. */
 const shownCharactersMax = 200;
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
 }
 
 /** Returns the bytes as text if they are text, otherwise as hexadecimal digits. */
 export function shownBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return "null";
-  const text = textOf(bytes);
+  const text = decodeUtf8(bytes);
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they tell bytes from text
   if (/[\u0000-\u0008\ufffd]/.test(text)) return cut(`0x${Buffer.from(bytes).toString("hex")}`);
   return cut(/^[{[]/.test(text) ? text : JSON.stringify(text));

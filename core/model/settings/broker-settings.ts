@@ -110,7 +110,7 @@ export class BrokerSettings {
     if (own !== null) return own;
     const dynamic = this.#dynamicText(name);
     if (dynamic !== undefined) return dynamic;
-    return definitionOf(brokerDefinitions, name) === undefined ? null : this.given.textOf(name as never);
+    return definitionOf(brokerDefinitions, name) === undefined ? null : this.given.formatValue(name as never);
   }
 
   #dynamicText(name: string): string | undefined {
@@ -174,9 +174,12 @@ export class BrokerSettings {
     const names = brokerSynonyms(name);
     const hidden = isSensitiveBrokerSetting(name);
     const found: SettingSynonym[] = [];
-    const add = (source: SettingSynonym["source"], textOf: (synonym: string) => string | null | undefined): void => {
+    const add = (
+      source: SettingSynonym["source"],
+      readSynonym: (synonym: string) => string | null | undefined,
+    ): void => {
       for (const synonym of names) {
-        const text = textOf(synonym);
+        const text = readSynonym(synonym);
         if (text !== null && text !== undefined) found.push({ name: synonym, value: hidden ? null : text, source });
       }
     };
@@ -212,7 +215,7 @@ export class BrokerSettings {
     const dynamic = this.#dynamicText(name);
     const definition = definitionOf(dynamicBrokerDefinitions, name);
     if (dynamic !== undefined) return definition === undefined ? dynamic : canonical(definition.type, dynamic);
-    if (definitionOf(brokerDefinitions, name) !== undefined) return this.given.textOf(name as never);
+    if (definitionOf(brokerDefinitions, name) !== undefined) return this.given.formatValue(name as never);
     return this.given.unknown.get(name);
   }
 

@@ -48,7 +48,7 @@ export type NodeOutcome = { ok: true; shape: NodeLayout } | { ok: false; problem
 export function layOutNode(settings: NodeSettings): NodeOutcome {
   const problems: SettingProblem[] = [];
   const wrong = (name: keyof BrokerDefinitions & string, complaint: string, nextStep: string): void => {
-    problems.push(problem(name, settings.isGiven(name) ? settings.textOf(name) : null, complaint, nextStep));
+    problems.push(problem(name, settings.isGiven(name) ? settings.formatValue(name) : null, complaint, nextStep));
   };
   const protocols = protocolsOf(settings, wrong);
   const listeners = endpointsOf("listeners", settings.get("listeners"), protocols, wrong);

@@ -33,10 +33,10 @@ function attributeOf(attribute: DerNode): string {
   const id = objectIdOf(type!);
   const keyword = keywords[id];
   if (keyword === undefined) return `${id}=#${value!.whole.toString("hex")}`;
-  return `${keyword}=${escaped(textOf(value!))}`;
+  return `${keyword}=${escaped(decodeString(value!))}`;
 }
 
-function textOf({ content, tag }: DerNode): string {
+function decodeString({ content, tag }: DerNode): string {
   if (tag === derTag.utf8String) return content.toString("utf8");
   if (tag !== derTag.bmpString) return content.toString("latin1");
   return Buffer.from(content.subarray(0, content.length & ~1))

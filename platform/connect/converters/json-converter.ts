@@ -21,7 +21,7 @@ import { jsonWriter } from "../data/json/write-plan.ts";
 import { perSchema } from "../data/per-schema.ts";
 import type { Schema } from "../data/schema.ts";
 import { EnvelopeReader } from "./json-envelope.ts";
-import { textOf } from "./json-text.ts";
+import { decodeUtf8 } from "./json-text.ts";
 import { converterType } from "./settings.ts";
 
 const settings = definePluginSettings({
@@ -88,7 +88,7 @@ function withSchemas(options: JsonOptions, fixedSchema: Schema | null, cacheSize
     toData(bytes) {
       if (bytes === null) return { schema: null, value: null };
       if (fixed === null) return envelopes.read(bytes);
-      return { schema: fixed.schema, value: readWith(fixed.read, textOf(bytes)) };
+      return { schema: fixed.schema, value: readWith(fixed.read, decodeUtf8(bytes)) };
     },
   };
 }
@@ -102,7 +102,7 @@ function withoutSchemas(options: JsonOptions): RunningConverter {
       return written(schema, value, writerOf(schema));
     },
     toData(bytes) {
-      const text = bytes === null ? "" : textOf(bytes);
+      const text = bytes === null ? "" : decodeUtf8(bytes);
       return { schema: null, value: text.trim() === "" ? null : plainFromJson(text) };
     },
     toUnparsedJson(bytes) {

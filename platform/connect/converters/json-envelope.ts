@@ -8,7 +8,7 @@ import { plainFromJson } from "../data/json/plain-json.ts";
 import { inexactNumber, type JsonReader, jsonReader } from "../data/json/read-plan.ts";
 import { schemaFromJson } from "../data/json/schema-json.ts";
 import type { Schema } from "../data/schema.ts";
-import { textOf } from "./json-text.ts";
+import { decodeUtf8 } from "./json-text.ts";
 
 interface KnownSchema {
   readonly schema: Schema;
@@ -53,7 +53,7 @@ export class EnvelopeReader {
   }
 
   read(bytes: Buffer): SchemaAndValue {
-    return this.#readKnown(bytes) ?? this.#readWhole(textOf(bytes));
+    return this.#readKnown(bytes) ?? this.#readWhole(decodeUtf8(bytes));
   }
 
   #readKnown(bytes: Buffer): SchemaAndValue | null {
@@ -63,7 +63,7 @@ export class EnvelopeReader {
     if (place < 0) return null;
     const known = this.#starts[place]!;
     if (place > 0) this.#starts = [known, ...this.#starts.filter((each) => each !== known)];
-    const text = textOf(bytes, known.start.length, end);
+    const text = decodeUtf8(bytes, known.start.length, end);
     let payload: Json;
     try {
       payload = JSON.parse(text) as Json;

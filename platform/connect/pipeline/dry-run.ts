@@ -79,14 +79,14 @@ export async function dryRunConverters(
   const steps = transformSteps(options.config, options.plugins);
   const converters = recordConverters(options);
   const registers = [converters.key, converters.value].some(({ converter }) => converter.prepareWrite !== undefined);
-  const textOf = (bytes: Uint8Array | string | null = null): string | null =>
+  const decodeUtf8 = (bytes: Uint8Array | string | null = null): string | null =>
     bytes === null ? null : Buffer.from(bytes).toString();
   const convert = (record: SourceRecord): WrittenRecord | null => {
     try {
       const made = applyTransforms(steps, record);
       if (made === null) return null;
       const { key, value } = writeRecord(converters, made, { topic: made.topic });
-      return { key: textOf(key), value: textOf(value) };
+      return { key: decodeUtf8(key), value: decodeUtf8(value) };
     } catch (error) {
       if (!(error instanceof StageError)) throw error;
       return error.stage === "TRANSFORMATION" ? null : { error: error.message };

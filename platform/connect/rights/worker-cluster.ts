@@ -3,18 +3,19 @@ import type { ClientOptions } from "@blumfeld/client";
 import { type Host, hostsIn } from "@blumfeld/service";
 import { isSecurityName } from "../runtime/clients/client-settings.ts";
 
-const textOf = ({ host, port }: Host): string => `${host.toLowerCase().replace(/^localhost$/, "127.0.0.1")}:${port}`;
+const formatAddress = ({ host, port }: Host): string =>
+  `${host.toLowerCase().replace(/^localhost$/, "127.0.0.1")}:${port}`;
 const serversIn = (list: string): Host[] => list.split(",").flatMap((server) => hostsIn(server.trim()));
 
 export class WorkerCluster {
   readonly #addresses: ReadonlySet<string>;
 
   constructor({ bootstrapServers }: ClientOptions, brokers: readonly Host[]) {
-    this.#addresses = new Set([...serversIn(String(bootstrapServers)), ...brokers].map(textOf));
+    this.#addresses = new Set([...serversIn(String(bootstrapServers)), ...brokers].map(formatAddress));
   }
 
   has(broker: Host): boolean {
-    return this.#addresses.has(textOf(broker));
+    return this.#addresses.has(formatAddress(broker));
   }
 
   /** The part of `owner` that a client with these settings gets. Null if it names another cluster, or a login of its own. */

@@ -248,7 +248,7 @@ function groupOf(context: Context, worker: Worker, url: string, loggers: LoggerL
 function textsOf({ settings }: Context): Config {
   const config: Record<string, string> = Object.create(null);
   for (const name of Object.keys(connectSettings) as (keyof ConnectSettings)[]) {
-    const text = settings.textOf(name);
+    const text = settings.formatValue(name);
     if (text !== null) config[name] = text;
   }
   for (const [name, value] of settings.unknown) config[name] = value;

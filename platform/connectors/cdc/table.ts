@@ -54,9 +54,9 @@ export interface Table {
 
 /** Whether two states of a table have columns with the same names and types. False if the other state is not known. */
 export function hasSameColumns(table: Table, other: Table | undefined): boolean {
-  const textOf = ({ columns }: Table): string =>
+  const stringifyColumns = ({ columns }: Table): string =>
     JSON.stringify(columns.map(({ length, name, scale, typeName }) => [name, typeName, length, scale]));
-  return other !== undefined && textOf(table) === textOf(other);
+  return other !== undefined && stringifyColumns(table) === stringifyColumns(other);
 }
 
 /** Stands in a row for a value that the database has left out of its log because the change did not touch it. */

@@ -42,7 +42,7 @@ class FileSinkTask implements SinkTask {
     if (records.length === 0) return;
     let lines = "";
     for (const { value, valueSchema } of records)
-      lines += `${typeof value === "string" ? value : textOf(value, valueSchema)}\n`;
+      lines += `${typeof value === "string" ? value : formatValue(value, valueSchema)}\n`;
     if (this.#file !== null) await append(this.#file, Buffer.from(lines));
     else
       await new Promise<void>((resolve, reject) => {
@@ -66,7 +66,7 @@ const dateText = (value: Date): string => `"${value.toISOString()}"`;
 const json = new JsonText({ ...usualForm, day: dateText, instant: dateText });
 
 /** Structured values are written as JSON, which Kafka's file connector does not do. */
-function textOf(value: unknown, schema: Schema | null): string {
+function formatValue(value: unknown, schema: Schema | null): string {
   if (Buffer.isBuffer(value)) return value.toString();
   if (value instanceof Date) return value.toISOString();
   if (typeof value !== "object" || value === null || !isPlain(value)) return String(value);

@@ -63,11 +63,11 @@ export function copiedAcl(acl: Acl, remoteTopic: (topic: string) => string): Acl
 
 /** The access rules that are wanted and do not exist. */
 export function missingAcls(wanted: readonly Acl[], existing: readonly Acl[]): Acl[] {
-  const known = new Set(existing.map(textOf));
-  return wanted.filter((acl) => !known.has(textOf(acl)));
+  const known = new Set(existing.map(formatAcl));
+  return wanted.filter((acl) => !known.has(formatAcl(acl)));
 }
 
-function textOf(acl: Acl): string {
+function formatAcl(acl: Acl): string {
   const { host, operation, patternType, permission, principal, resourceName, resourceType } = acl;
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission]);
 }

@@ -138,8 +138,8 @@ function startReader(
 
 /** A record as text, without its schemas, which are long. */
 const shown = ({ key, sourceOffset, topic, value }: SourceRecord): string =>
-  textOf({ topic, key, value, sourceOffset });
-const textOf = (value: unknown): string =>
+  stringifyValue({ topic, key, value, sourceOffset });
+const stringifyValue = (value: unknown): string =>
   JSON.stringify(value, (_, each: unknown) => (typeof each === "bigint" ? `${each}n` : each));
 
 describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
@@ -155,8 +155,8 @@ describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
       const table = rows.get(topic) ?? new Map<string, unknown>();
       rows.set(topic, table);
       const change = value as { readonly after?: unknown } | null;
-      if (change?.after) table.set(textOf(key), change.after);
-      else table.delete(textOf(key));
+      if (change?.after) table.set(stringifyValue(key), change.after);
+      else table.delete(stringifyValue(key));
     }
     const catalog = new Catalog();
     const context = {
@@ -197,7 +197,9 @@ describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
     // The last record of each change, with its index. The test restarts only after these records: the other records of a change have the offset of the change
     // before.
     const ends = whole.made.flatMap(({ sourceOffset }, index) =>
-      textOf(sourceOffset) === textOf(whole.made[index - 1]?.sourceOffset) ? [] : [{ sourceOffset, index }],
+      stringifyValue(sourceOffset) === stringifyValue(whole.made[index - 1]?.sourceOffset)
+        ? []
+        : [{ sourceOffset, index }],
     );
     for (const { index, sourceOffset } of ends.filter((_, count) => count % 5 === 1)) {
       const from = readOffset(sourceOffset);
@@ -231,7 +233,7 @@ describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
       const offset = whole.records.place(whole.reader.position.offset(0));
       heartbeats.push({ offset, recordsBefore: whole.made.length });
     }
-    const expected = whole.made.map(({ value }) => textOf(value));
+    const expected = whole.made.map(({ value }) => stringifyValue(value));
     for (const { offset, recordsBefore } of heartbeats.filter((_, index) => index < 24 || index % 25 === 0)) {
       const from = readOffset(offset);
       const again = startReader(isMariadb, offset, whole.topic);
@@ -240,7 +242,7 @@ describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
       const rotation = { ...decoded[0]!, body: { kind: "rotate", file: from.file, position: from.position } } as const;
       const rest = decoded.filter(({ header }) => header.endPosition > from.position);
       for (const event of [rotation, ...rest]) await again.reader.onEvent(event);
-      expect(again.made.map(({ value }) => textOf(value))).toEqual(expected.slice(recordsBefore));
+      expect(again.made.map(({ value }) => stringifyValue(value))).toEqual(expected.slice(recordsBefore));
     }
   });
 
@@ -258,7 +260,7 @@ describe.each(["mariadb", "mysql"])("a recorded binlog of %s", (server) => {
     const expected = whole.made.map(shown);
     const offsets = whole.made.map(({ sourceOffset }) => sourceOffset);
     const ends = offsets.flatMap((offset, index) =>
-      Number(offset.pos) < 2 ** 32 || textOf(offset) === textOf(offsets[index - 1]) ? [] : [index],
+      Number(offset.pos) < 2 ** 32 || stringifyValue(offset) === stringifyValue(offsets[index - 1]) ? [] : [index],
     );
     expect(ends.length).toBeGreaterThan(10);
     for (const index of ends.filter((_, count) => count % 10 === 1)) {

@@ -10,7 +10,7 @@ export interface KafkaJSErrorMetadata {
   cause?: Error;
 }
 
-function textOf(error: Error | string): string {
+function describeError(error: Error | string): string {
   return typeof error === "string" ? error : error.message;
 }
 
@@ -21,7 +21,7 @@ export class KafkaJSError extends Error {
   override readonly cause?: Error;
 
   constructor(e: Error | string, metadata: KafkaJSErrorMetadata = {}) {
-    super(textOf(e));
+    super(describeError(e));
     this.retriable = metadata.retriable ?? true;
     if (typeof e !== "string" && "helpUrl" in e) this.helpUrl = e.helpUrl as string;
     if (metadata.cause !== undefined) this.cause = metadata.cause;
@@ -303,7 +303,7 @@ export class KafkaJSAggregateError extends Error {
   override name = "KafkaJSAggregateError";
   readonly errors: (Error | string)[];
   constructor(message: Error | string, errors: (Error | string)[]) {
-    super(textOf(message));
+    super(describeError(message));
     this.errors = errors;
   }
 }

@@ -108,8 +108,8 @@ export function attributesOf(headers: readonly RecordHeader[]): Attributes {
   for (const { key, value } of headers) {
     if (value === null || !key.startsWith("mqtt.") || value.length > 65_535) continue;
     if (key === "mqtt.qos") qos = qosOf(value);
-    else if (key === "mqtt.client") publisher = textOf(value);
-    else if (key === nameHeader) statedName = textOf(value);
+    else if (key === "mqtt.client") publisher = decodeString(value);
+    else if (key === nameHeader) statedName = decodeString(value);
     else if (key === "mqtt.retain") retain = value.toString() === "1";
     else if (key === "mqtt.expires-at") expiresAtMs = Number(value.toString()) || expiresAtMs;
     else if (addProperty(properties, key, value)) isPlain = false;
@@ -129,7 +129,7 @@ function addProperty(properties: Properties, key: string, value: Buffer): boolea
   if (key === "mqtt.correlation-data") properties.correlationData = Buffer.from(value);
   else if (key === "mqtt.payload-format") properties.payloadFormat = value.toString() === "1" ? 1 : 0;
   else {
-    const text = textOf(value);
+    const text = decodeString(value);
     if (text === null) return false;
     if (key === "mqtt.content-type") properties.contentType = text;
     else if (key === "mqtt.response-topic" && !/[+#]/.test(text) && text !== "") properties.responseTopic = text;
@@ -142,6 +142,6 @@ function addProperty(properties: Properties, key: string, value: Buffer): boolea
 }
 
 /** Returns the bytes as text. Null if MQTT does not allow the text. */
-function textOf(value: Buffer): string | null {
+function decodeString(value: Buffer): string | null {
   return isUtf8(value) && !value.includes(0) ? value.toString("utf8") : null;
 }

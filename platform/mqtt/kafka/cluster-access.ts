@@ -36,7 +36,7 @@ interface Entries {
   readonly sinceMs: number;
 }
 
-const textOf = (acls: readonly Acl[]): string =>
+const formatAcls = (acls: readonly Acl[]): string =>
   acls
     .map((acl) => [acl.permission, acl.operation, acl.resourceType, acl.patternType, acl.host, acl.resourceName].join())
     .sort()
@@ -140,7 +140,7 @@ export class ClusterAccess {
     }
     let isChanged = false;
     for (const [principal, acls] of grouped) {
-      const text = textOf(acls);
+      const text = formatAcls(acls);
       if (this.byPrincipal.get(principal)?.text === text) continue;
       this.byPrincipal.set(principal, { acls, text, sinceMs });
       isChanged = true;

@@ -109,13 +109,13 @@ async function start(context: Context): Promise<StartedService> {
     sessions = await TopicTable.open({
       ...table,
       topic: sessionsTopic,
-      onRecord: (record) => gateway.table.apply(textOf(record), record.valueText()),
+      onRecord: (record) => gateway.table.apply(requireKey(record), record.valueText()),
     });
     closers.push(() => sessions!.close());
     const retained = await TopicTable.open({
       ...table,
       topic: retainedTopic,
-      onRecord: (record) => gateway.retained.apply(textOf(record), record.value, record.headers, record.offset),
+      onRecord: (record) => gateway.retained.apply(requireKey(record), record.value, record.headers, record.offset),
     });
     closers.push(() => retained.close());
     await users.followQuotas();
@@ -200,7 +200,7 @@ function usersFrom(context: Context, admin: Admin): Users {
   return new Users({ admin, clock, timers, logger, method, ownName, logIn, logInByExchange });
 }
 
-function textOf(record: Message): string {
+function requireKey(record: Message): string {
   const key = record.keyText();
   if (key === null) throw new Error("a record without a key");
   return key;

@@ -25,13 +25,13 @@ export function requiredList(fields: Fields, name: string, known: readonly strin
   return listOf(fields, name, known) ?? missing(name);
 }
 
-export function textOf(fields: Fields, name: string): string | null {
+export function readStringField(fields: Fields, name: string): string | null {
   const value = fields[name] ?? null;
   if (value === null || typeof value === "string") return value;
   throw unprocessable(`${name} is not a string`);
 }
 
-export const requiredText = (fields: Fields, name: string): string => textOf(fields, name) ?? missing(name);
+export const requiredText = (fields: Fields, name: string): string => readStringField(fields, name) ?? missing(name);
 
 /** Reads an integer of at least `least`. It may also be written as text, which Confluent's proxy accepts too. Null if the field is absent or null. */
 export function integerOf(fields: Fields, name: string, least = 0): number | null {

@@ -66,11 +66,11 @@ export class DataReader {
   }
 
   #writeWithSchemas(writer: ChunkWriter, cursor: RecordCursor, place: RecordPlace): Promise<void> | null {
-    const key = this.#textOf("key", cursor, place);
+    const key = this.#encodePart("key", cursor, place);
     // If the value is refused immediately, nobody waits for the key's schema. If the request for this schema then fails, the unhandled error would end the
     // process. This line prevents that.
     if (key instanceof Promise) key.catch(() => {});
-    const value = this.#textOf("value", cursor, place);
+    const value = this.#encodePart("value", cursor, place);
     const write = (keyText: string, valueText: string): void => {
       writer.ascii(this.#startOf(place.topic));
       writer.text(keyText);
@@ -85,7 +85,7 @@ export class DataReader {
   }
 
   /** A record's key or value as JSON. */
-  #textOf(part: "key" | "value", cursor: RecordCursor, place: RecordPlace): string | Promise<string> {
+  #encodePart(part: "key" | "value", cursor: RecordCursor, place: RecordPlace): string | Promise<string> {
     const own = cursor[part];
     if (own === null) return "null";
     const refuse = (error: unknown): never => {

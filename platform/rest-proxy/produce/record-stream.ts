@@ -243,14 +243,14 @@ class RecordStream {
     const sent =
       records.length === 0 ? Promise.resolve([]) : resultsOf(this.#parts.producer.send(records), records.length);
     this.#queue.push(
-      sent.then((results) => Buffer.from(this.#textOf(taken, results))),
+      sent.then((results) => Buffer.from(this.#formatResponses(taken, results))),
       taken.length,
       bytes,
     );
   }
 
   /** Returns the text with the answers to these records. `results`: the results of those that were sent to Kafka, in their order. */
-  #textOf(taken: readonly Taken[], results: readonly (RecordMetadata | KafkaError)[]): string {
+  #formatResponses(taken: readonly Taken[], results: readonly (RecordMetadata | KafkaError)[]): string {
     const { clusterId, counted } = this.#parts;
     let sentCount = 0;
     let storedCount = 0;

@@ -2,7 +2,15 @@
 import type { TopicPartitionInput } from "@blumfeld/client";
 import { answer } from "@blumfeld/service";
 import { refusal, restCodes, unprocessable } from "../base/errors.ts";
-import { type Fields, fieldsOf, listOf, requiredInteger, requiredList, requiredText, textOf } from "../base/fields.ts";
+import {
+  type Fields,
+  fieldsOf,
+  listOf,
+  readStringField,
+  requiredInteger,
+  requiredList,
+  requiredText,
+} from "../base/fields.ts";
 import { checkRecordsAccept, typeOfFormat, v2Type } from "../base/media-types.ts";
 import { timeIn } from "../base/time-text.ts";
 import { chunkBytes } from "../consume/chunk-writer.ts";
@@ -43,7 +51,7 @@ export const v2ConsumerRoutes: readonly RestRoute[] = [
     handle(call) {
       const fields = fieldsOf(call.body, ["topics", "topic_pattern"]);
       const topics = fields.topics ?? null;
-      const pattern = textOf(fields, "topic_pattern");
+      const pattern = readStringField(fields, "topic_pattern");
       if (
         topics !== null &&
         !(Array.isArray(topics) && topics.every((topic) => typeof topic === "string" && topic !== ""))
@@ -99,7 +107,7 @@ export const v2ConsumerRoutes: readonly RestRoute[] = [
         offsets?.map((fields) => ({
           ...placeOf(fields),
           offset: offsetOf(fields) + 1,
-          metadata: textOf(fields, "metadata") ?? "",
+          metadata: readStringField(fields, "metadata") ?? "",
         })) ?? null,
       );
       return [];

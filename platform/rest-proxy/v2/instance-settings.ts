@@ -1,7 +1,7 @@
 // What the creator of a v2 consumer instance may ask for. All of it is optional. Numbers and flags may be written as text.
 import type { AutoOffsetReset } from "@blumfeld/client";
 import { refusal, restCodes, unprocessable } from "../base/errors.ts";
-import { type Fields, fieldsOf, textOf } from "../base/fields.ts";
+import { type Fields, fieldsOf, readStringField } from "../base/fields.ts";
 import { type DataFormat, dataFormats } from "../base/media-types.ts";
 
 export interface InstanceSettings {
@@ -27,10 +27,10 @@ const nameLengthMax = 255;
 /** Throws an HttpError with the status 422 if a setting is wrong. */
 export function settingsOfInstance(body: unknown): InstanceSettings {
   const fields = body === undefined ? {} : fieldsOf(body, known);
-  const name = textOf(fields, "name") ?? textOf(fields, "id");
+  const name = readStringField(fields, "name") ?? readStringField(fields, "id");
   if (name !== null && (name === "" || name.length > nameLengthMax))
     throw unprocessable(`name has 1 to ${nameLengthMax} characters`);
-  const format = (textOf(fields, "format") ?? "binary").toLowerCase();
+  const format = (readStringField(fields, "format") ?? "binary").toLowerCase();
   const found = dataFormats.find((one) => one === format);
   if (found === undefined)
     throw refusal(

@@ -1,7 +1,15 @@
 // The endpoints of the v3 API for the settings of the cluster, its brokers and its topics. All three have the same routes.
 import type { ConfigChange, ConfigEntry, ConfigResource, ConfigSource, DescribedConfigs } from "@blumfeld/client";
 import { refusal } from "../base/errors.ts";
-import { type Fields, fieldsOf, flagOf, numberInPath, requiredList, requiredText, textOf } from "../base/fields.ts";
+import {
+  type Fields,
+  fieldsOf,
+  flagOf,
+  numberInPath,
+  readStringField,
+  requiredList,
+  requiredText,
+} from "../base/fields.ts";
 import type { RestCall, RestRoute } from "../proxy/route.ts";
 import { findBroker } from "./cluster-routes.ts";
 import { listOfResources, resource } from "./resource.ts";
@@ -129,7 +137,7 @@ function routesOf(of: ConfigKind): readonly RestRoute[] {
       summary: `Changes a setting of ${of.owner}.`,
       request: "UpdateConfigRequestData",
       handle(call) {
-        const value = textOf(fieldsOf(call.body, ["value"]), "value");
+        const value = readStringField(fieldsOf(call.body, ["value"]), "value");
         return alter(call, of, [changeOf(call.params.name!, value)], false);
       },
     },
@@ -156,7 +164,7 @@ function routesOf(of: ConfigKind): readonly RestRoute[] {
 }
 
 function readChange(fields: Fields): ConfigChange {
-  const operation = textOf(fields, "operation") ?? "SET";
+  const operation = readStringField(fields, "operation") ?? "SET";
   if (operation !== "SET" && operation !== "DELETE")
     throw refusal(422, `The operation is ${operation.slice(0, 40)}; it may be SET or DELETE`);
   return changeOf(requiredText(fields, "name"), operation === "DELETE" ? null : requiredText(fields, "value"));

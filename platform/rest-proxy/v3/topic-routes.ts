@@ -9,9 +9,9 @@ import {
   flagOf,
   integerOf,
   listOf,
+  readStringField,
   requiredInteger,
   requiredText,
-  textOf,
 } from "../base/fields.ts";
 import type { QueryParameter, RestCall, RestRoute } from "../proxy/route.ts";
 import { operationNames } from "./acl-names.ts";
@@ -114,7 +114,7 @@ function newTopic(fields: Fields): NewTopic {
   const assignments = listOf(fields, "replicas_assignments", ["partition_id", "broker_ids"]);
   const configs = Object.fromEntries(
     (listOf(fields, "configs", ["name", "value"]) ?? []).flatMap((config): [string, string][] => {
-      const value = textOf(config, "value");
+      const value = readStringField(config, "value");
       return value === null ? [] : [[requiredText(config, "name"), value]];
     }),
   );

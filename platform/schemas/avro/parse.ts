@@ -178,7 +178,7 @@ class TypeParser {
     const field: Writable<Field> = {
       name,
       type: undefined as unknown as AvroType,
-      doc: textOf(json, "doc"),
+      doc: readStringField(json, "doc"),
       defaultValue: json.get("default"),
       order: order.toLowerCase() as Field["order"],
       aliases: aliasesOf(json, path),
@@ -203,7 +203,7 @@ class TypeParser {
       if (seen.has(symbol)) throw new SchemaError(`the enum ${name} has the symbol ${symbol} twice`, path);
       seen.add(symbol);
     }
-    const defaultSymbol = textOf(json, "default");
+    const defaultSymbol = readStringField(json, "default");
     if (defaultSymbol !== null && !seen.has(defaultSymbol))
       throw new SchemaError(`the default ${defaultSymbol} of the enum ${name} is not one of its symbols`, path);
     const parts = this.nameParts(json, name, path);
@@ -221,7 +221,7 @@ class TypeParser {
   private nameOf(json: JsonObject, namespace: string | null, path: string): string {
     const name = json.get("name");
     if (typeof name !== "string") throw new SchemaError(`a type ${json.get("type") as string} has no name`, path);
-    const full = fullName(name, textOf(json, "namespace") ?? namespace);
+    const full = fullName(name, readStringField(json, "namespace") ?? namespace);
     if (isPrimitiveKind(full)) throw new SchemaError(`a type has the name ${full}, which is Avro's own`, path);
     for (const part of full.split(".")) this.checkName(part, "type", path);
     return full;
@@ -235,7 +235,7 @@ class TypeParser {
     const aliases = aliasesOf(json, path).map((alias) => fullName(alias, namespaceOf(name)));
     for (const alias of aliases) this.checkName(simpleName(alias), "alias", path);
     const attributes = attributesOf(json, json.get("type") === "enum" ? enumReserved : typeReserved);
-    return { name, doc: textOf(json, "doc"), aliases: [...new Set(aliases)], attributes, logical: null };
+    return { name, doc: readStringField(json, "doc"), aliases: [...new Set(aliases)], attributes, logical: null };
   }
 
   private define<Type extends NamedType>(type: Type, json: JsonObject, path: string): Type {
@@ -261,7 +261,7 @@ class TypeParser {
   }
 }
 
-function textOf(json: JsonObject, key: string): string | null {
+function readStringField(json: JsonObject, key: string): string | null {
   const value = json.get(key);
   return typeof value === "string" ? value : null;
 }

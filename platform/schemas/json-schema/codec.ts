@@ -22,7 +22,7 @@ export function jsonCodec(
       return Buffer.from(text);
     },
     decode(bytes) {
-      const text = textOf(bytes);
+      const text = decodeUtf8(bytes);
       const value = parseValue(text);
       if (writer !== undefined || isDecodedValueChecked) checkValue(check, value, text.length, writer !== undefined);
       return value;
@@ -30,7 +30,7 @@ export function jsonCodec(
   };
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch {

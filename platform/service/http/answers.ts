@@ -18,7 +18,7 @@ export function sendAnswer(
   }
   // Writes the response without fastify, which would add a charset to the content type of JSON. The programs that these services replace, such as Confluent's
   // Schema Registry, send no charset. A text is not converted to bytes here, because Node.js sends a text and the headers with one system call.
-  const sent = body instanceof Uint8Array ? body : textOf(body);
+  const sent = body instanceof Uint8Array ? body : serializeBody(body);
   const all = reply.getHeaders() as Record<string, string | number>;
   if (sent !== null) {
     all["content-type"] = typeOf(body, jsonType);
@@ -42,13 +42,13 @@ export interface WholeAnswer {
  */
 export function wholeAnswer({ body, headers, status }: Answer, jsonType: string): WholeAnswer | null {
   if (status !== 200 || isStream(body) || body instanceof Uint8Array) return null;
-  const sent = textOf(body);
+  const sent = serializeBody(body);
   if (sent === null) return null;
   const all = { "content-type": typeOf(body, jsonType), "content-length": String(Buffer.byteLength(sent)), ...headers };
   return { headers: Object.entries(all).flat(), body: sent };
 }
 
-function textOf(body: unknown): string | null {
+function serializeBody(body: unknown): string | null {
   if (typeof body === "string") return body;
   return body === null || body === undefined ? null : JSON.stringify(body);
 }

@@ -121,7 +121,7 @@ function tlsFrom(
 export function tlsTextOf(settings: Settings<HttpSettings>, prefix: string): (name: string) => string | null {
   const own = (name: string): string | null =>
     settings.unknown.get(prefix + name) ??
-    (Object.hasOwn(settings.definitions, name) ? settings.textOf(name as keyof HttpSettings & string) : null);
+    (Object.hasOwn(settings.definitions, name) ? settings.formatValue(name as keyof HttpSettings & string) : null);
   return (name) => {
     if (name !== "ssl.client.auth") return own(name);
     const isOlderForm = own("ssl.client.authentication") === "NONE" && own("ssl.client.auth") === "true";
@@ -135,7 +135,7 @@ const advertisingSettings = ["host.name", "rest.advertised.host.name", "advertis
 export function pageGuardFrom(settings: Settings<HttpSettings>, listeners: readonly Listener[], hasLogin: boolean) {
   const advertised = advertisingSettings
     .filter((name) => Object.hasOwn(settings.definitions, name))
-    .flatMap((name) => (settings.textOf(name as never) ?? "").split(","))
+    .flatMap((name) => (settings.formatValue(name as never) ?? "").split(","))
     .map((text) => text.replace(/^.*:\/\//, "").replace(/\/.*$/, ""));
   return new PageGuard({
     listed: settings.get("blumfeld.hosts"),

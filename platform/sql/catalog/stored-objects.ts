@@ -1,7 +1,7 @@
 // Keeps the objects of a catalog in files, one for each. Every access reads the folder, so that sessions which share it
 // see each other's changes.
 import { join } from "node:path";
-import { type Disk, DiskError, textOf } from "@blumfeld/core/base";
+import { type Disk, DiskError, decodeText } from "@blumfeld/core/base";
 import { SqlError } from "../errors.ts";
 import type { NamedObjects } from "./catalogs.ts";
 import { hasSecretOption } from "./secret-options.ts";
@@ -78,7 +78,7 @@ export class StoredObjects<T> implements NamedObjects<T> {
     if (!this.has(name)) return undefined;
     const path = this.#pathOf(name);
     return this.#attempt(path, () => {
-      const text = textOf(this.#disk.readFile(path));
+      const text = decodeText(this.#disk.readFile(path));
       if (this.#known.get(name)?.text !== text) this.#known.set(name, { text, object: this.#format.read(name, text) });
       return this.#known.get(name)!.object;
     });
@@ -123,7 +123,7 @@ export class StoredObjects<T> implements NamedObjects<T> {
     const path = this.#pathIn(shared.folder, name);
     return this.#attempt(path, () => {
       if (this.#disk.status(own) !== null || this.#disk.status(path) === null) return own;
-      return shared.isAdministrator() || !hasSecretOption(textOf(this.#disk.readFile(path))) ? path : own;
+      return shared.isAdministrator() || !hasSecretOption(decodeText(this.#disk.readFile(path))) ? path : own;
     });
   }
 

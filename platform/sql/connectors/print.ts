@@ -22,12 +22,12 @@ export const print: Connector = {
     const prefix = identifier === undefined ? "" : `${identifier}> `;
     const zone = timeZone(host.timeZone) ?? utc;
     const printers = columns.map(({ type }) => printerOf(type, { zone, isResult: true }));
-    const textOf = (row: Row): string =>
+    const formatRow = (row: Row): string =>
       printers.map((printer, at) => (row[at] === null ? printedNull : printer(row[at]!))).join(", ");
     return {
       transaction: null,
       async open() {},
-      onRow: (kind: RowKind, row: Row) => host.print(`${prefix}${rowKindNames[kind]}[${textOf(row)}]`),
+      onRow: (kind: RowKind, row: Row) => host.print(`${prefix}${rowKindNames[kind]}[${formatRow(row)}]`),
       onWatermark() {},
       onIdle() {},
       room: () => null,

@@ -16,7 +16,7 @@ export function keyOf(type: SqlType): (value: Value) => Key {
     case "STRUCTURED":
     case "MAP":
     case "MULTISET": {
-      const write = textOf(type);
+      const write = createKeyFormatter(type);
       return (value) => (value === null ? null : write(value));
     }
     case "VARIANT":
@@ -33,7 +33,7 @@ export function rowKeyOf(types: readonly SqlType[]): (values: Row) => Key {
     const key = keyOf(types[0]!);
     return (values) => key(values[0]!);
   }
-  const parts = types.map(textOf);
+  const parts = types.map(createKeyFormatter);
   return (values) => {
     let text = "";
     for (let index = 0; index < parts.length; index++) text += parts[index]!(values[index]!);
@@ -45,7 +45,7 @@ export function rowKeyOf(types: readonly SqlType[]): (values: Row) => Key {
  * Makes the function that writes a value as a part of a longer key. The text shows where the value ends, so that ('a', 'bc') and ('ab', 'c') have different
  * keys.
  */
-function textOf(type: SqlType): (value: Value) => string {
+function createKeyFormatter(type: SqlType): (value: Value) => string {
   if (isNumeric(type)) return (value) => `${value};`;
   switch (type.kind) {
     case "CHAR":
@@ -54,16 +54,16 @@ function textOf(type: SqlType): (value: Value) => string {
     case "ARRAY":
     case "ROW":
     case "STRUCTURED": {
-      const parts = "fields" in type ? type.fields.map((field) => textOf(field.type)) : null;
-      const element = "element" in type ? textOf(type.element) : null;
+      const parts = "fields" in type ? type.fields.map((field) => createKeyFormatter(field.type)) : null;
+      const element = "element" in type ? createKeyFormatter(type.element) : null;
       return lengthFirst((value) =>
         (value as readonly Value[]).map((each, index) => (element ?? parts![index]!)(each)).join(""),
       );
     }
     case "MAP":
-      return mapText(textOf(type.key), textOf(type.value));
+      return mapText(createKeyFormatter(type.key), createKeyFormatter(type.value));
     case "MULTISET":
-      return mapText(textOf(type.element), String);
+      return mapText(createKeyFormatter(type.element), String);
     case "BINARY":
     case "VARBINARY":
     case "VARIANT":

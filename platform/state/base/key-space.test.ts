@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { openDiskStore } from "../disk/open-disk-store.ts";
 import { KeySpace } from "./key-space.ts";
 
-const textOf = (space: KeySpace, list = space.range()): string =>
+const formatEntries = (space: KeySpace, list = space.range()): string =>
   [...list].map(({ key, value }) => `${key}=${value}`).join(" ");
 const bytes = (text: string): Buffer => Buffer.from(text);
 
@@ -22,9 +22,9 @@ test("key spaces of a store do not see each other, and are committed together", 
   const after = open();
   for (const number of numbers) {
     const space = new KeySpace(after, number);
-    expect(textOf(space)).toBe(`=${number} a=a${number} ab=ab${number} b=b${number}`);
-    expect(textOf(space, space.prefix(bytes("a")))).toBe(`a=a${number} ab=ab${number}`);
-    expect(textOf(space, space.range({ from: bytes("a"), to: bytes("b"), isReverse: true }))).toBe(
+    expect(formatEntries(space)).toBe(`=${number} a=a${number} ab=ab${number} b=b${number}`);
+    expect(formatEntries(space, space.prefix(bytes("a")))).toBe(`a=a${number} ab=ab${number}`);
+    expect(formatEntries(space, space.range({ from: bytes("a"), to: bytes("b"), isReverse: true }))).toBe(
       `ab=ab${number} a=a${number}`,
     );
     expect(String(space.get(bytes("ab")))).toBe(`ab${number}`);

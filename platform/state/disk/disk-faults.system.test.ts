@@ -9,7 +9,8 @@ const commitCount = 20;
 const input = "input";
 const open = (disk: FaultyDisk): StateStore => openDiskStore("state", { disk, memtableBytes: 400 });
 const keyOf = (number: number): Buffer => Buffer.from(`key ${number % 17}`);
-const textOf = (store: StateStore): string => [...store.range()].map(({ key, value }) => `${key}=${value}`).join(" ");
+const formatEntries = (store: StateStore): string =>
+  [...store.range()].map(({ key, value }) => `${key}=${value}`).join(" ");
 
 /** Makes the changes of one commit: new values, a deleted key, and now and then a deleted range. */
 function change(store: StateStore, commit: number): void {
@@ -25,7 +26,7 @@ const contents = [""];
   const store = open(new FaultyDisk());
   for (let commit = 1; commit <= commitCount; commit++) {
     change(store, commit);
-    contents.push(textOf(store));
+    contents.push(formatEntries(store));
   }
 }
 
@@ -50,7 +51,7 @@ function check(disk: FaultyDisk, done: number): void {
   const after = open(disk);
   const offset = after.offsets().get(input) ?? 0;
   expect([done, done + 1]).toContain(offset);
-  expect(textOf(after)).toBe(contents[offset]);
+  expect(formatEntries(after)).toBe(contents[offset]);
 }
 
 test("the process is killed at any operation on the disk, and again while the store is opened", () => {
@@ -93,7 +94,7 @@ test("the power fails at any operation, and a store that is the only copy has at
       const store = openOnly();
       const offset = store.offsets().get(input) ?? 0;
       expect(offset, `operation ${operations}, opened ${again} times`).toBeGreaterThanOrEqual(flushed);
-      expect(textOf(store)).toBe(contents[offset]);
+      expect(formatEntries(store)).toBe(contents[offset]);
       await store.close();
     }
   }

@@ -13,7 +13,7 @@ const entry = (number: number, text = `value ${number}`): StateChange => ({
   key: keyOf(number),
   value: Buffer.from(text),
 });
-const textOf = (reader: StateReader): string =>
+const formatEntries = (reader: StateReader): string =>
   [...reader.range()].map(({ key, value }) => `${key}=${value}`).join(" ");
 const offsetAt = (offset: number) => new Map([["input", offset]]);
 
@@ -90,10 +90,10 @@ describe("the end of the process", () => {
               // As after kill -9: the store is not closed, and what was not committed is gone.
               store = openDiskStore(directory, { disk, memtableBytes });
               const offset = store.offsets().get("input") ?? 0;
-              expect([offset, textOf(store)]).toEqual([offset, model.atOffset.get(offset)]);
+              expect([offset, formatEntries(store)]).toEqual([offset, model.atOffset.get(offset)]);
               model.offset = offset;
               model.entries = new Map([...store.range()].map((found) => [String(found.key), String(found.value)]));
-            } else expect(textOf(store)).toBe(model.text());
+            } else expect(formatEntries(store)).toBe(model.text());
           }
         }),
         { numRuns: 30, seed: 7 },
@@ -124,10 +124,10 @@ test("after a power failure the store has an earlier commit, or says that it is 
       try {
         const after = openDiskStore(directory, { disk });
         const offset = after.offsets().get("input") ?? 0;
-        expect([offset, textOf(after)]).toEqual([offset, model.atOffset.get(offset)]);
+        expect([offset, formatEntries(after)]).toEqual([offset, model.atOffset.get(offset)]);
       } catch (error) {
         if (!(error instanceof StateDamagedError)) throw error;
-        expect(textOf(openDiskStore(directory, { disk, isRebuilt: true }))).toBe("");
+        expect(formatEntries(openDiskStore(directory, { disk, isRebuilt: true }))).toBe("");
       }
     }),
     { numRuns: 40, seed: 7 },
@@ -194,10 +194,10 @@ describe("damage", () => {
     disk.removeFile(`${directory}/manifest`);
     expect(() => openDiskStore(directory, { disk })).toThrow("manifest is damaged: the file is missing");
     const store = openDiskStore(directory, { disk, isRebuilt: true });
-    expect([store.offsets().size, textOf(store)]).toEqual([0, ""]);
+    expect([store.offsets().size, formatEntries(store)]).toEqual([0, ""]);
     store.restore([entry(1)], offsetAt(1));
     store.commit();
-    expect(textOf(openDiskStore(directory, { disk }))).toBe("key-00001=value 1");
+    expect(formatEntries(openDiskStore(directory, { disk }))).toBe("key-00001=value 1");
   });
 });
 
@@ -246,6 +246,6 @@ describe("the log of a store that is the only copy", () => {
     expect(flushed.open).toThrow(StateDamagedError);
     const { bytes, disk, open, path } = await written(false);
     disk.writeFileAtomic(path, bytes.subarray(0, -1));
-    expect(textOf(open())).toBe("key-00001=value 1 key-00002=value 2");
+    expect(formatEntries(open())).toBe("key-00001=value 1 key-00002=value 2");
   });
 });

@@ -44,7 +44,7 @@ export const emptyManifest: Manifest = {
   deletedRanges: [],
 };
 
-function textOf(manifest: Manifest): Buffer {
+function encodeManifest(manifest: Manifest): Buffer {
   const text = JSON.stringify(manifest);
   return Buffer.from(`${formatVersion} ${crc32c(Buffer.from(text))}\n${text}\n`);
 }
@@ -53,7 +53,7 @@ function textOf(manifest: Manifest): Buffer {
 export function writeManifest(disk: Disk, directory: string, manifest: Manifest): void {
   const temporary = `${directory}/${name}.new`;
   const file = disk.open(temporary, "append");
-  const bytes = textOf(manifest);
+  const bytes = encodeManifest(manifest);
   file.write([bytes], 0);
   file.truncate(bytes.length);
   file.close();
@@ -61,7 +61,7 @@ export function writeManifest(disk: Disk, directory: string, manifest: Manifest)
 }
 
 export function syncManifest(disk: Disk, directory: string, manifest: Manifest): void {
-  disk.writeFileAtomic(`${directory}/${name}`, textOf(manifest));
+  disk.writeFileAtomic(`${directory}/${name}`, encodeManifest(manifest));
 }
 
 /** Reads the manifest. Null if there is none. */

@@ -87,7 +87,7 @@ export class QueryServer {
       if (request.headers.origin !== undefined) return send(403, { message: "web pages may not read the stores" });
       if (request.method !== "POST" || request.headers["content-type"] !== "application/json")
         return send(405, { message: "send a POST request with the content type application/json" });
-      const question = questionOf(fromPackedJson(await textOf(request)));
+      const question = questionOf(fromPackedJson(await readBody(request)));
       if (question === null) return send(400, { message: "the body needs partition, method and args" });
       const answer = await this.#answer(decodeURIComponent(store), question);
       if (answer === null) send(409, { message: `partition ${question.partition} of ${store} is not here` });
@@ -111,7 +111,7 @@ function questionOf(body: unknown): StoreQuestion | null {
   };
 }
 
-async function textOf(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of request as AsyncIterable<Buffer>) {

@@ -37,7 +37,7 @@ export class TopologyDescription {
   /** Returns the text that Kafka Streams' `Topology.describe()` gives for the same topology. */
   toString(): string {
     const parts = this.subtopologies.map(({ id, isGlobal, nodes }) => {
-      const lines = nodes.map((node) => `    ${textOf(node)}\n`).join("");
+      const lines = nodes.map((node) => `    ${describeNode(node)}\n`).join("");
       return `  Sub-topology: ${id}${isGlobal ? " for global store (will not generate tasks)" : ""}\n${lines}${isGlobal ? "" : "\n"}`;
     });
     return `Topologies:\n ${parts.join("")}`;
@@ -73,7 +73,7 @@ function topicsOf(node: NodeDefinition): readonly string[] {
   return node.kind === "sink" && typeof node.topic === "string" ? [node.topic] : [];
 }
 
-function textOf({ kind, name, pattern, predecessors, stores, successors, topics }: NodeDescription): string {
+function describeNode({ kind, name, pattern, predecessors, stores, successors, topics }: NodeDescription): string {
   const after = `\n      --> ${successors.join(", ") || "none"}`;
   const before = `\n      <-- ${predecessors.join(", ") || "none"}`;
   if (kind === "source") return `Source: ${name} (topics: ${pattern?.source ?? `[${topics.join(", ")}]`})${after}`;

@@ -4,7 +4,7 @@ import { rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
-import { type CopierPlan, fencedAlone, groupId, textOf, topicIn, topicOut } from "../exactly-once/plan.ts";
+import { type CopierPlan, fencedAlone, groupId, makeValue, topicIn, topicOut } from "../exactly-once/plan.ts";
 import { Bundles, Restarting } from "../exactly-once/processes.ts";
 import { judge, type Verdict } from "../exactly-once/verdict.ts";
 import { type FaultKind, Faults } from "./faults.ts";
@@ -173,7 +173,7 @@ export class ChaosRun {
     const deliver = { deliveryTimeoutMs: 900_000, blockMsMax: 900_000, requestTimeoutMs: 5_000 };
     await using producer = new Producer({ bootstrapServers, clientId: "chaos-filler", ...deliver });
     while (this.isFilling) {
-      const records = this.copySent.map((count, partition) => ({ topic: topicIn, partition, value: textOf(count) }));
+      const records = this.copySent.map((count, partition) => ({ topic: topicIn, partition, value: makeValue(count) }));
       await producer.send(records);
       for (let partition = 0; partition < copyPartitions; partition++) this.copySent[partition]!++;
       await sleep(20);

@@ -32,7 +32,7 @@ export interface BrokerPlan {
 }
 
 /** The value of the record with the number `sequence` in its partition. */
-export function textOf(sequence: number): string {
+export function makeValue(sequence: number): string {
   return `r${sequence}`;
 }
 

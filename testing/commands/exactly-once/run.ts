@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
-import { type BrokerPlan, type CopierPlan, fencedAlone, groupId, textOf, topicIn, topicOut } from "./plan.ts";
+import { type BrokerPlan, type CopierPlan, fencedAlone, groupId, makeValue, topicIn, topicOut } from "./plan.ts";
 import { Bundles, Restarting } from "./processes.ts";
 import { judge, type Verdict } from "./verdict.ts";
 
@@ -194,7 +194,7 @@ export class ExactlyOnceRun {
       const chunk = Array.from({ length: Math.min(fillChunk, records - done) }, (_, at) => {
         const number = done + at;
         const sequence = Math.floor(number / partitions);
-        return { topic: topicIn, partition: number % partitions, key: `k${sequence % 97}`, value: textOf(sequence) };
+        return { topic: topicIn, partition: number % partitions, key: `k${sequence % 97}`, value: makeValue(sequence) };
       });
       await producer.send(chunk);
       this.#print("fill", done + chunk.length);

@@ -1,6 +1,6 @@
 // Compares the output with the input: every record must be there once and in order in each partition. Reads as a consumer of committed records does.
 import { Consumer } from "@blumfeld/client";
-import { textOf, topicOut, transformed } from "./plan.ts";
+import { makeValue, topicOut, transformed } from "./plan.ts";
 
 export interface Verdict {
   readonly isExact: boolean;
@@ -35,7 +35,7 @@ export async function judge(bootstrapServers: string, counts: readonly number[])
       const { partition, offset } = message;
       const text = message.valueText()!;
       const sequence = Number(/^r(\d+)/.exec(text)?.[1] ?? -1);
-      if (text !== transformed(textOf(sequence)) || sequence >= counts[partition]!) {
+      if (text !== transformed(makeValue(sequence)) || sequence >= counts[partition]!) {
         print(`partition ${partition} offset ${offset}: "${text}" was never written`);
         repeated++;
         continue;

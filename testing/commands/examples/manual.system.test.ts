@@ -57,10 +57,10 @@ interface Block {
   readonly output: string;
 }
 
-const textOf = (page: string): string => readFileSync(join(projectDir, page), "utf8");
+const readPage = (page: string): string => readFileSync(join(projectDir, page), "utf8");
 
 function blocksOf(page: string): Block[] {
-  const text = textOf(page);
+  const text = readPage(page);
   const blocks = text.matchAll(/^ *```(\w*)\n(.*?)^ *```$(?=\n\n```text\n(.*?)```|)/gms);
   return Array.from(blocks, ({ 1: language = "", 2: code = "", 3: output = "", index }) => {
     const name = `${page}:${text.slice(0, index).split("\n").length}`;
@@ -130,7 +130,7 @@ test("every package that the manual names is published", () => {
   );
   const named = pages
     .filter((page) => !isForContributors(page))
-    .flatMap((page) => Array.from(textOf(page).matchAll(/@blumfeld(\/[a-z-]+)+/g), ([name]) => ({ page, name })));
+    .flatMap((page) => Array.from(readPage(page).matchAll(/@blumfeld(\/[a-z-]+)+/g), ([name]) => ({ page, name })));
   expect(named.filter(({ name }) => !published.includes(name))).toEqual([]);
 });
 

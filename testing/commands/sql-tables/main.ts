@@ -65,7 +65,7 @@ function plainRows(query: string, tables: readonly Table[]): unknown[][] {
 }
 
 /** Writes rows in one order, and numbers with five decimals, whichever type they have. */
-function textOf(rows: readonly unknown[]): string {
+function formatRows(rows: readonly unknown[]): string {
   const cell = (value: unknown): unknown =>
     value === null || Number.isNaN(Number(value)) ? value : Math.round(Number(value) * 1e5 + 0.001) / 1e5;
   return rows
@@ -89,10 +89,10 @@ for (let number = 0; number < Number(values.queries); number++) {
     order: choice.shuffled(tables.flatMap(({ name, rows }) => rows.map(() => name))),
     query: pair.ours,
   };
-  const wanted = textOf(plainRows(pair.plain ?? pair.ours, tables));
+  const wanted = formatRows(plainRows(pair.plain ?? pair.ours, tables));
   for (const [way, run] of [["undisturbed", each] as const, ...disturbedCases(each)]) {
     const { error, results } = runCase(run, () => []);
-    const got = error?.message ?? textOf(results[0]!.table!);
+    const got = error?.message ?? formatRows(results[0]!.table!);
     runs++;
     if (got === wanted) continue;
     wrong++;

@@ -71,13 +71,15 @@ type Reader = (found: Found, convention: Convention) => string | undefined;
 const readers: Readonly<Record<Kind, Reader>> = {
   number: numberOf,
   year(found, how) {
-    const isYear = !(found instanceof Numeral && found.unitNs !== undefined) && /^(0|\d{4})$/.test(textOf(found) ?? "");
+    const isYear =
+      !(found instanceof Numeral && found.unitNs !== undefined) && /^(0|\d{4})$/.test(formatScalar(found) ?? "");
     const ns = isYear ? undefined : instantOf(found, how);
     return numberOf(ns === undefined ? found : new Date(Number(ns) / 1e6).toISOString().replace(/-01-01T.*/, ""), how);
   },
   float32: (found) => floatOf(found, Math.fround),
   float64: (found) => floatOf(found, Number),
-  boolean: (found) => ({ t: "1", true: "1", f: "0", false: "0" })[textOf(found)?.toLowerCase() ?? ""] ?? textOf(found),
+  boolean: (found) =>
+    ({ t: "1", true: "1", f: "0", false: "0" })[formatScalar(found)?.toLowerCase() ?? ""] ?? formatScalar(found),
   text(found, how) {
     const text = how.isBytes === true ? bytesOf(found, how)?.toString() : found;
     return typeof text === "string" ? JSON.stringify(text) : undefined;
@@ -89,9 +91,9 @@ const readers: Readonly<Record<Kind, Reader>> = {
   bitString: bitsOf,
   date: instantOf,
   timestamp: instantOf,
-  time: (found, how) => (countedNs(found, how) ?? clockNs(textOf(found) ?? ""))?.toString(),
+  time: (found, how) => (countedNs(found, how) ?? clockNs(formatScalar(found) ?? ""))?.toString(),
   zonedTime(found, how) {
-    const [, clock = "", zone = "Z"] = /^([\d:.]+)(Z|[+-].*)?$/.exec(textOf(found) ?? "") ?? [];
+    const [, clock = "", zone = "Z"] = /^([\d:.]+)(Z|[+-].*)?$/.exec(formatScalar(found) ?? "") ?? [];
     return clock === "" ? undefined : `${countedNs(found, how) ?? clockNs(clock)} at ${zoneNs(zone)}`;
   },
   interval: intervalOf,
@@ -99,7 +101,7 @@ const readers: Readonly<Record<Kind, Reader>> = {
   point(found) {
     if (Buffer.isBuffer(found)) return `${found.readDoubleLE(9)},${found.readDoubleLE(17)}`;
     const point = fieldsOf(found);
-    const parts = point === undefined ? textOf(found)?.slice(1, -1).split(",") : [point.x!, point.y!];
+    const parts = point === undefined ? formatScalar(found)?.slice(1, -1).split(",") : [point.x!, point.y!];
     return parts?.map((part) => floatOf(part, Number)).join(",");
   },
   shape(found, how) {
@@ -108,7 +110,7 @@ const readers: Readonly<Record<Kind, Reader>> = {
     const shape = fieldsOf(found);
     const stored = shape === undefined ? bytesOf(found, how) : undefined;
     const wkb = stored?.subarray(4) ?? bytesOf(shape?.wkb ?? null, {});
-    const system = stored !== undefined && stored.length > 4 ? stored.readUInt32LE() : textOf(shape?.srid ?? "0");
+    const system = stored !== undefined && stored.length > 4 ? stored.readUInt32LE() : formatScalar(shape?.srid ?? "0");
     return wkb === undefined ? undefined : `${wkb.toString("hex")} in ${system}`;
   },
 };
@@ -119,10 +121,10 @@ function storedPoint(text: string): Buffer {
   return Buffer.concat([Buffer.from("000000000101000000", "hex"), Buffer.from(coordinates.buffer)]);
 }
 
-function textOf(found: Found): string | undefined {
+function formatScalar(found: Found): string | undefined {
   if (typeof found === "string") return found;
   // SQL shows Protobuf's Date and TimeOfDay as rows.
-  const part = (name: string, width: number) => textOf(fieldsOf(found)?.[name] ?? "0")!.padStart(width, "0");
+  const part = (name: string, width: number) => formatScalar(fieldsOf(found)?.[name] ?? "0")!.padStart(width, "0");
   if (fieldsOf(found)?.year !== undefined) return `${part("year", 4)}-${part("month", 2)}-${part("day", 2)}`;
   if (fieldsOf(found)?.hours !== undefined)
     return `${part("hours", 2)}:${part("minutes", 2)}:${part("seconds", 2)}.${part("nanos", 9)}`;
@@ -144,8 +146,8 @@ function numberOf(found: Found, how: Convention): string | undefined {
   const unscaled = bytesOf(parts?.value ?? null, { ...how, encoding: "base64" });
   const text =
     unscaled === undefined
-      ? textOf(found)?.replace(/[$,]/g, "")
-      : `${BigInt.asIntN(8 * unscaled.length, BigInt(`0x0${unscaled.toString("hex")}`))}e${-Number(textOf(parts!.scale!))}`;
+      ? formatScalar(found)?.replace(/[$,]/g, "")
+      : `${BigInt.asIntN(8 * unscaled.length, BigInt(`0x0${unscaled.toString("hex")}`))}e${-Number(formatScalar(parts!.scale!))}`;
   const match = /^(-?)(\d+)\.?(\d*)(?:e([+-]?\d+))?$/i.exec(text ?? "");
   if (match === null) return notFinite(text);
   const [, sign, whole, fraction = "", power = "0"] = match;
@@ -161,7 +163,7 @@ function notFinite(text = ""): string | undefined {
 }
 
 function floatOf(found: Found, round: (value: number) => number): string | undefined {
-  const text = textOf(found);
+  const text = formatScalar(found);
   return notFinite(text) ?? (/^-?\d/.test(text ?? "") ? String(round(Number(text))) : undefined);
 }
 
@@ -172,7 +174,7 @@ function bytesOf(found: Found, { encoding }: Convention): Buffer | undefined {
 }
 
 function bitsOf(found: Found, { schemaName }: Convention): string | undefined {
-  const text = textOf(found) ?? "?";
+  const text = formatScalar(found) ?? "?";
   if (/^[01]*$/.test(text)) return text;
   if (/^(t|true|f|false)$/i.test(text)) return /^t/i.test(text) ? "1" : "0";
   const bytes = bytesOf(found, {});
@@ -182,7 +184,7 @@ function bitsOf(found: Found, { schemaName }: Convention): string | undefined {
 }
 
 function countedNs(found: Found, { schemaName = "" }: Convention): bigint | undefined {
-  const digits = textOf(found) ?? "";
+  const digits = formatScalar(found) ?? "";
   if (!/^-?\d+$/.test(digits)) return undefined;
   const units = { Nano: 1n, Micro: 1000n, Date: dayNs, Time: 1_000_000n };
   const named = Object.entries(units).find(([word]) => schemaName.includes(`.${word}`))?.[1];
@@ -203,7 +205,7 @@ function clockNs(text: string): bigint | undefined {
 const zoneNs = (zone: string): bigint => clockNs(zone.includes(":") ? zone : `${zone}:00`) ?? 0n;
 
 function instantOf(found: Found, how: Convention): string | undefined {
-  const text = textOf(found) ?? "";
+  const text = formatScalar(found) ?? "";
   const match = /^([+-]?\d{4,})-(\d\d)-(\d\d)(?:[ T]([\d:.]+))?(Z|[+-][\d:]+)?( BC)?$/.exec(text);
   if (match === null) return notFinite(text) ?? countedNs(found, how)?.toString();
   const [, year, month, day, clock = "0:00", zone = "Z", era] = match;
@@ -214,7 +216,7 @@ function instantOf(found: Found, how: Convention): string | undefined {
 
 /** Reads a count, PostgreSQL's form (`1 year 2 mons -3 days 04:05:06`), or that of ISO 8601. */
 function intervalOf(found: Found, how: Convention): string | undefined {
-  const text = textOf(found);
+  const text = formatScalar(found);
   if (text === undefined) return undefined;
   const [period = "", clock = ""] = text.startsWith("P") ? text.split("T") : [text];
   const count = (part: string, unit: string): number => Number(RegExp(`(-?[\\d.]+)${unit}`).exec(part)?.[1] ?? 0);

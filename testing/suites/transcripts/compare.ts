@@ -156,7 +156,7 @@ export class Comparison {
   }
 
   private differ(path: string, recorded: unknown, ours: unknown): void {
-    this.differences.push({ path: path.replace(/^\./, ""), recorded: textOf(recorded), ours: textOf(ours) });
+    this.differences.push({ path: path.replace(/^\./, ""), recorded: formatValue(recorded), ours: formatValue(ours) });
   }
 }
 
@@ -182,7 +182,7 @@ function textKindOf(value: unknown): string {
 
 const textLengthMax = 400;
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   const text =
     JSON.stringify(value, (_key, each: unknown) => (typeof each === "bigint" ? `${each}n` : each)) ?? "nothing";
   return text.length > textLengthMax ? `${text.slice(0, textLengthMax)}…` : text;

@@ -13,11 +13,11 @@ export const notStored = { "cache-control": "no-store" } as const;
 export function linesAnswer(values: AsyncIterable<object | null>): Answer {
   return answer({
     headers: { ...notStored, "content-type": "application/x-ndjson", "x-content-type-options": "nosniff" },
-    body: textOf(values),
+    body: encodeLines(values),
   });
 }
 
-async function* textOf(values: AsyncIterable<object | null>): AsyncGenerator<string> {
+async function* encodeLines(values: AsyncIterable<object | null>): AsyncGenerator<string> {
   let chunk = "";
   for await (const value of values) {
     if (value !== null) chunk += `${JSON.stringify(value)}\n`;

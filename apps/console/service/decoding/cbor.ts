@@ -16,10 +16,10 @@ const breakByte = 0xff;
 
 export function cborText(bytes: Buffer): string {
   const reader = new ValueReader(bytes);
-  return reader.last(textOf(reader, reader.uint8()));
+  return reader.last(readAsJson(reader, reader.uint8()));
 }
 
-function textOf(reader: ValueReader, first: number): string {
+function readAsJson(reader: ValueReader, first: number): string {
   const [type, info] = [first >> 5, first & 0x1f];
   switch (type) {
     case 0:
@@ -34,10 +34,10 @@ function textOf(reader: ValueReader, first: number): string {
       return valueText(text.toString("utf8"));
     }
     case 4:
-      return reader.nested(() => listText(each(reader, info, (item) => textOf(reader, item))));
+      return reader.nested(() => listText(each(reader, info, (item) => readAsJson(reader, item))));
     case 5:
       return reader.nested(() =>
-        objectText(each(reader, info, (key) => [textOf(reader, key), textOf(reader, reader.uint8())] as const)),
+        objectText(each(reader, info, (key) => [readAsJson(reader, key), readAsJson(reader, reader.uint8())] as const)),
       );
     case 6:
       return reader.nested(() => taggedText(reader, argument(reader, info)));
@@ -82,7 +82,7 @@ function taggedText(reader: ValueReader, tag: bigint): string {
   const first = reader.uint8();
   const bigNumber = bigNumberTags[String(tag)];
   if (bigNumber !== undefined && first >> 5 === 2) return String(bigNumber(bytesOf(reader, first)));
-  const value = textOf(reader, first);
+  const value = readAsJson(reader, first);
   return plainTags.has(tag)
     ? value
     : objectText([

@@ -55,7 +55,7 @@ export class Decoder {
   schemaText(record: RawRecord, part: "key" | "value"): string | null {
     const raw = record[part];
     const named = raw === null || this.#schemas === null ? null : namedSchema(raw.bytes, part, headerIn(record));
-    return named === null ? null : this.#schemas!.textOf(named.id, subjectOf(record, part));
+    return named === null ? null : this.#schemas!.findSchemaText(named.id, subjectOf(record, part));
   }
 
   /** Decodes a key or a value. Null if the record has none. */

@@ -7,10 +7,10 @@ const timestampType = -1;
 
 export function messagePackText(bytes: Buffer): string {
   const reader = new ValueReader(bytes);
-  return reader.last(textOf(reader));
+  return reader.last(readAsJson(reader));
 }
 
-function textOf(reader: ValueReader): string {
+function readAsJson(reader: ValueReader): string {
   const first = reader.uint8();
   if (first < 0x80) return String(first);
   if (first < 0x90) return mapText(reader, first & 0x0f);
@@ -73,10 +73,12 @@ function textOf(reader: ValueReader): string {
 const stringText = (bytes: Buffer): string => valueText(isUtf8(bytes) ? bytes.toString("utf8") : bytes);
 
 const arrayText = (reader: ValueReader, count: number): string =>
-  reader.nested(() => listText(Array.from({ length: count }, () => textOf(reader))));
+  reader.nested(() => listText(Array.from({ length: count }, () => readAsJson(reader))));
 
 const mapText = (reader: ValueReader, count: number): string =>
-  reader.nested(() => objectText(Array.from({ length: count }, () => [textOf(reader), textOf(reader)] as const)));
+  reader.nested(() =>
+    objectText(Array.from({ length: count }, () => [readAsJson(reader), readAsJson(reader)] as const)),
+  );
 
 function extensionText(reader: ValueReader, length: number): string {
   const type = Number(reader.signed(1));

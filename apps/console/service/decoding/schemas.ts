@@ -64,7 +64,7 @@ export class Schemas {
   }
 
   /** The schema's text. A search looks there for names that records do not contain as text, such as those of enum values. */
-  textOf(id: SchemaId, subject: string): string | null {
+  findSchemaText(id: SchemaId, subject: string): string | null {
     return this.#loaded.get(keyOf(id, subject))?.schema.text ?? null;
   }
 

@@ -30,7 +30,7 @@ export function tokensOf(expression: string): Token[] {
     const at = position + (whole.length - whole.trimStart().length);
     position += whole.length;
     if (number !== undefined) tokens.push({ kind: "number", value: numberOf(number.replaceAll("_", "")), at });
-    else if (text !== undefined) tokens.push({ kind: "text", value: textOf(text), at });
+    else if (text !== undefined) tokens.push({ kind: "text", value: unquoteString(text), at });
     else if (name !== undefined) tokens.push({ kind: "name", value: name, at });
     else tokens.push({ kind: "mark", value: mark!, at });
   }
@@ -50,7 +50,7 @@ function numberOf(digits: string): number | bigint {
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", f: "\f", 0: "\0" };
 
-function textOf(quoted: string): string {
+function unquoteString(quoted: string): string {
   return quoted
     .slice(1, -1)
     .replace(/\\(?:u([\da-fA-F]{4})|(.))/gs, (_, code: string | undefined, plain: string | undefined) =>

@@ -108,7 +108,7 @@ async function rowOf(registry: RegistryClient, subject: string): Promise<Subject
   };
 }
 
-const textOf = ({ id, references, text, type, version }: SchemaVersion): SchemaText => ({
+const toSchemaText = ({ id, references, text, type, version }: SchemaVersion): SchemaText => ({
   version,
   id,
   type,
@@ -140,8 +140,8 @@ export async function schemaPage(
   return {
     subject,
     versions,
-    shown: textOf(shown),
-    with: compared === null ? null : textOf(compared),
+    shown: toSchemaText(shown),
+    with: compared === null ? null : toSchemaText(compared),
     differences,
     isCompatible,
     compatibility: level,

@@ -84,9 +84,9 @@ export function schemaFromJson(json: Json | undefined, depth = 0): Schema | null
   const schema: Schema = {
     type,
     isOptional: own("optional") === true,
-    ...textOf("name", own("name")),
+    ...readStringField("name", own("name")),
     ...(typeof version === "bigint" || Number.isInteger(version) ? { version: Number(version) } : {}),
-    ...textOf("doc", own("doc")),
+    ...readStringField("doc", own("doc")),
     ...parametersOf(own("parameters")),
     ...innerSchemas(type, own, depth),
   };
@@ -96,7 +96,10 @@ export function schemaFromJson(json: Json | undefined, depth = 0): Schema | null
     : { ...schema, defaultValue: jsonReader(schema, defaultJsonOptions)(fallback) };
 }
 
-function textOf<Name extends "name" | "doc">(name: Name, json: Json | undefined): { readonly [N in Name]?: string } {
+function readStringField<Name extends "name" | "doc">(
+  name: Name,
+  json: Json | undefined,
+): { readonly [N in Name]?: string } {
   return typeof json === "string" ? ({ [name]: json } as { readonly [N in Name]: string }) : {};
 }
 

@@ -16,7 +16,7 @@ export function openOffsetFile(disk: Disk, path: string, onRecord: (record: Offs
   return {
     write: async (records) => {
       for (const record of records) {
-        const [key, value] = [textOf(record.key), textOf(record.value)];
+        const [key, value] = [decodePart(record.key), decodePart(record.value)];
         if (key === null) throw new TypeError("an offset needs a key");
         rows.set(key, value);
         onRecord(recordOf(key, value));
@@ -40,7 +40,7 @@ function readRows(disk: Disk, path: string): Map<string, string | null> {
 
 const recordOf = (key: string, value: string | null): OffsetRecord => ({ keyText: () => key, valueText: () => value });
 
-function textOf(part: ProducerRecord["key"]): string | null {
+function decodePart(part: ProducerRecord["key"]): string | null {
   if (part === null || part === undefined) return null;
   return typeof part === "string" ? part : Buffer.from(part as Uint8Array).toString();
 }

@@ -41,7 +41,7 @@ export function identityOf(formats: TableFormats, table: Table, row: Row): strin
   const name = tableText(table.id);
   if (table.keyColumns.length === 0)
     return `${name} ${createHash("sha256")
-      .update(textOf(formats.of(table).row(row)))
+      .update(stringifyValues(formats.of(table).row(row)))
       .digest("base64")}`;
   const values = table.keyColumns.map((key) => {
     const index = table.columns.findIndex((column) => column.name === key);
@@ -50,10 +50,10 @@ export function identityOf(formats: TableFormats, table: Table, row: Row): strin
       ? null
       : table.columns[index]!.type.convert(value);
   });
-  return `${name} ${textOf(values)}`;
+  return `${name} ${stringifyValues(values)}`;
 }
 
-function textOf(values: unknown): string {
+function stringifyValues(values: unknown): string {
   return JSON.stringify(values, (_, value: unknown) => {
     if (typeof value === "bigint") return String(value);
     return value instanceof Map ? [...value] : value;

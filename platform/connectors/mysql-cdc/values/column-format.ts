@@ -214,8 +214,9 @@ function otherFormat(word: string, column: ColumnDefinition, modes: ValueModes):
 }
 
 function setFormat(values: readonly string[]): ColumnFormat {
-  const textOf = (bits: bigint): string => values.filter((_, index) => ((bits >> BigInt(index)) & 1n) === 1n).join(",");
-  return { type: enumType(values, "EnumSet"), fromLog: (value) => textOf(value as bigint), fromText: utf8 };
+  const formatSet = (bits: bigint): string =>
+    values.filter((_, index) => ((bits >> BigInt(index)) & 1n) === 1n).join(",");
+  return { type: enumType(values, "EnumSet"), fromLog: (value) => formatSet(value as bigint), fromText: utf8 };
 }
 
 /**

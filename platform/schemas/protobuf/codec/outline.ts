@@ -77,7 +77,7 @@ function fieldsOf({ fields }: TypePlan): readonly Field[] | null {
 /** Returns the two fields of a map's entries: the key and the value. */
 function entryOf(map: FieldPlan): readonly Field[] {
   const { type, wire } = map.key!;
-  const key = type === ScalarType.STRING ? textOf(map) : numberForms[wire]!;
+  const key = type === ScalarType.STRING ? chooseFieldKind(map) : numberForms[wire]!;
   return [{ tag: tagOf(1, wire), field: key }, fieldForm(map, 2)];
 }
 
@@ -86,10 +86,13 @@ function fieldForm(field: FieldPlan, number: number): Field {
   if (field.message !== undefined) return { tag, field: protobufFields.message, target: field.message };
   if (field.scalar === undefined) return { tag, field: protobufFields.varint };
   if (field.scalar.type === ScalarType.BYTES) return { tag, field: protobufFields.bytes };
-  return { tag, field: field.scalar.type === ScalarType.STRING ? textOf(field) : numberForms[field.scalar.wire]! };
+  return {
+    tag,
+    field: field.scalar.type === ScalarType.STRING ? chooseFieldKind(field) : numberForms[field.scalar.wire]!,
+  };
 }
 
-const textOf = ({ isText }: FieldPlan): number => (isText ? protobufFields.text : protobufFields.bytes);
+const chooseFieldKind = ({ isText }: FieldPlan): number => (isText ? protobufFields.text : protobufFields.bytes);
 
 const numberForms: Readonly<Partial<Record<WireType, number>>> = {
   [WireType.Varint]: protobufFields.varint,

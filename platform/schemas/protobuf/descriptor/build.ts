@@ -34,7 +34,7 @@ import {
   ServiceOptionsSchema,
   SymbolVisibility,
 } from "../base/bufbuild.ts";
-import { textOf } from "../text/cursor.ts";
+import { decodeUtf8 } from "../text/cursor.ts";
 import type {
   Enum,
   Extend,
@@ -238,7 +238,7 @@ class Builder {
       return true;
     }
     if (part!.name !== "json_name") return false;
-    const text = option.value.kind === "string" ? textOf(option.value.bytes) : undefined;
+    const text = option.value.kind === "string" ? decodeUtf8(option.value.bytes) : undefined;
     if (text === undefined || /^\[.*\]$/.test(text))
       return this.#sources.fail("json_name must be a string, and none in brackets.", proto);
     proto.jsonName = text;

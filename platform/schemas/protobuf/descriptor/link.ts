@@ -6,7 +6,7 @@ import {
   FieldDescriptorProto_Label,
   FieldDescriptorProto_Type as Type,
 } from "../base/bufbuild.ts";
-import { textOf } from "../text/cursor.ts";
+import { decodeUtf8 } from "../text/cursor.ts";
 import type { Option } from "../text/syntax.ts";
 import { type BuiltFile, joinName } from "./build.ts";
 import { floatOf, integerBounds, printFloat, signedIntegerOf } from "./numbers.ts";
@@ -84,7 +84,7 @@ function defaultOf(
   if (field.label === FieldDescriptorProto_Label.REPEATED) return { reason: "Repeated fields have no default." };
   if (type === Type.MESSAGE || type === Type.GROUP) return { reason: "Messages have no default." };
   if (type === Type.STRING)
-    return value.kind === "string" ? (textOf(value.bytes) ?? wrong("valid UTF-8")) : wrong("a string");
+    return value.kind === "string" ? (decodeUtf8(value.bytes) ?? wrong("valid UTF-8")) : wrong("a string");
   if (type === Type.BYTES) return value.kind === "string" ? escapeBytes(value.bytes) : wrong("a string");
   if (value.kind !== "word" && value.kind !== "number")
     return wrong("a number, a bool or the name of a value, as its type is");

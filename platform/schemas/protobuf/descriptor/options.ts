@@ -16,7 +16,7 @@ import {
   toBinary,
   WireType,
 } from "../base/bufbuild.ts";
-import { textOf } from "../text/cursor.ts";
+import { decodeUtf8 } from "../text/cursor.ts";
 import type { Option, OptionValue } from "../text/syntax.ts";
 import type { PendingOptions } from "./build.ts";
 import { floatOf, integerBounds, signedIntegerOf } from "./numbers.ts";
@@ -176,7 +176,7 @@ function writeValue(
   if (type === Type.MESSAGE || type === Type.GROUP) return writeMessage(writer, field, value, context);
   if (type === Type.STRING || type === Type.BYTES) {
     if (value.kind !== "string") return "a string";
-    if (type === Type.STRING && textOf(value.bytes) === undefined) return "valid UTF-8";
+    if (type === Type.STRING && decodeUtf8(value.bytes) === undefined) return "valid UTF-8";
     writer.tag(field.number, WireType.LengthDelimited).bytes(value.bytes);
     return undefined;
   }

@@ -65,7 +65,7 @@ export class Cursor extends Tokens {
 
   text(what: string): string {
     const { at } = this.current;
-    const text = textOf(this.bytes(what));
+    const text = decodeUtf8(this.bytes(what));
     return text ?? this.fail("The string is not valid UTF-8.", at);
   }
 
@@ -91,7 +91,7 @@ export class Cursor extends Tokens {
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-export function textOf(bytes: Uint8Array): string | undefined {
+export function decodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return decoder.decode(bytes);
   } catch {

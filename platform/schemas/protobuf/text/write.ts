@@ -1,5 +1,5 @@
 // Writes a .proto file as Confluent's registry does. Clients compare this text, so even its line breaks and spaces must be the same.
-import { textOf } from "./cursor.ts";
+import { decodeUtf8 } from "./cursor.ts";
 import type {
   Enum,
   Extend,
@@ -165,7 +165,7 @@ const escapes = new Map([
 ]);
 
 function writeString(bytes: Uint8Array): string {
-  const text = textOf(bytes);
+  const text = decodeUtf8(bytes);
   const codes = text === undefined ? bytes : Array.from(text, (character) => character.codePointAt(0)!);
   let written = "";
   for (const code of codes) {

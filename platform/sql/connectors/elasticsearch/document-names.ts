@@ -16,7 +16,7 @@ const inJavaForm = (text: string): string =>
     .replace(/\.(\d*?)0*$/, (_, digits: string) => digits && `.${digits.padEnd(Math.ceil(digits.length / 3) * 3, "0")}`)
     .replace(/(:\d\d):00$/, "$1");
 
-function textOf(type: SqlType): (value: Value) => string {
+function createFormatter(type: SqlType): (value: Value) => string {
   if (isTimestamp(type))
     return (value) => inJavaForm(writeTimestamp(value as Whole, type, "ISO-8601").replace("Z", ""));
   const print = printerOf(type, { zone: utc });
@@ -26,7 +26,7 @@ function textOf(type: SqlType): (value: Value) => string {
 
 /** Null: the table has no primary key, so the cluster chooses the ids. */
 export function idMaker({ columns, primaryKey }: ConnectedTable, delimiter: string): ((row: Row) => string) | null {
-  const texts = primaryKey.map((column) => textOf(columns[column]!.type));
+  const texts = primaryKey.map((column) => createFormatter(columns[column]!.type));
   return texts.length === 0 ? null : (row) => primaryKey.map((column, at) => texts[at]!(row[column]!)).join(delimiter);
 }
 
@@ -59,7 +59,7 @@ export function indexMaker(
     const type = columns[column]?.type ?? refuse(`names ${name}, which is not a column of the table`);
     if (pattern !== undefined && !isTimestamp(type) && type.kind !== "DATE")
       refuse(`has a pattern for ${name}, which is not a date or timestamp`);
-    const format = pattern === undefined ? textOf(type) : formatter(type, pattern);
+    const format = pattern === undefined ? createFormatter(type) : formatter(type, pattern);
     return (row) => (row[column] === null ? "null" : format(row[column]!));
   });
   return (row) => parts.map((part) => part(row)).join("");

@@ -51,7 +51,7 @@ function countOf(args: readonly string[], otherwise: number): number {
   throw new Error(`it takes an integer from 0 to ${countMax}, not ${count}`);
 }
 
-function textOf(args: readonly string[]): string {
+function readPattern(args: readonly string[]): string {
   if (args[0] === undefined) throw new Error("it takes a pattern in quotes");
   return args[0];
 }
@@ -107,7 +107,7 @@ const birthday: Compile = (args) => {
 const filled =
   (symbols: RegExp): Compile =>
   (args) => {
-    const [pattern, casing] = [textOf(args), args[1] === "true" ? "upper" : "lower"] as const;
+    const [pattern, casing] = [readPattern(args), args[1] === "true" ? "upper" : "lower"] as const;
     return ({ faker }) =>
       pattern.replace(symbols, (symbol) => (symbol === "#" ? faker.string.numeric() : faker.string.alpha({ casing })));
   };
@@ -141,7 +141,7 @@ const json =
 const directives = new Map<string, Compile>(
   Object.entries<Compile>({
     regexify(args) {
-      const make = regexifier(textOf(args));
+      const make = regexifier(readPattern(args));
       return ({ random }) => make(random);
     },
     json: json(false),

@@ -101,15 +101,18 @@ function sinkOf(table: ConnectedTable, files: FileTable, format: Format, host: S
   const partitions = files.partitionNames.map((name) => {
     const column = table.columns.findIndex((each) => each.name === name);
     const print = printerOf(table.columns[column]!.type, { zone: zoneOf(host) });
-    return { name, column, textOf: (value: Value): string | null => (value === null ? null : print(value)) };
+    return { name, column, formatValue: (value: Value): string | null => (value === null ? null : print(value)) };
   });
   const fixed = table.overwrites;
   const layout = {
     checkFile: host.checkFile,
     columns: [...files.places.keys()].filter((column) => files.places[column]! >= 0),
-    partitionOf: (row: Row) => partitions.map(({ column, textOf }) => textOf(row[column]!)),
+    partitionOf: (row: Row) => partitions.map(({ column, formatValue }) => formatValue(row[column]!)),
     overwrites: fixed && {
-      always: fixed.size < partitions.length ? null : partitions.map(({ name, textOf }) => textOf(fixed.get(name)!)),
+      always:
+        fixed.size < partitions.length
+          ? null
+          : partitions.map(({ name, formatValue }) => formatValue(fixed.get(name)!)),
     },
   };
   const [name, now] = [`part-${host.jobId}-${host.number}`, () => host.now()];

@@ -5,7 +5,7 @@ import { fitsDecimal } from "../../values/decimal.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 import { changeCounter, smallIntegerReader } from "../base/changed-values.ts";
-import { textOf } from "../base/text-of.ts";
+import { stringifyValue } from "../base/stringify-value.ts";
 import type { FormatTable } from "../format.ts";
 
 type Stored = unknown;
@@ -37,7 +37,7 @@ function plainFrom(type: SqlType, table: Table, column: string): FromStored {
       return smallIntegerReader(table, column, type);
     case "CHAR":
     case "VARCHAR":
-      return textOf;
+      return stringifyValue;
     case "DECIMAL":
       return decimalFrom(type, table, column);
     case "ARRAY": {

@@ -7,7 +7,7 @@ import { unitsPerMs } from "../../values/calendar.ts";
 import { fitsDecimal, rescale } from "../../values/decimal.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
-import { textOf } from "../base/text-of.ts";
+import { stringifyValue } from "../base/stringify-value.ts";
 import { writeTime, writeTimestamp } from "../base/times.ts";
 import { dayNanos, decimalReaderOf, sqlTypeOf, type TimeMeaning, timeMeaningOf } from "./meanings.ts";
 
@@ -115,7 +115,7 @@ function storedConverter(schema: Schema, { name, type }: Field, onMisfit: OnMisf
         : null;
     case "CHAR":
     case "VARCHAR":
-      return schema.type === "bytes" ? (value) => Buffer.from(value as Uint8Array).toString() : textOf;
+      return schema.type === "bytes" ? (value) => Buffer.from(value as Uint8Array).toString() : stringifyValue;
     case "BINARY":
     case "VARBINARY":
       if (schema.type !== "bytes" && schema.type !== "string") return null;

@@ -6,7 +6,7 @@ import { momentOf, timestampOf } from "../../values/calendar.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
 import { smallIntegerReader } from "../base/changed-values.ts";
-import { textOf } from "../base/text-of.ts";
+import { stringifyValue } from "../base/stringify-value.ts";
 import type { FormatTable } from "../format.ts";
 
 type Message = Readonly<Record<string, unknown>>;
@@ -82,7 +82,7 @@ function fromField(type: SqlType, table: Table, column: string, field: ProtobufF
       return rowFromMessage(type.fields, table, field?.message, `${column}.`) as FromField;
     case "CHAR":
     case "VARCHAR":
-      return textOf;
+      return stringifyValue;
     case "BOOLEAN":
     case "FLOAT":
     case "DOUBLE":

@@ -74,7 +74,7 @@ function arrayOf(call: AggregateArguments): TypedAggregate {
   return { args: call.args, type: orNull(arrayType(type)), make: () => fn };
 }
 
-function textOf({ args, at }: AggregateArguments): TypedAggregate {
+function resolveListAgg({ args, at }: AggregateArguments): TypedAggregate {
   if (args.length === 0 || args.length > 2 || !args.every((arg) => isCharacter(arg.type)))
     throw new SqlError("validate", "LISTAGG takes a string and a separator", at);
   const separator = args[1];
@@ -205,7 +205,7 @@ export const listAggregates: readonly AggregateDefinition[] = [
     names: ["LISTAGG"],
     forms: ["LISTAGG([DISTINCT] string[, separator])"],
     about: "The strings, one after the other. A comma stands between two of them unless another separator is given.",
-    type: textOf,
+    type: resolveListAgg,
   },
   {
     names: ["FIRST_VALUE"],

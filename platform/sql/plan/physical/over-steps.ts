@@ -31,7 +31,7 @@ export function planOver(node: OverNode, planner: Planner): PhysicalNode {
   return planner.isStreaming ? streamingOver(node, input, planner) : batchOver(node, input);
 }
 
-const textOf = (call: OverCall, { columns }: PhysicalNode): string =>
+const describeCall = (call: OverCall, { columns }: PhysicalNode): string =>
   call.kind === "aggregate"
     ? callText(call.call, columns)
     : `${call.name}(${call.args.map((arg) => expressionText(arg, columns)).join(", ")})`;
@@ -56,7 +56,7 @@ function described({ calls, columns, frame, orderBy, partitionBy }: OverNode, in
           .join(", "),
       ] as const,
       ["window", `${unit} BETWEEN ${boundText(from)} AND ${boundText(to)}`] as const,
-      ["select", calls.map((call) => textOf(call, input)).join(", ")] as const,
+      ["select", calls.map((call) => describeCall(call, input)).join(", ")] as const,
     ],
     inputs: [input],
     columns,

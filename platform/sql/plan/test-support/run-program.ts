@@ -67,12 +67,12 @@ export function runProgram({ setup }: Program, each: GoldenCase): Results {
   const isBefore = ([item]: ChangeItem): boolean => item !== null && item < before.length;
   return Object.fromEntries(
     Object.entries(results[0]!.sinks!).map(([sink, { changelog = [] }]) => {
-      const textOf = (fits: (change: ChangeItem) => boolean): readonly string[] =>
+      const formatChanges = (fits: (change: ChangeItem) => boolean): readonly string[] =>
         changelog
           .filter(fits)
           .map(([, ...row]) => rowText(row))
           .toSorted();
-      return [sink, [textOf(isBefore), textOf((change) => !isBefore(change))]];
+      return [sink, [formatChanges(isBefore), formatChanges((change) => !isBefore(change))]];
     }),
   );
 }

@@ -43,31 +43,31 @@ export function truthOf(value: unknown): boolean {
 }
 
 /** The text that Java's `String.valueOf` gives. */
-export function textOf(value: unknown): string {
+export function stringifyValue(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
   const { key, window } = value as Windowed<unknown>;
-  return `[${textOf(key)}@${window.start}/${window.end}]`;
+  return `[${stringifyValue(key)}@${window.start}/${window.end}]`;
 }
 
 const functions: Readonly<Record<string, (...values: never[]) => unknown>> = {
-  upper: (text: unknown) => (text === null ? null : textOf(text).toUpperCase()),
-  lower: (text: unknown) => (text === null ? null : textOf(text).toLowerCase()),
-  len: (text: unknown) => textOf(text).length,
-  concat: (...parts: unknown[]) => parts.map(textOf).join(""),
-  str: textOf,
-  part: (text: unknown, index: number) => (text === null ? null : textOf(text).split(":")[index] || null),
+  upper: (text: unknown) => (text === null ? null : stringifyValue(text).toUpperCase()),
+  lower: (text: unknown) => (text === null ? null : stringifyValue(text).toLowerCase()),
+  len: (text: unknown) => stringifyValue(text).length,
+  concat: (...parts: unknown[]) => parts.map(stringifyValue).join(""),
+  str: stringifyValue,
+  part: (text: unknown, index: number) => (text === null ? null : stringifyValue(text).split(":")[index] || null),
   words: (text: unknown) =>
     text === null
       ? []
-      : textOf(text)
+      : stringifyValue(text)
           .split(" ")
           .filter((word) => word !== ""),
-  has: (text: unknown, part: unknown) => text !== null && textOf(text).includes(textOf(part)),
-  starts: (text: unknown, part: unknown) => text !== null && textOf(text).startsWith(textOf(part)),
-  remove: (text: unknown, part: unknown) => textOf(text).replace(textOf(part), () => ""),
+  has: (text: unknown, part: unknown) => text !== null && stringifyValue(text).includes(stringifyValue(part)),
+  starts: (text: unknown, part: unknown) => text !== null && stringifyValue(text).startsWith(stringifyValue(part)),
+  remove: (text: unknown, part: unknown) => stringifyValue(text).replace(stringifyValue(part), () => ""),
   parseInt: (text: unknown) => {
-    if (/^[+-]?[0-9]+$/.test(textOf(text))) return Number(text);
-    throw new TypeError(`not an integer: "${textOf(text)}"`);
+    if (/^[+-]?[0-9]+$/.test(stringifyValue(text))) return Number(text);
+    throw new TypeError(`not an integer: "${stringifyValue(text)}"`);
   },
   int: (value: unknown) => value,
   double: (value: unknown) => value,
@@ -88,7 +88,7 @@ const functions: Readonly<Record<string, (...values: never[]) => unknown>> = {
   start: ({ window }: Windowed<unknown>) => window.start,
   end: ({ window }: Windowed<unknown>) => window.end,
   fail: (message: unknown) => {
-    throw new Error(textOf(message));
+    throw new Error(stringifyValue(message));
   },
 };
 

@@ -7,7 +7,7 @@ import type { KeyValueStore, StateStore } from "../../stores/api.ts";
 import { TaskSessionStore } from "../../stores/session-store.ts";
 import { TaskVersionedStore } from "../../stores/versioned-store.ts";
 import { TaskWindowStore } from "../../stores/window-store.ts";
-import { type Expression, evaluate, type Scope, textOf, truthOf } from "./expressions.ts";
+import { type Expression, evaluate, type Scope, stringifyValue, truthOf } from "./expressions.ts";
 import type { Language, Operation } from "./operations.ts";
 
 type Statement = readonly [name: string, ...parts: never[]];
@@ -84,7 +84,7 @@ export class StatementProcessor {
       delete: (store: string, key: Expression) =>
         context.getStateStore<KeyValueStore<unknown, unknown>>(store).delete(valueFor(key)),
       header: (key: string, value: Expression) => {
-        call.headers = [...call.headers, { key, value: Buffer.from(textOf(valueFor(value))) }];
+        call.headers = [...call.headers, { key, value: Buffer.from(stringifyValue(valueFor(value))) }];
       },
       if: (condition: Expression, yes: readonly Statement[], no: readonly Statement[] = []) =>
         this.#run(truthOf(valueFor(condition)) ? yes : no, variables, call),

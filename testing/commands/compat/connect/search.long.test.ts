@@ -31,7 +31,7 @@ describe.each(engines)("$name", ({ connector, start }) => {
     "flush.timeout.ms": "120000",
   });
 
-  async function textOf(path: string): Promise<string> {
+  async function fetchBody(path: string): Promise<string> {
     await server.ask("POST", "/_refresh");
     return (await fetch(server.url + path)).text();
   }
@@ -60,17 +60,17 @@ describe.each(engines)("$name", ({ connector, start }) => {
       make(null, { key: "gone" }),
       make({ text: "x".repeat(10_000_000) }, { key: "large" }),
     ]);
-    expect(await textOf("/exact/_source/full")).toBe(
+    expect(await fetchBody("/exact/_source/full")).toBe(
       '{"id":9007199254740993,"a.b":"😀 ü","price":123456789012345678.90,"counts":{"red":1},"inner":{"at":1000000000000,"day":"2024-02-29","list":[1.5]}}',
     );
-    expect((await textOf("/exact/_source/large")).length).toBe(10_000_011);
-    expect(JSON.parse(await textOf("/exact/_count"))).toMatchObject({ count: 3 });
+    expect((await fetchBody("/exact/_source/large")).length).toBe(10_000_011);
+    expect(JSON.parse(await fetchBody("/exact/_count"))).toMatchObject({ count: 3 });
     // Elasticsearch finds documents by a range of days only if it has stored the field with the type `date`. So this search shows that the sink took the
     // field's type from the record's schema.
-    expect(JSON.parse(await textOf("/exact/_count?q=inner.day:[2024-02-28 TO 2024-03-01]"))).toMatchObject({
+    expect(JSON.parse(await fetchBody("/exact/_count?q=inner.day:[2024-02-28 TO 2024-03-01]"))).toMatchObject({
       count: 2,
     });
-    expect(JSON.parse(await textOf("/exact/_count?q=id:9007199254740993"))).toMatchObject({ count: 2 });
+    expect(JSON.parse(await fetchBody("/exact/_count?q=id:9007199254740993"))).toMatchObject({ count: 2 });
   });
 
   test("an index that is closed or deleted holds the sink up, and loses nothing", {
@@ -84,12 +84,12 @@ describe.each(engines)("$name", ({ connector, start }) => {
     await written;
     await vi.waitFor(() => expect(sink.task.put([])).rejects.toThrow("index_closed_exception"), { timeout: minutes });
     await server.ask("POST", "/held/_open");
-    await vi.waitFor(async () => expect(JSON.parse(await textOf("/held/_count"))).toMatchObject({ count: 2 }), {
+    await vi.waitFor(async () => expect(JSON.parse(await fetchBody("/held/_count"))).toMatchObject({ count: 2 }), {
       timeout: minutes,
     });
     await server.ask("DELETE", "/held");
     await vi.waitFor(() => sink.task.put([make({ n: 2n }, { key: "2" })]), { timeout: minutes });
-    await vi.waitFor(async () => expect(JSON.parse(await textOf("/held/_source/2"))).toEqual({ n: 2 }), {
+    await vi.waitFor(async () => expect(JSON.parse(await fetchBody("/held/_source/2"))).toEqual({ n: 2 }), {
       timeout: minutes,
     });
   });
@@ -118,7 +118,7 @@ describe.each(engines)("$name", ({ connector, start }) => {
       const sink = { "connector.class": connector.name, topics: "shop", "tasks.max": "2", "batch.size": "100" };
       await worker.put("shop-index", { ...settings(), ...sink, "behavior.on.null.values": "delete" });
       for (let round = 1; round <= 3; round++) {
-        await vi.waitFor(async () => expect(await textOf("/shop/_count")).toMatch(/"count":[1-9]/), {
+        await vi.waitFor(async () => expect(await fetchBody("/shop/_count")).toMatch(/"count":[1-9]/), {
           timeout: minutes,
         });
         await produce(round * 5000);
@@ -126,7 +126,7 @@ describe.each(engines)("$name", ({ connector, start }) => {
         await worker.start();
       }
       const found = async (): Promise<Map<string, number>> => {
-        const answer = JSON.parse(await textOf("/shop/_search?size=10000"));
+        const answer = JSON.parse(await fetchBody("/shop/_search?size=10000"));
         const hits = answer.hits.hits as readonly { readonly _id: string; readonly _source: { readonly n: number } }[];
         return new Map(hits.map(({ _id, _source }) => [_id, _source.n] as const).sort());
       };

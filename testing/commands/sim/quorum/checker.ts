@@ -57,7 +57,7 @@ export class QuorumChecker {
   onCommit(nodeId: number, batches: readonly CommittedBatch[]): void {
     for (const { baseOffset, epoch, lastOffset, records } of batches) {
       records.forEach((record, index) => {
-        this.onRecord(nodeId, baseOffset + index, { epoch, text: textOf(record) });
+        this.onRecord(nodeId, baseOffset + index, { epoch, text: formatRecord(record) });
       });
       this.committedEnd = Math.max(this.committedEnd, lastOffset + 1);
     }
@@ -142,7 +142,7 @@ export class QuorumChecker {
   }
 }
 
-export function textOf(record: MetadataRecord): string {
+export function formatRecord(record: MetadataRecord): string {
   return record.type === "ConfigRecord" ? `${record.value.name}=${record.value.value}` : record.type;
 }
 

@@ -40,7 +40,7 @@ import {
 } from "@blumfeld/core/quorum";
 import { FaultyDisk } from "@blumfeld/host/simulated";
 import { InvariantBroken, type SimProcess, type SimWorld } from "../world.ts";
-import { apply, type QuorumChecker, textOf } from "./checker.ts";
+import { apply, formatRecord, type QuorumChecker } from "./checker.ts";
 import { nodeHooks } from "./node-hooks.ts";
 import type { RpcNetwork, RpcServer } from "./rpc-network.ts";
 
@@ -305,14 +305,14 @@ export class QuorumProcess implements RpcServer, SimProcess, QuorumListener {
   onSnapshot(id: SnapshotId, records: Iterable<MetadataRecord>): void {
     if (id.endOffset < this.applied)
       throw new InvariantBroken(`${this.name} goes back to a snapshot that ends at ${id.endOffset}`);
-    this.state = this.parts.checker.onSnapshot(this.id, id, [...records].map(textOf));
+    this.state = this.parts.checker.onSnapshot(this.id, id, [...records].map(formatRecord));
     this.applied = id.endOffset;
   }
 
   onCommit(batches: readonly CommittedBatch[]): void {
     for (const { baseOffset, lastOffset, records } of batches) {
       if (baseOffset < this.applied) throw new InvariantBroken(`${this.name} is given offset ${baseOffset} twice`);
-      for (const record of records) apply(this.state, textOf(record));
+      for (const record of records) apply(this.state, formatRecord(record));
       this.applied = lastOffset + 1;
     }
     this.parts.checker.onCommit(this.id, batches);

@@ -5,11 +5,11 @@ import { Consumer, type Message, Producer, TransactionError } from "@blumfeld/cl
 import { InvariantBroken } from "../../world.ts";
 import {
   type ClientProcess,
+  decodeValue,
   type FoundRecord,
   type Load,
   type SimClientOptions,
   type SimClients,
-  textOf,
 } from "./load.ts";
 
 const source = "originals";
@@ -187,12 +187,14 @@ export class Copies implements Load {
     if (this.fencedAlone.length > 0) throw new InvariantBroken(this.fencedAlone[0]!);
     const next = Array.from({ length: partitionCount }, () => 0);
     const found = await readAll(target);
-    const values = new Map(found.map((record) => [`${record.partition}, offset ${record.offset}`, textOf(record)]));
+    const values = new Map(
+      found.map((record) => [`${record.partition}, offset ${record.offset}`, decodeValue(record)]),
+    );
     for (const [where, value] of this.seen)
       if (values.get(where) !== value)
         throw new InvariantBroken(`${target}-${where}: ${value} was read as committed, ${values.get(where)} is there`);
     for (const record of found) {
-      const [number, transaction] = textOf(record).split("/").map(Number) as [number, number];
+      const [number, transaction] = decodeValue(record).split("/").map(Number) as [number, number];
       const where = `${target}-${record.partition}, offset ${record.offset}`;
       if (this.aborted.has(transaction))
         throw new InvariantBroken(`${where}: transaction ${transaction} was aborted, and is read`);

@@ -30,7 +30,7 @@ export interface FoundRecord {
   readonly value: Buffer | null;
 }
 
-export function textOf({ value }: FoundRecord): string {
+export function decodeValue({ value }: FoundRecord): string {
   return value?.toString() ?? "";
 }
 

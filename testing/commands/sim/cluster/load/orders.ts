@@ -4,11 +4,11 @@ import { Consumer, Producer } from "@blumfeld/client";
 import { InvariantBroken } from "../../world.ts";
 import {
   type ClientProcess,
+  decodeValue,
   type FoundRecord,
   type Load,
   type SimClientOptions,
   type SimClients,
-  textOf,
 } from "./load.ts";
 
 const topic = "orders";
@@ -104,7 +104,7 @@ export class Orders implements Load {
   async judge(readAll: (topic: string) => Promise<readonly FoundRecord[]>): Promise<void> {
     const next = new Map<string, number>();
     for (const record of await readAll(topic)) {
-      const text = textOf(record);
+      const text = decodeValue(record);
       const at = text.lastIndexOf(":");
       const source = text.slice(0, at);
       const number = Number(text.slice(at + 1));

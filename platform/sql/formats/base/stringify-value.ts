@@ -1,7 +1,7 @@
 // The text for values of a schema that SQL has no type for, such as a union of several types.
 
-/** Returns a text as it is, and anything else as JSON, in which 64-bit integers are texts and bytes are base64, as in the JSON form of Protobuf. */
-export const textOf = (value: unknown): string =>
+/** Returns a string as it is, and anything else as JSON, in which 64-bit integers are strings and bytes are base64, as in the JSON form of Protobuf. */
+export const stringifyValue = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value, jsonValue);
 
 function jsonValue(this: unknown, key: string, value: unknown): unknown {
