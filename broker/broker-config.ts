@@ -23,7 +23,6 @@ export interface BrokerConfig {
   /** socket.listen.backlog.size: how many connections may wait to be accepted. */
   readonly backlog?: number;
   readonly requestBytesMax: number;
-  readonly connectionsIdleMs: number;
   readonly connectionsMax: number;
   readonly connectionsPerIpMax: number;
   /** max.connections.per.ip.overrides: for single addresses, how many connections each may have open. */
@@ -59,7 +58,6 @@ export const brokerConfigDefaults: BrokerConfig = {
     },
   ],
   requestBytesMax: 100 * 1024 * 1024,
-  connectionsIdleMs: 600_000,
   connectionsMax: 0x7fff_ffff,
   connectionsPerIpMax: 0x7fff_ffff,
   connectionsPerIpMaxOf: new Map(),

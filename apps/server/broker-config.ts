@@ -21,7 +21,6 @@ export function brokerConfigFrom(
     directoryIds,
     listeners: listenerConfigs(settings, listenersOf),
     requestBytesMax: settings.get("socket.request.max.bytes"),
-    connectionsIdleMs: settings.get("connections.max.idle.ms"),
     // The limits for connections can change while the node runs, so these settings are read again for each new connection.
     get connectionsMax() {
       return settings.get("max.connections");

@@ -47,7 +47,6 @@ export function logConfigFrom(topic: TopicSettings, isTieringOn: boolean): LogCo
     minCleanableDirtyRatio: topic.get("min.cleanable.dirty.ratio"),
     minCompactionLagMs: bound(topic.get("min.compaction.lag.ms")),
     maxCompactionLagMs: bound(topic.get("max.compaction.lag.ms")),
-    uncleanLeaderElection: topic.get("unclean.leader.election.enable"),
     minInsyncReplicas: topic.get("min.insync.replicas"),
     remoteStorageEnable: isTieringOn && topic.get("remote.storage.enable"),
     remoteLogCopyDisable: topic.get("remote.log.copy.disable"),

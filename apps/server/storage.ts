@@ -10,7 +10,6 @@ import { StartRefused } from "./start-refused.ts";
 
 export interface NodeStorage {
   readonly storage: Storage;
-  readonly wasFormatted: boolean;
   release(): void;
 }
 
@@ -37,8 +36,7 @@ export function openNodeStorage(
     for (const path of paths) locks.push(lockDirectory(disk, path));
     const options = { disk, random, logDirectories, metadataDirectory: metadataLogDirectory, nodeId };
     let opened = openStorage(options);
-    const wasFormatted = opened.kind === "refused" && opened.code === "unformatted";
-    if (wasFormatted) {
+    if (opened.kind === "refused" && opened.code === "unformatted") {
       for (const path of paths) checkEmpty(disk, path);
       const { clusterId } = formatNode(settings, {
         disk,
@@ -51,7 +49,7 @@ export function openNodeStorage(
       opened = openStorage(options);
     }
     if (opened.kind === "refused") throw refused(opened);
-    return { storage: opened.storage, wasFormatted, release };
+    return { storage: opened.storage, release };
   } catch (error) {
     release();
     throw error;

@@ -181,10 +181,6 @@ export class Replication implements PartitionReplication {
     for (const { entry } of this.entries.values()) yield entry;
   }
 
-  get fetcherCount(): number {
-    return this.fetchers.size;
-  }
-
   // --- leading -----------------------------------------------------------------------------------
 
   /**

@@ -17,11 +17,6 @@ export function uuidFromBytes(bytes: Buffer, position = 0): Uuid {
   return bytes.toString("base64url", position, position + 16) as Uuid;
 }
 
-/** Writes the id's 16 bytes to `target` at `position`. */
-export function uuidToBytes(uuid: Uuid, target: Buffer, position = 0): void {
-  target.write(uuid, position, 16, "base64url");
-}
-
 /** Parses an id; null if `text` is not 22 characters of URL-safe base 64 that encode 16 bytes. */
 export function parseUuid(text: string): Uuid | null {
   if (!/^[A-Za-z0-9_-]{22}$/.test(text)) return null;

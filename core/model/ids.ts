@@ -1,15 +1,13 @@
 // Kafka's ids and counters as distinct types, so that an offset cannot be passed where an epoch belongs. The constructors assert, because a wrong
 // value there is a bug in this code; values from a peer go through the `…FromInt64` functions. Offsets, producer ids and timestamps are int64 on the
 // wire and safe integers here: codecs refuse values beyond 2^53.
-import { AssertionFailure, type Brand, type Uuid } from "../base/index.ts";
+import { AssertionFailure, type Brand } from "../base/index.ts";
 import { numberFromInt64 } from "./int64.ts";
 
 /** A record's place in its partition, as a safe integer. Negative only for special values of the protocol. */
 export type Offset = Brand<number, "Offset">;
 /** A number that rises with each new leader of a partition. int32; -1 if unknown. */
 export type LeaderEpoch = Brand<number, "LeaderEpoch">;
-/** The id of a broker or a controller. int32; -1 if there is none. */
-export type NodeId = Brand<number, "NodeId">;
 /** The number of a partition within its topic: int32, from 0. */
 export type PartitionIndex = Brand<number, "PartitionIndex">;
 /** Identifies a producer. Assigned by InitProducerId. Safe integer; -1 if there is none. */
@@ -18,17 +16,9 @@ export type ProducerId = Brand<number, "ProducerId">;
 export type ProducerEpoch = Brand<number, "ProducerEpoch">;
 /** Milliseconds since 1970-01-01 UTC. Safe integer; -1 if there is none. */
 export type TimestampMs = Brand<number, "TimestampMs">;
-/** Identifies a topic: a topic that is deleted and created again with the same name gets a new id. */
-export type TopicId = Uuid;
 
 export const offsetNone = -1 as Offset;
 export const leaderEpochNone = -1 as LeaderEpoch;
-export const nodeIdNone = -1 as NodeId;
-export const producerIdNone = -1 as ProducerId;
-export const producerEpochNone = -1 as ProducerEpoch;
-/** The base sequence of a batch without a producer id. */
-export const sequenceNone = -1;
-export const timestampNone = -1 as TimestampMs;
 
 const int16Max = 0x7fff;
 const int32Max = 0x7fff_ffff;
@@ -47,45 +37,14 @@ export function offsetFromInt64(value: bigint): Offset | null {
   return numberFromInt64(value) as Offset | null;
 }
 
-export function leaderEpochOf(value: number): LeaderEpoch {
-  if (!within(value, -1, int32Max)) throw new AssertionFailure(`leader epoch ${value} is not -1 to ${int32Max}`);
-  return value as LeaderEpoch;
-}
-
-export function nodeIdOf(value: number): NodeId {
-  if (!within(value, -1, int32Max)) throw new AssertionFailure(`node id ${value} is not -1 to ${int32Max}`);
-  return value as NodeId;
-}
-
 export function partitionIndexOf(value: number): PartitionIndex {
   if (!within(value, 0, int32Max)) throw new AssertionFailure(`partition ${value} is not 0 to ${int32Max}`);
   return value as PartitionIndex;
 }
 
-export function producerIdOf(value: number): ProducerId {
-  if (!Number.isSafeInteger(value) || value < -1)
-    throw new AssertionFailure(`producer id ${value} is not -1 or a safe integer`);
-  return value as ProducerId;
-}
-
-/** The producer id as a number. Null if a number cannot hold it exactly; brokers never assign such an id. */
-export function producerIdFromInt64(value: bigint): ProducerId | null {
-  return numberFromInt64(value) as ProducerId | null;
-}
-
 export function producerEpochOf(value: number): ProducerEpoch {
   if (!within(value, -1, int16Max)) throw new AssertionFailure(`producer epoch ${value} is not -1 to ${int16Max}`);
   return value as ProducerEpoch;
-}
-
-export function timestampOf(value: number): TimestampMs {
-  if (!Number.isSafeInteger(value)) throw new AssertionFailure(`timestamp ${value} is not a safe integer`);
-  return value as TimestampMs;
-}
-
-/** The timestamp as a number; null if a number cannot hold it exactly. */
-export function timestampFromInt64(value: bigint): TimestampMs | null {
-  return numberFromInt64(value) as TimestampMs | null;
 }
 
 /** The sequence `distance` after `sequence`. Sequences run from 0 to 2^31-1 and then start again at 0. */

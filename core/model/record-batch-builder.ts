@@ -144,11 +144,6 @@ export class RecordBatchBuilder {
     return this.buffer.subarray(batchHeaderBytes, this.at);
   }
 
-  /** The expected size of the batch if compression shrinks the records to `ratio` of their size. */
-  estimatedBytes(ratio: number): number {
-    return batchHeaderBytes + Math.ceil((this.at - batchHeaderBytes) * ratio);
-  }
-
   /** Adds a record at the next offset; returns its offset delta. The lengths are those of `recordInputBytes`. */
   append(
     timestampMs: number,

@@ -1,15 +1,10 @@
 // Identifies a partition by its topic's name, or by both the topic's name and id. Two objects may stand for the same partition, so compare the texts that
 // `topicPartitionKey` returns for them, such as `orders-3`.
-import { type PartitionIndex, partitionIndexOf, type TopicId } from "./ids.ts";
+import { type PartitionIndex, partitionIndexOf } from "./ids.ts";
 
 export interface TopicPartition {
   readonly topic: string;
   readonly partition: PartitionIndex;
-}
-
-/** A partition with both the name and the id of its topic. */
-export interface TopicIdPartition extends TopicPartition {
-  readonly topicId: TopicId;
 }
 
 /** A partition as Kafka prints it and names its folder: `topic-3`. Topic names may contain `-`, so the last one is the separator. */

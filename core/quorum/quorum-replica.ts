@@ -2,7 +2,7 @@
 // replicates the log and never votes. A quorum's only voter leads as soon as it has started.
 //
 // This class answers the requests of other nodes; the transport only carries them. An append is acknowledged when a majority has synced it.
-import { assert, type DiskFile, type TimerHandle, type Uuid, within } from "../base/index.ts";
+import { assert, type TimerHandle, type Uuid, within } from "../base/index.ts";
 import type { ReadOutcome } from "../log/index.ts";
 import type { Offset } from "../model/index.ts";
 import type {
@@ -40,8 +40,7 @@ import {
   type Voter,
   type VoterChangeAnswer,
 } from "./base/metadata-quorum.ts";
-import { checkPosition, type PositionOutcome, type ReplicaKey, type ReplicatedLog } from "./base/replicated-log.ts";
-import { snapshotFileName } from "./base/snapshot-id.ts";
+import { checkPosition, type PositionOutcome, type ReplicatedLog } from "./base/replicated-log.ts";
 import { VoterHistory } from "./base/voter-set.ts";
 import { QuorumCore } from "./quorum-core.ts";
 import { loadQuorum, loadRefusal } from "./quorum-loader.ts";
@@ -255,19 +254,6 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
   read(from: number, bytesMax: number): ReadOutcome {
     const { log } = this.core;
     return log.read(from as Offset, { bytesMax, upTo: log.logEndOffset, minOneBatch: true });
-  }
-
-  openSnapshot(id: SnapshotId): DiskFile | null {
-    const { disk } = this.core.options;
-    const path = `${this.core.log.path}/${snapshotFileName(id)}`;
-    return disk.status(path) === null ? null : disk.open(path, "read");
-  }
-
-  onReplicaFetch(replica: ReplicaKey, fetchOffset: number, nowMs: number): void {
-    const { core } = this;
-    core.run(() => {
-      if (core.role instanceof Leader) core.role.onFetch(replica, fetchOffset, nowMs);
-    });
   }
 
   whenAdvanced(listener: () => void): () => void {

@@ -67,10 +67,6 @@ export class FaultyContent {
     return this.cached.sizeBytes;
   }
 
-  get isSynced(): boolean {
-    return this.changes.length === 0;
-  }
-
   read(target: Uint8Array, position: number): number {
     const from = Math.min(position, this.sizeBytes);
     const count = Math.min(target.length, this.sizeBytes - from);

@@ -33,10 +33,6 @@ export class FaultyDirectory {
     this.changes.push(names);
   }
 
-  get isSynced(): boolean {
-    return this.changes.length === 0;
-  }
-
   sync(): void {
     for (const change of this.changes) for (const [name, node] of change) put(this.device, name, node);
     this.changes = [];

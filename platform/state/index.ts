@@ -1,7 +1,6 @@
 // State stores of the stream engine: sorted keys and values, in memory and on disk.
 export { ChangeList } from "./base/change-list.ts";
 export { StateDamagedError } from "./base/damaged.ts";
-export { KeySpace } from "./base/key-space.ts";
 export {
   type DeletedRangeOptions,
   inPages,

@@ -53,11 +53,6 @@ export class Supervisor {
   killAll(): void {
     for (const child of this.children) child.kill();
   }
-
-  /** For tests: the id of a node's process. */
-  pidOf(nodeId: number): number | undefined {
-    return this.children.find((child) => child.nodeId === nodeId)?.pid;
-  }
 }
 
 class Node {

@@ -129,20 +129,5 @@ export interface LineRoutes {
   readonly "api/apply": { readonly body: Apply; readonly line: ApplyLine };
 }
 
-/**
- * `GET api/bytes`: the exact bytes of a record's key or value, as a file to save. With `header`, those of the header with this number, counted from 0. The HTTP
- * header `Range` is understood.
- */
-export interface BytesQuery extends RecordPlace {
-  readonly part: "key" | "value" | "header";
-  readonly header?: number;
-}
-
-/**
- * Requests for these paths are passed on to another service, such as the Schema Registry: `GET` for all paths, and `POST` and `PUT` only for those that change
- * nothing, such as compatibility checks.
- */
-export type PassedOn = `api/registry/${string}` | `api/connect/${string}` | `api/sql/${string}`;
-
 /** The page has to send this header with every request that is not `GET`. A page of another site cannot send it. */
 export const requestHeaders = { "content-type": "application/json" } as const;

@@ -64,10 +64,6 @@ export class TimerTable<Action> {
     return this.byKey.has(key);
   }
 
-  deadlineOf(key: string): number | null {
-    return this.byKey.get(key)?.deadlineMs ?? null;
-  }
-
   /** The deadline of the earliest timer; null if no timer is set. */
   nextDeadlineMs(): number | null {
     this.settleFirst();

@@ -41,7 +41,6 @@ export interface LogConfig {
   readonly minCleanableDirtyRatio: number;
   readonly minCompactionLagMs: number;
   readonly maxCompactionLagMs: number;
-  readonly uncleanLeaderElection: boolean;
   readonly minInsyncReplicas: number;
   readonly remoteStorageEnable: boolean;
   readonly remoteLogCopyDisable: boolean;
@@ -109,7 +108,6 @@ export const logConfigDefaults: LogConfig = {
   minCleanableDirtyRatio: 0.5,
   minCompactionLagMs: 0,
   maxCompactionLagMs: unlimited,
-  uncleanLeaderElection: false,
   minInsyncReplicas: 1,
   remoteStorageEnable: false,
   remoteLogCopyDisable: false,

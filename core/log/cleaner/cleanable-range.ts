@@ -10,7 +10,6 @@ export interface CleanableRange {
   readonly firstDirtyOffset: Offset;
   /** The base offset of the first segment that must not be compacted yet. */
   readonly firstUncleanableOffset: Offset;
-  readonly cleanBytes: number;
   readonly cleanableBytes: number;
   /** The bytes that have not been compacted yet, as a share (0 to 1) of all bytes that may be compacted. */
   readonly dirtyRatio: number;
@@ -44,7 +43,6 @@ export function cleanableRange(state: LogState, lastStableOffset: Offset, nowMs:
   return {
     firstDirtyOffset,
     firstUncleanableOffset,
-    cleanBytes,
     cleanableBytes,
     dirtyRatio: cleanableBytes / totalBytes,
     overdueMs: overdueMs(dirty, config, nowMs),

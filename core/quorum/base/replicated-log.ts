@@ -1,6 +1,6 @@
 // Decides whether another node may read the metadata log from a position, or must first truncate its log or download a snapshot. Kafka's rules
 // (KIP-595, KIP-630, KIP-853).
-import type { DiskFile, Uuid } from "../../base/index.ts";
+import type { Uuid } from "../../base/index.ts";
 import type { ReadOutcome } from "../../log/index.ts";
 import type { SnapshotId } from "./metadata-quorum.ts";
 import type { QuorumLog } from "./quorum-log.ts";
@@ -37,9 +37,6 @@ export interface ReplicatedLog {
   checkPosition(fetchOffset: number, lastFetchedEpoch: number): PositionOutcome;
   /** Reads records whether they are committed or not. */
   read(from: number, bytesMax: number): ReadOutcome;
-  /** Opens a snapshot's file, which the caller closes; null if there is no such snapshot. Throws DiskError if the disk fails. */
-  openSnapshot(id: SnapshotId): DiskFile | null;
-  onReplicaFetch(replica: ReplicaKey, fetchOffset: number, nowMs: number): void;
   whenAdvanced(listener: () => void): () => void;
 }
 

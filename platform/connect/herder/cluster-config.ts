@@ -74,11 +74,6 @@ export class ClusterConfig {
     return this.#loggerLevels;
   }
 
-  /** The newest request to restart a connector. */
-  restartOf(connector: string): Restart | null {
-    return this.#restarts.get(connector) ?? null;
-  }
-
   /** All connectors and tasks that the workers have to run. */
   work(): Set<WorkItem> {
     const items = new Set<WorkItem>();

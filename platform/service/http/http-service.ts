@@ -145,7 +145,7 @@ export class HttpService {
     if (known === undefined) this.#methodsOf.set(path, [method]);
     else known.push(method);
     const isOpen = options.isOpen === true;
-    this.routes.push({ method, path, isOpen, hasWebSocket: options.webSocket !== undefined });
+    this.routes.push({ method, path, isOpen });
     this.#app.route({
       method,
       url: path,

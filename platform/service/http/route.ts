@@ -80,7 +80,6 @@ export interface DeclaredRoute {
   readonly method: HttpMethod;
   readonly path: string;
   readonly isOpen: boolean;
-  readonly hasWebSocket: boolean;
 }
 
 export type SocketHandler = (request: HttpRequest, socket: TextSocket) => Promise<void>;

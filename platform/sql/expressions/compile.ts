@@ -50,9 +50,3 @@ export function compileRow(expressions: readonly TypedExpression[], context: Run
     return result;
   };
 }
-
-/** Makes the function that says whether WHERE or a join keeps a row: only if the condition is true, not if it is null. */
-export function compileCondition(condition: TypedExpression, context: RunContext): (row: Row) => boolean {
-  const compute = compile(condition, context);
-  return (row) => compute(row) === true;
-}

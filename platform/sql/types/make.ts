@@ -11,7 +11,6 @@ export const bigintType = plain("BIGINT");
 export const floatType = plain("FLOAT");
 export const doubleType = plain("DOUBLE");
 export const dateType = plain("DATE");
-export const nullType = plain("NULL");
 export const variantType = plain("VARIANT");
 export const bitmapType = plain("BITMAP");
 

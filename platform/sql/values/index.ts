@@ -1,5 +1,4 @@
 export * from "./bitmap.ts";
-export * from "./codec.ts";
 export * from "./compare.ts";
 export * from "./key.ts";
 export * from "./plain-json.ts";

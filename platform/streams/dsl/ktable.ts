@@ -29,7 +29,7 @@ import { isMaterialized, tableStore } from "./stores.ts";
 import { type Suppressed, suppressedTable } from "./suppressed.ts";
 import { joinByForeignKey, joinTables } from "./table-joins.ts";
 
-const regroupedOutput: NodeOutput = { changes: "retract", upsertKey: null, timeAttribute: "timestamp" };
+const regroupedOutput: NodeOutput = { changes: "retract" };
 
 /** A table of values of type `V` by keys of type `K`. Made by `StreamsBuilder.table`, by `KStream.toTable` and by aggregates. */
 export class KTable<out K, out V> {

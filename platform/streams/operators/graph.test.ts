@@ -11,7 +11,7 @@ import {
   VisitRecords,
 } from "./index.ts";
 
-const records: NodeOutput = { changes: "append", upsertKey: null, timeAttribute: "timestamp" };
+const records: NodeOutput = { changes: "append" };
 
 function node(name: string, parents: readonly string[], create: () => Operator): GraphNode<null> {
   return { name, parents, output: records, create };

@@ -1,5 +1,5 @@
-// The graph of a stream program: its nodes, and what each of them sends. Kafka Streams' DSL and the SQL planner both describe their programs in this form.
-// `connectGraph` makes the operators and connects them.
+// The graph of a Streams task: its nodes, and what each of them sends. `connectGraph` makes the operators and connects
+// them.
 import type { Operator, OperatorHost } from "./operator.ts";
 
 /**
@@ -15,13 +15,6 @@ export type ChangelogMode = "append" | "upsert" | "retract";
 /** What a node sends to the nodes after it. */
 export interface NodeOutput {
   readonly changes: ChangelogMode;
-  /**
-   * The fields that identify a row of the table: a later change with the same values in these fields replaces the row. Null if there are none, as in a stream:
-   * then only all fields together identify a row.
-   */
-  readonly upsertKey: readonly string[] | null;
-  /** The field with the event time, which windows and joins use. Null if there is none. */
-  readonly timeAttribute: string | null;
 }
 
 export interface GraphNode<Context> {

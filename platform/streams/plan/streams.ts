@@ -9,7 +9,7 @@ import type { OffsetReset } from "../topology/offset-reset.ts";
 import type { StoreDefinition } from "../topology/store-definition.ts";
 import { type Plan, PlanNode } from "./plan.ts";
 
-export const streamOutput: NodeOutput = { changes: "append", upsertKey: null, timeAttribute: "timestamp" };
+export const streamOutput: NodeOutput = { changes: "append" };
 
 export interface Serdes {
   readonly key: Serde<unknown> | null;

@@ -18,7 +18,7 @@ import { PlanNode } from "./plan.ts";
 import type { Serdes } from "./streams.ts";
 import { storeReader, type TableReader } from "./table-reader.ts";
 
-const upsertOutput: NodeOutput = { changes: "upsert", upsertKey: ["key"], timeAttribute: "timestamp" };
+const upsertOutput: NodeOutput = { changes: "upsert" };
 const retractOutput: NodeOutput = { ...upsertOutput, changes: "retract" };
 
 export abstract class TableNode extends PlanNode {

@@ -19,7 +19,7 @@ export function processorNode(
     kind: "processor",
     name,
     parents,
-    output: { changes: "append", upsertKey: null, timeAttribute: "timestamp" },
+    output: { changes: "append" },
     stores,
     create(context) {
       const processor = supplier();

@@ -11,8 +11,8 @@ import type { TaskContext } from "./context.ts";
 import { type Fetches, fetchingSerde } from "./fetching-serdes.ts";
 import { type RecordCollector, SinkOperator } from "./sink-operator.ts";
 
-const recordsOutput: NodeOutput = { changes: "append", upsertKey: null, timeAttribute: "timestamp" };
-const changesOutput: NodeOutput = { changes: "retract", upsertKey: null, timeAttribute: "timestamp" };
+const recordsOutput: NodeOutput = { changes: "append" };
+const changesOutput: NodeOutput = { changes: "retract" };
 
 export interface OwnSerdes {
   readonly name: string;

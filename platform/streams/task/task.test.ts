@@ -86,7 +86,7 @@ test("timers run after the record that made them due, and by the wall clock", ()
     context.wallClockTimers.schedule(10, 10, (time) => calls.push(`wall ${time}`));
     return new PassThrough();
   };
-  const output = { changes: "append", upsertKey: null, timeAttribute: "timestamp" } as const;
+  const output = { changes: "append" } as const;
   topology.addNode({
     kind: "processor",
     name: "timed",

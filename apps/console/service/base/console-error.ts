@@ -118,6 +118,3 @@ export function failureBody(error: HttpError): Failure {
   if (failure !== undefined) return failure;
   return error.status >= 500 && error.cause !== undefined ? failureOf(error.cause) : failureOf(error);
 }
-
-/** Whether the error says that the cluster cannot be reached at all. */
-export const isAway = (error: unknown): boolean => error instanceof KafkaError && awayCodes.has(error.code);

@@ -21,5 +21,3 @@ export interface GroupTopics {
    */
   readonly version: number;
 }
-
-export const noTopics: GroupTopics = { byName: () => null, byId: () => null, names: () => [], version: 0 };

@@ -26,7 +26,6 @@ export interface TaskIds {
 }
 
 export const taskRoles = ["active", "standby", "warmup"] as const;
-export type TaskRole = (typeof taskRoles)[number];
 
 export const noRoleTasks: RoleTasks = new Map();
 export const noTasks: Tasks = { active: noRoleTasks, standby: noRoleTasks, warmup: noRoleTasks };
@@ -39,12 +38,6 @@ export function taskKey(subtopologyId: string, partition: number): string {
 
 export function isWithoutTasks(tasks: Tasks): boolean {
   return tasks.active.size === 0 && tasks.standby.size === 0 && tasks.warmup.size === 0;
-}
-
-export function countOf(tasks: RoleTasks): number {
-  let count = 0;
-  for (const partitions of tasks.values()) count += partitions.size;
-  return count;
 }
 
 /** Compares the tasks, and with `withEpochs` also the epochs in which the member got them. */

@@ -19,8 +19,6 @@ export interface TableFormat {
   readonly unmarkable: readonly number[];
   /** The schema of a record's key. Null if the table has no key. */
   readonly keySchema: Schema | null;
-  /** The schema of a row. */
-  readonly rowSchema: Schema;
   readonly envelopeSchema: Schema;
   key(row: Row): Fields | null;
   row(row: Row): Fields;
@@ -98,7 +96,6 @@ export class TableFormats {
       usedColumns: new Set(used.map(({ index }) => table.columns[index]!.name)),
       unmarkable: values.filter(({ leftOut, nothing }) => leftOut === nothing).map(({ index }) => index),
       keySchema: keys.length === 0 ? null : structOf(keys, { isOptional: false, name: schemaName("Key") }),
-      rowSchema,
       envelopeSchema: struct(
         {
           before: rowSchema,

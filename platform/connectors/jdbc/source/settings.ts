@@ -20,7 +20,6 @@ import { connectionProblems, connectionSettings, display } from "../settings.ts"
 import { patternProblems, patternSettings } from "./table-patterns.ts";
 
 export const modes = ["bulk", "incrementing", "timestamp", "timestamp+incrementing"] as const;
-export type Mode = (typeof modes)[number];
 
 export const sourceSettings = definePluginSettings({
   ...connectionSettings,

@@ -5,10 +5,8 @@ import {
   bytesType,
   doubleType,
   intType,
-  isApproximate,
   isBinary,
   isCharacter,
-  isExact,
   isInteger,
   isNumeric,
   isTimestamp,
@@ -30,11 +28,8 @@ export const textOrBytes: Parameter = {
   accepts: (type) => isCharacter(type) || isBinary(type),
 };
 export const number: Parameter = { text: "a number", accepts: isNumeric };
-export const exact: Parameter = { text: "an integer or a DECIMAL", accepts: isExact };
-export const approximate: Parameter = { text: "a FLOAT or DOUBLE", accepts: isApproximate };
 export const integer: Parameter = { text: "an integer", accepts: isInteger };
 export const date: Parameter = { text: "a DATE", accepts: kind("DATE") };
-export const time: Parameter = { text: "a TIME", accepts: kind("TIME") };
 export const timestamp: Parameter = { text: "a TIMESTAMP", accepts: isTimestamp };
 export const any: Parameter = { text: "a value", accepts: (type) => type.kind !== "NULL" };
 

@@ -30,11 +30,6 @@ export class TimeQueue<What> {
     return this.#heap.size;
   }
 
-  /** The time at which the next thing is due; Infinity if the queue is empty. */
-  get nextTime(): number {
-    return this.#heap.first?.time ?? Number.POSITIVE_INFINITY;
-  }
-
   add(time: number, what: What): void {
     this.#heap.push({ time, number: this.#nextNumber++, what });
     if (this.#isWaiting === null || this.size < this.#sizeMax) return;

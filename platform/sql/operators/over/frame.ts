@@ -15,11 +15,6 @@ export interface Frame {
   readonly to: number;
 }
 
-/** Whether the frame is UNBOUNDED PRECEDING to CURRENT ROW. */
-export function isRunning({ from, to }: Frame): boolean {
-  return from === Number.NEGATIVE_INFINITY && to === 0;
-}
-
 export interface FrameOptions {
   readonly frame: Frame;
   readonly order: RowOrder;

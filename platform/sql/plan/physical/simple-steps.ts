@@ -21,16 +21,7 @@ import type { FilterNode, LogicalNode, ProjectNode } from "../logical/node.ts";
 import { awaitCalls, hasAsync } from "./async-calls.ts";
 import { byKey, byRow } from "./division.ts";
 import { conditionText, expressionText } from "./expression-text.ts";
-import {
-  allChanges,
-  hasKeyIn,
-  insertsOnly,
-  isInsertOnly,
-  movedKeys,
-  namesOf,
-  type PhysicalNode,
-  physicalNode,
-} from "./node.ts";
+import { allChanges, insertsOnly, isInsertOnly, movedKeys, namesOf, type PhysicalNode, physicalNode } from "./node.ts";
 import type { Planner } from "./planner.ts";
 import { scanFilterOf } from "./scan-filters.ts";
 import { timeMsOf } from "./times.ts";
@@ -302,5 +293,3 @@ export function planUnion({ columns, inputs }: Of<"union">, planner: Planner): P
     create: () => new Union(inputs.length),
   });
 }
-
-export const isUnique = (node: PhysicalNode): boolean => hasKeyIn(node, [...node.columns.keys()]);

@@ -35,8 +35,6 @@ const words: Record<string, Test> = {
   empty: (row) => row.offsets === 0,
 };
 
-export const filterWords: readonly string[] = Object.keys(words);
-
 function testOf(part: string): Test {
   const word = words[part];
   if (word !== undefined) return word;
