@@ -1,11 +1,12 @@
 // Tests when an envelope itself has an error, and not only the request inside it. From an error of the envelope, a broker learns that this node is not the
 // active controller.
+
 import { ApiKey, ErrorCode, encodeRequestFrame, writePrincipal } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import { type RequestContext, RequestError } from "../../base/request-context.ts";
 import { allowAll } from "../../base/security-interfaces.ts";
-import { brokerConfigDefaults } from "../../broker-config.ts";
 import { HandlerTable } from "../../handlers/handler-table.ts";
+import { brokerConfigDefaults } from "../../test-support/config-defaults.ts";
 import type { ControllerParts } from "../listener/controller-parts.ts";
 import { createEnvelopeHandler } from "./58-envelope.ts";
 

@@ -7,7 +7,7 @@ import { print } from "../connectors/print.ts";
 import { asyncScalarFunction, asyncTableFunction, sql } from "../functions/user/index.ts";
 import { rowKinds } from "../operators/index.ts";
 import type { GoldenCase, InputItem } from "../plan/test-support/golden-case.ts";
-import { fromPlainJson } from "../values/plain-json.ts";
+import { fromPlainJson } from "../values/test-support/from-plain-json.ts";
 import { SqlEngine } from "./engine.ts";
 
 const file = "sql/steps.jsonl";

@@ -3,9 +3,9 @@
 import { pbkdf2Sync } from "node:crypto";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
-import { brokerConfigDefaults } from "@blumfeld/broker/broker-config.ts";
 import { ListenerSecurity } from "@blumfeld/broker/security";
 import { BrokerFixture, FixtureClient, silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";
+import { brokerConfigDefaults } from "@blumfeld/broker/test-support/config-defaults.ts";
 import type { Clock, TlsMaterial } from "@blumfeld/core/base";
 import { scramMechanismCode } from "@blumfeld/core/controller";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";

@@ -1,6 +1,6 @@
 // The settings of groups, with types and units. Read them at each use: most of them can change while the node runs.
 
-import { type StreamsConfig, streamsConfigDefaults } from "./streams-config.ts";
+import type { StreamsConfig } from "./streams-config.ts";
 
 export interface ClassicGroupConfig {
   readonly sessionTimeoutMsMin: number;
@@ -43,27 +43,6 @@ export interface GroupConfig {
   /** The settings of one share group, within the broker's limits. */
   shareGroup(groupId: string): ShareGroupConfig;
 }
-
-export const groupConfigDefaults: GroupConfig = {
-  offsetMetadataLengthMax: 4096,
-  offsetsRetentionMs: 7 * 24 * 60 * 60 * 1000,
-  offsetsRetentionCheckIntervalMs: 600_000,
-  classic: {
-    sessionTimeoutMsMin: 6000,
-    sessionTimeoutMsMax: 1_800_000,
-    initialRebalanceDelayMs: 3000,
-    memberCountMax: 0x7fff_ffff,
-  },
-  consumerMemberCountMax: 0x7fff_ffff,
-  consumerAssignors: ["uniform", "range"],
-  consumerMigrationPolicy: "bidirectional",
-  isConsumerProtocolEnabled: true,
-  consumerGroup: () => ({ sessionTimeoutMs: 45_000, heartbeatIntervalMs: 5000, assignmentIntervalMs: 1000 }),
-  streams: streamsConfigDefaults,
-  shareMemberCountMax: 200,
-  isShareProtocolEnabled: true,
-  shareGroup: () => ({ sessionTimeoutMs: 45_000, heartbeatIntervalMs: 5000, assignmentIntervalMs: 1000 }),
-};
 
 /**
  * How long a new member may wait for the response to its first JoinGroup. Before it gets this response, it does not know its member id and cannot send

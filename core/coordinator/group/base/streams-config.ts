@@ -17,18 +17,6 @@ export interface StreamsConfig {
   group(groupId: string): StreamsGroupConfig;
 }
 
-export const streamsConfigDefaults: StreamsConfig = {
-  isEnabled: true,
-  memberCountMax: 0x7fff_ffff,
-  group: () => ({
-    sessionTimeoutMs: 45_000,
-    heartbeatIntervalMs: 5000,
-    assignmentIntervalMs: 1000,
-    initialRebalanceDelayMs: 3000,
-    standbyReplicaCount: 0,
-  }),
-};
-
 /** The maximum number of subtopologies in one application. */
 export const subtopologyCountMax = 1000;
 /** The maximum number of topics in one topology. A topic counts each time it is named. */

@@ -1,8 +1,9 @@
 // Tests share groups with a group coordinator in memory: the epochs while changes are collected for the next assignment, and random sequences of events. A
 // reloaded coordinator must have the same state at every point, and in the end members must have the partitions that they subscribe to.
+
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../base/index.ts";
-import { groupConfigDefaults } from "../base/group-config.ts";
+import { groupConfigDefaults } from "../test-support/config-defaults.ts";
 import { TestShard, TestTopics } from "../test-support/test-shard.ts";
 import { ShareGroup } from "./share-group.ts";
 import type { ShareHeartbeatAnswer } from "./share-groups.ts";

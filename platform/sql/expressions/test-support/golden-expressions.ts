@@ -1,11 +1,13 @@
 // For tests: computes the expressions that were recorded with Flink's answers, and describes where the answers here differ.
+
 import { isDeepStrictEqual } from "node:util";
 import { timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { parseQuery } from "../../syntax/index.ts";
 import type { ExpressionNode, SelectNode } from "../../syntax/tree.ts";
 import { mapType, type SqlType, stringType, typeText } from "../../types/index.ts";
-import { fromPlainJson, type PlainJson, printedNull, printerOf, toPlainJson } from "../../values/index.ts";
+import { type PlainJson, printedNull, printerOf, toPlainJson } from "../../values/index.ts";
+import { fromPlainJson } from "../../values/test-support/from-plain-json.ts";
 import type { Row } from "../../values/value.ts";
 import { columnOf } from "../columns.ts";
 import { compileRow } from "../compile.ts";

@@ -50,13 +50,6 @@ export interface UserFunctions {
   ): TablesFunction | null;
 }
 
-export const noFunctions: UserFunctions = {
-  scalar: () => null,
-  aggregate: () => null,
-  table: () => null,
-  tables: () => null,
-};
-
 export interface PlanContext {
   readonly tables: TableLookup;
   /** What the connector of a table can do. Throws an SqlError for wrong options. */

@@ -15,7 +15,8 @@ import {
 import { parseScript } from "../../syntax/index.ts";
 import type { Statement } from "../../syntax/statements.ts";
 import type { SqlType } from "../../types/index.ts";
-import { fromPlainJson, type PlainJson, toPlainJson } from "../../values/plain-json.ts";
+import { type PlainJson, toPlainJson } from "../../values/plain-json.ts";
+import { fromPlainJson } from "../../values/test-support/from-plain-json.ts";
 import type { Value } from "../../values/value.ts";
 import { shownTypeText } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";

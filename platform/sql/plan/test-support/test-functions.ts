@@ -6,7 +6,14 @@ import type { PlacedCall } from "../../syntax/tree.ts";
 import { bigintType, notNull, type SqlType, stringType } from "../../types/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
-import { noFunctions, type TableFunction, type UserFunctions } from "../base/context.ts";
+import type { TableFunction, UserFunctions } from "../base/context.ts";
+
+const noFunctions: UserFunctions = {
+  scalar: () => null,
+  aggregate: () => null,
+  table: () => null,
+  tables: () => null,
+};
 
 const numberOf = (value: Value): number => Number(value ?? 0);
 
