@@ -4,7 +4,9 @@
 // The states of the fetcher, and what changes them:
 //   asking → writing: an answer     writing → asking: written     asking → pausing: no answer, or nothing to fetch
 //   pausing → asking: the pause is over, or a partition was added
+
 import type { Clock, Logger, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
+import { groupBy } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { ApiKey, ErrorCode, errorOf, type FetchResponse } from "@blumfeld/core/protocol";
 import { type FetchedSpan, FetchSessionClient } from "@blumfeld/core/replication";
@@ -201,13 +203,7 @@ export class ReplicaFetcher {
   }
 
   private byTopicId<Item>(items: readonly Item[], keyOf: (item: Item) => FetchEntry): [Uuid, Item[]][] {
-    const byId = new Map<Uuid, Item[]>();
-    for (const item of items) {
-      const { topicId } = keyOf(item).partition;
-      const known = byId.get(topicId);
-      if (known === undefined) byId.set(topicId, [item]);
-      else known.push(item);
-    }
+    const byId = groupBy(items, (item) => keyOf(item).partition.topicId);
     return [...byId];
   }
 

@@ -1,4 +1,5 @@
 // Lists, describes and deletes consumer groups of both protocols, and reads and changes their offsets.
+import { groupByTopic } from "@blumfeld/core/base";
 
 import { numberFromInt64 } from "@blumfeld/core/model";
 import {
@@ -239,7 +240,10 @@ export async function listGroupOffsets(
   const topics =
     partitions === null
       ? null
-      : byTopic(partitions).map(([name, list]) => ({ name, partitionIndexes: list.map(({ partition }) => partition) }));
+      : [...groupByTopic(partitions)].map(([name, list]) => ({
+          name,
+          partitionIndexes: list.map(({ partition }) => partition),
+        }));
   const body = { groups: [{ groupId, topics }], requireStable: options.requireStable ?? false };
   const callOptions = { ...options, versionMax: offsetFetchVersionWithNames };
   const answer = await calls.coordinator("group", groupId, ApiKey.OffsetFetch, body, callOptions, (all) =>
@@ -273,7 +277,7 @@ export async function alterGroupOffsets(
     groupId,
     generationIdOrMemberEpoch: -1,
     memberId: "",
-    topics: byTopic(offsets).map(([name, list]) => ({
+    topics: [...groupByTopic(offsets)].map(([name, list]) => ({
       name,
       partitions: list.map(({ partition, offset, leaderEpoch, metadata }) => ({
         partitionIndex: partition,
@@ -302,7 +306,7 @@ export async function deleteGroupOffsets(
 ): Promise<(TopicPartitionInput & ItemResult)[]> {
   const body = {
     groupId,
-    topics: byTopic(partitions).map(([name, list]) => ({
+    topics: [...groupByTopic(partitions)].map(([name, list]) => ({
       name,
       partitions: list.map(({ partition }) => ({ partitionIndex: partition })),
     })),
@@ -339,16 +343,6 @@ const coordinatorErrors: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
 ]);
-
-export function byTopic<Item extends TopicPartitionInput>(items: readonly Item[]): [string, Item[]][] {
-  const topics = new Map<string, Item[]>();
-  for (const item of items) {
-    const list = topics.get(item.topic);
-    if (list === undefined) topics.set(item.topic, [item]);
-    else list.push(item);
-  }
-  return [...topics];
-}
 
 function partitionResults(
   topics: readonly { name: string; partitions: readonly { partitionIndex: number; errorCode: number }[] }[],

@@ -1,4 +1,5 @@
 // Partition leaders and replicas: elections (KIP-183, KIP-460) and reassignments (KIP-455).
+import { groupByTopic } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { TopicPartitionInput } from "../base/records.ts";
 import { type AdminCalls, type CallOptions, type ItemResult, itemError, throwCode } from "./calls.ts";
@@ -40,7 +41,7 @@ export async function electLeaders(
   const topicPartitions =
     partitions === null
       ? null
-      : [...byTopic(partitions)].map(([topic, list]) => ({
+      : [...groupByTopic(partitions)].map(([topic, list]) => ({
           topic,
           partitions: list.map(({ partition }) => partition),
         }));
@@ -64,7 +65,7 @@ export async function alterReassignments(
   list: readonly Reassignment[],
   options: CallOptions,
 ): Promise<AlteredReassignment[]> {
-  const topics = [...byTopic(list)].map(([name, partitions]) => ({
+  const topics = [...groupByTopic(list)].map(([name, partitions]) => ({
     name,
     partitions: partitions.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
   }));
@@ -95,16 +96,6 @@ export async function listReassignments(calls: AdminCalls, options: CallOptions)
   );
 }
 
-function byTopic<Item extends TopicPartitionInput>(items: readonly Item[]): Map<string, Item[]> {
-  const topics = new Map<string, Item[]>();
-  for (const item of items) {
-    const list = topics.get(item.topic);
-    if (list === undefined) topics.set(item.topic, [item]);
-    else list.push(item);
-  }
-  return topics;
-}
-
 /** A replica to move to another log directory of its broker. */
 export interface DirectoryMove extends TopicPartitionInput {
   readonly brokerId: number;
@@ -124,7 +115,7 @@ export async function moveReplicas(
     const own = moves.filter((move) => move.brokerId === brokerId);
     const dirs = [...new Set(own.map(({ path }) => path))].map((path) => ({
       path,
-      topics: [...byTopic(own.filter((move) => move.path === path))].map(([name, partitions]) => ({
+      topics: [...groupByTopic(own.filter((move) => move.path === path))].map(([name, partitions]) => ({
         name,
         partitions: partitions.map(({ partition }) => partition),
       })),

@@ -1,10 +1,10 @@
 // Describes and deletes share groups (KIP-932), and reads and changes their offsets. `listGroups` with a filter lists them.
+import { groupByTopic } from "@blumfeld/core/base";
 import { numberFromInt64 } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import { type AdminCalls, type CallOptions, type ItemResult, itemError, throwCode, throwRetriable } from "./calls.ts";
-import { byTopic } from "./groups.ts";
 
 /** A member of a share group and its partitions. */
 export interface ShareGroupMember {
@@ -111,7 +111,7 @@ export async function describeShareGroupOffsets(
   const topics =
     partitions === null
       ? null
-      : byTopic(partitions).map(([topicName, list]) => ({
+      : [...groupByTopic(partitions)].map(([topicName, list]) => ({
           topicName,
           partitions: list.map(({ partition }) => partition),
         }));
@@ -144,7 +144,7 @@ export async function alterShareGroupOffsets(
   offsets: readonly NewShareGroupOffset[],
   options: CallOptions,
 ): Promise<(TopicPartitionInput & ItemResult)[]> {
-  const topics = byTopic(offsets).map(([topicName, list]) => ({
+  const topics = [...groupByTopic(offsets)].map(([topicName, list]) => ({
     topicName,
     partitions: list.map(({ partition, startOffset }) => ({ partitionIndex: partition, startOffset })),
   }));

@@ -2,11 +2,11 @@
 // them, and have other records at the same offsets. The consumer would then skip these other records. To prevent that, the consumer takes the leader epoch of
 // the last record that it has read, and asks the leader where this epoch ends in the leader's log. It asks when a partition gets a new leader, and when a
 // position is set together with a leader epoch. Until the leader answers, nothing of that partition is fetched or handed out.
+import { groupByTopic } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type ResponseOf } from "@blumfeld/core/protocol";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { AssignedPartition, ResetTarget } from "./assigned-partition.ts";
-import { groupByTopic } from "./group/group-offsets.ts";
 import { LogTruncatedError, type LogTruncation } from "./log-truncated.ts";
 
 type EpochEnd = ResponseOf<typeof ApiKey.OffsetForLeaderEpoch>["topics"][number]["partitions"][number];

@@ -1,9 +1,10 @@
 // The requests of a transactional producer. Each is sent once and rejects with the broker's error; the transaction manager decides about retries.
+import { groupByTopic } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { errorFromCode, type KafkaError } from "../base/errors.ts";
 import type { ClusterClient, NodeRequestOptions } from "../connection/cluster-client.ts";
-import { type CommittedOffset, type GroupMetadata, groupByTopic } from "../consumer/group/group-offsets.ts";
+import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
 import type { ProducerIdentity } from "./partition-queue.ts";
 
 /** The last version of AddPartitionsToTxn for clients, which send one transaction per request. Later versions are for brokers, which send several. */

@@ -1,6 +1,8 @@
 // The share session with one broker (KIP-932): fetches records and sends acknowledgements, one request at a time, each with the next session epoch. If the
 // session is lost, the broker releases the records that this member has acquired in it, and other members can get them.
+
 import type { Uuid } from "@blumfeld/core/base";
+import { groupBy } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
@@ -270,11 +272,6 @@ class AcknowledgementRefused extends Error {
 }
 
 function byTopic<Item extends SharePartition>(items: readonly Item[]): [Uuid, Item[]][] {
-  const topics = new Map<Uuid, Item[]>();
-  for (const item of items) {
-    const list = topics.get(item.topicId);
-    if (list === undefined) topics.set(item.topicId, [item]);
-    else list.push(item);
-  }
+  const topics = groupBy(items, ({ topicId }) => topicId);
   return [...topics];
 }

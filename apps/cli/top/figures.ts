@@ -1,4 +1,5 @@
 // Computes the figures that `blum top` shows, such as rates and lags, from two samples of the cluster. Pure functions.
+import { groupByTopic } from "@blumfeld/core/base";
 import type { Sample, SampledPartition } from "./sample.ts";
 
 export interface TopicFigures {
@@ -74,7 +75,7 @@ export function figuresOf(before: Sample | null, now: Sample): Figures {
     return { topic, partition, leader, replicas: replicas.length, inSync: isr.length, endOffset, recordsIn };
   });
   const { groups, outOf } = groupFigures(before, now, rate);
-  const byTopic = grouped(partitions);
+  const byTopic = groupByTopic(partitions);
   const topics = Array.from(byTopic, ([topic, own]): TopicFigures => {
     const [was, is] = [before?.bytes?.get(topic), now.bytes?.get(topic)];
     return {
@@ -148,16 +149,6 @@ function groupFigures(
 
 function keyOf({ partition, topic }: Pick<SampledPartition, "topic" | "partition">): string {
   return `${topic}-${partition}`;
-}
-
-function grouped(partitions: readonly PartitionFigures[]): Map<string, PartitionFigures[]> {
-  const byTopic = new Map<string, PartitionFigures[]>();
-  for (const one of partitions) {
-    const own = byTopic.get(one.topic);
-    if (own === undefined) byTopic.set(one.topic, [one]);
-    else own.push(one);
-  }
-  return byTopic;
 }
 
 /** The sum of the known values, or null if there are none. */

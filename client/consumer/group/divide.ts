@@ -1,4 +1,5 @@
 // The task of a classic group's leader: divides the partitions among the members with the assignor that they agreed on.
+import { groupByTopic } from "@blumfeld/core/base";
 import {
   type ApiKey,
   type ResponseOf,
@@ -8,7 +9,6 @@ import {
 import type { TopicPartitionInput } from "../../base/records.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AnyAssignor, MemberSubscription } from "./assignors.ts";
-import { groupByTopic } from "./group-offsets.ts";
 
 type JoinAnswer = ResponseOf<typeof ApiKey.JoinGroup>;
 

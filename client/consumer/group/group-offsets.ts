@@ -1,4 +1,5 @@
 // Commits and fetches the offsets of a consumer group at its coordinator.
+import { groupByTopic } from "@blumfeld/core/base";
 import { numberFromInt64 } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { errorFromCode } from "../../base/errors.ts";
@@ -107,14 +108,4 @@ export async function fetchCommitted(
     },
     { signal, beforeRetry: () => cluster.forgetCoordinator("group", groupId) },
   );
-}
-
-export function groupByTopic<Item extends TopicPartitionInput>(items: readonly Item[]): Map<string, Item[]> {
-  const topics = new Map<string, Item[]>();
-  for (const item of items) {
-    const list = topics.get(item.topic);
-    if (list === undefined) topics.set(item.topic, [item]);
-    else list.push(item);
-  }
-  return topics;
 }

@@ -1,6 +1,6 @@
 // A member of a streams application whose group has the classic protocol, as Kafka Streams uses it with clusters before 4.2. It has the same methods as
 // `StreamsMember`. The members do the work that brokers do for a streams group: their leader creates the internal topics and divides the tasks.
-import { parseUuid, randomUuid, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
+import { groupByTopic, parseUuid, randomUuid, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { configureTopology, streamsStatuses } from "@blumfeld/core/coordinator";
 import { readConsumerAssignment, writeConsumerSubscription } from "@blumfeld/core/protocol";
 import { Admin } from "../../admin/admin.ts";
@@ -13,7 +13,6 @@ import {
   commitOffsets,
   fetchCommitted,
   type GroupMetadata,
-  groupByTopic,
 } from "../../consumer/group/group-offsets.ts";
 import { ClassicGroupMember, type JoinedGroup } from "../../group/classic-group-member.ts";
 import { Lease, type MembershipLease } from "../lease.ts";

@@ -1,10 +1,11 @@
 // What the leader of a classic group does for a streams application: it decides which member gets which tasks. If a task has to move, its member first closes
 // the task, and the other member gets it in the next rebalance.
+
 import type { Uuid } from "@blumfeld/core/base";
+import { groupByTopic } from "@blumfeld/core/base";
 import { assignSticky } from "@blumfeld/core/coordinator";
 import { readConsumerSubscription, writeConsumerAssignment } from "@blumfeld/core/protocol";
 import type { TopicPartitionInput } from "../../base/records.ts";
-import { groupByTopic } from "../../consumer/group/group-offsets.ts";
 import type { JoinedGroup } from "../../group/classic-group-member.ts";
 import type { TaskId } from "../tasks.ts";
 import {

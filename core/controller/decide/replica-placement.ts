@@ -1,6 +1,8 @@
 // Chooses the brokers for the replicas of new partitions: one broker after the other, and each replica of a partition on a different rack as long as there are
 // enough racks. Fenced brokers get replicas only if there are too few others, and never the first replica. Also validates manual assignments.
+
 import type { Random } from "../../base/index.ts";
+import { groupBy } from "../../base/index.ts";
 import { ErrorCode } from "../../protocol/index.ts";
 import type { BrokerRegistration, ClusterImage } from "../image/index.ts";
 import { type Refusal, refusal } from "./decision.ts";
@@ -59,12 +61,7 @@ function hasUsableDirectory(broker: BrokerRegistration): boolean {
 
 /** Orders the brokers so that neighbours are on different racks: first one broker of each rack, then a second one of each, and so on. */
 function inRackTurns(brokers: readonly BrokerRegistration[]): BrokerRegistration[] {
-  const racks = new Map<string | null, BrokerRegistration[]>();
-  for (const broker of brokers) {
-    const rack = racks.get(broker.rack);
-    if (rack === undefined) racks.set(broker.rack, [broker]);
-    else rack.push(broker);
-  }
+  const racks = groupBy(brokers, ({ rack }) => rack);
   const turns: BrokerRegistration[] = [];
   for (let round = 0; turns.length < brokers.length; round++) {
     for (const rack of racks.values()) {

@@ -7,6 +7,7 @@
 // offset the run ends and calls `onCrash`.
 
 import type { Consumer as Client, Message, RebalanceEvent } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { isRebalancing, singleError } from "../base/client-errors.ts";
 import { type Deferred, deferred } from "../base/deferred.ts";
@@ -338,13 +339,7 @@ export class ConsumerRun implements HandlerContext {
 
   #take(messages: readonly Message[]): void {
     const { client, seeks } = this.#parts;
-    const byPartition = new Map<string, Message[]>();
-    for (const message of messages) {
-      const key = keyOf(message);
-      const list = byPartition.get(key);
-      if (list === undefined) byPartition.set(key, [message]);
-      else list.push(message);
-    }
+    const byPartition = groupBy(messages, keyOf);
     for (const { offset: position, partition, topic } of client.positions()) {
       const where = { topic, partition };
       const key = keyOf(where);

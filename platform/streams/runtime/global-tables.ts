@@ -1,7 +1,7 @@
 // The global tables of an instance: each has a topic's whole content, which is read before the tasks begin, and followed from then on.
 
 import type { Consumer, Message, PartitionOffset } from "@blumfeld/client";
-import { type Clock, sleep } from "@blumfeld/core/base";
+import { type Clock, groupBy, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { StreamsOptions } from "../options.ts";
 import type { DroppedRecords } from "../task/dropped-records.ts";
@@ -117,12 +117,7 @@ export class GlobalTables {
     for (const [index, { offset, ...changelog }] of begins.entries())
       this.#tell(["onRestoreStart", changelog, storeOf(ends[index]!), offset, ends[index]!.offset]);
     while (!this.#isAt(ends) || this.#preparation.isWaiting) {
-      const batches = new Map<string, Message[]>();
-      for (const message of await this.#read(100, signal)) {
-        const batch = batches.get(placeOf(message));
-        if (batch === undefined) batches.set(placeOf(message), [message]);
-        else batch.push(message);
-      }
+      const batches = groupBy(await this.#read(100, signal), placeOf);
       for (const [place, messages] of batches) {
         const { offset, partition, topic } = messages.at(-1)!;
         counts.set(place, (counts.get(place) ?? 0) + messages.length);

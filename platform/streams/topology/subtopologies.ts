@@ -1,4 +1,5 @@
 // Parts of a topology that share neither records nor stores. Each runs on its own: one task for each partition of its topics.
+import { groupBy } from "@blumfeld/core/base";
 import type { NodeDefinition, TopologyDefinition } from "./definition.ts";
 
 /** Returns the nodes of each subtopology, in the topology's order. The index of a subtopology in this list is its id. */
@@ -25,13 +26,7 @@ export function subtopologiesOf({ nodes }: TopologyDefinition): NodeDefinition[]
       userOfStore.set(store, name);
     }
   }
-  const parts = new Map<string, NodeDefinition[]>();
-  for (const node of nodes.values()) {
-    const root = rootOf(node.name);
-    const part = parts.get(root);
-    if (part === undefined) parts.set(root, [node]);
-    else part.push(node);
-  }
+  const parts = groupBy(nodes.values(), ({ name }) => rootOf(name));
   return [...parts.values()];
 }
 
