@@ -1,11 +1,12 @@
 // The assigned partitions: where each starts, which of them have records to hand out, and which reads wait for records. The fetcher adds records, and the
 // consumer takes messages. `GroupSession` joins the group and commits offsets.
-import { onAbort } from "@blumfeld/core/base";
+
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { type ClientFacts, clientFacts } from "../base/client-facts.ts";
 import { clientError, type KafkaError } from "../base/errors.ts";
 import { lookUpOffsets } from "../base/offset-lookup.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
+import { Wakers } from "../base/wakers.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { Fetcher } from "./fetcher.ts";
@@ -44,7 +45,7 @@ export class PartitionSet {
   readonly #cluster: ClusterClient;
   readonly #options: ResolvedConsumerOptions;
   readonly #client: ClientFacts;
-  readonly #wakers = new Set<() => void>();
+  readonly #wakers = new Wakers();
   /**
    * Partitions with buffered records, in the order in which messages are taken from them. When the records of one fetch are used up, their partition moves to
    * the end.
@@ -169,29 +170,12 @@ export class PartitionSet {
 
   wake(): void {
     for (const partition of this.fetcher.partitions.values()) if (partition.hasData) this.#ready.add(partition);
-    for (const waker of [...this.#wakers]) waker();
+    this.#wakers.wake();
   }
 
   /** Waits until `wake` is called, because there may be new messages or something else to do. */
   woken(signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted === true) return reject(signal.reason);
-      const end = (): void => {
-        this.#wakers.delete(wake);
-        forget?.();
-      };
-      const wake = (): void => {
-        end();
-        resolve();
-      };
-      this.#wakers.add(wake);
-      const forget =
-        signal &&
-        onAbort(signal, () => {
-          end();
-          reject(signal.reason);
-        });
-    });
+    return this.#wakers.woken(signal);
   }
 
   // --- where reading starts ---------------------------------------------------------------------

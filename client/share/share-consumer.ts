@@ -13,7 +13,7 @@
 // Records are fetched only when the program asks for messages and none are buffered. Otherwise this member would hold records that it does not use yet, and
 // that no other member could get.
 
-import { onAbort, unlessAborted } from "@blumfeld/core/base";
+import { unlessAborted } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import { batchBaseOffset, type RecordBatchView, RecordCursor, storedDamage, wholeSizeAt } from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
@@ -22,6 +22,7 @@ import { decompressionError } from "../base/compression.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import { type TopicInput, topicNameOf } from "../base/records.ts";
 import type { WaitOptions } from "../base/waiting.ts";
+import { Wakers } from "../base/wakers.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
@@ -65,7 +66,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   /** Implicit mode: messages that the program has got. They are accepted when the program asks for more. */
   #delivered: ShareMessage[] = [];
   #error: KafkaError | null = null;
-  readonly #wakers = new Set<() => void>();
+  readonly #wakers = new Wakers();
   readonly #stopListening: () => void;
   #closing: Promise<void> | null = null;
   #topics: readonly string[] = [];
@@ -113,7 +114,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       if (leftMs <= 0 || this.#closing !== null) return [];
       this.#fetchAll();
       const timer = deadlines.after(leftMs, () => this.#wake());
-      await this.#woken(options.signal).finally(() => timer.cancel());
+      await this.#wakers.woken(options.signal).finally(() => timer.cancel());
     }
   }
 
@@ -130,7 +131,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
         continue;
       }
       this.#fetchAll();
-      await this.#woken(options.signal);
+      await this.#wakers.woken(options.signal);
     }
   }
 
@@ -411,28 +412,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   }
 
   #wake(): void {
-    for (const waker of [...this.#wakers]) waker();
-  }
-
-  #woken(signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted === true) return reject(signal.reason);
-      const end = (): void => {
-        this.#wakers.delete(wake);
-        forget?.();
-      };
-      const wake = (): void => {
-        end();
-        resolve();
-      };
-      this.#wakers.add(wake);
-      const forget =
-        signal &&
-        onAbort(signal, () => {
-          end();
-          reject(signal.reason);
-        });
-    });
+    this.#wakers.wake();
   }
 
   #checkOpen(): void {
