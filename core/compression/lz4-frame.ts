@@ -1,11 +1,10 @@
 // Parses LZ4 frames without decompressing them: where each frame ends, how large its output can be, and whether its header checksum is correct. Very old Kafka
 // clients wrote a wrong checksum in a known way (KAFKA-3160), which is accepted. The native LZ4 library neither detects incomplete frames nor limits its
 // output, so this code does.
+import { splitFrames } from "./frames.ts";
 import { xxhash32 } from "./xxhash32.ts";
 
 const frameMagic = 0x184d2204;
-const skippableMagicMask = 0xffff_fff0;
-const skippableMagic = 0x184d2a50;
 
 /** The largest size of a block in bytes, for each block size id in the frame header. Ids below 4 are not used. */
 const blockBytesMaxById = [0, 0, 0, 0, 64 * 1024, 256 * 1024, 1024 * 1024, 4 * 1024 * 1024];
@@ -14,9 +13,6 @@ const blockBytesMaxById = [0, 0, 0, 0, 64 * 1024, 256 * 1024, 1024 * 1024, 4 * 1
  * field adds at most 255 bytes of output.
  */
 const expansionMax = 255;
-
-/** The most frames that one input may have. Kafka's clients write only one. There is a limit because each frame costs a call into the native library. */
-export const lz4FrameCountMax = 1024;
 
 export interface Lz4Frame {
   /** The frame's start and end, as positions in the input. */
@@ -39,28 +35,9 @@ interface Lz4Block {
   readonly isCompressed: boolean;
 }
 
-/**
- * Returns the frames of `bytes` in order, without skippable frames, which hold no data. If the frames are invalid or incomplete, returns a text that says why.
- */
+/** Returns the frames of `bytes`, or the reason why they are invalid. */
 export function lz4Frames(bytes: Buffer): Lz4Frame[] | string {
-  const frames: Lz4Frame[] = [];
-  let at = 0;
-  for (let count = 0; at < bytes.length; count++) {
-    if (count >= lz4FrameCountMax) return `more than ${lz4FrameCountMax} frames`;
-    if (bytes.length - at < 8) return "additional bytes after a frame";
-    const magic = bytes.readUInt32LE(at);
-    if ((magic & skippableMagicMask) >>> 0 === skippableMagic) {
-      at += 8 + bytes.readUInt32LE(at + 4);
-      if (at > bytes.length) return "an incomplete skippable frame";
-      continue;
-    }
-    if (magic !== frameMagic) return "the frame's magic number is missing";
-    const frame = readFrame(bytes, at);
-    if (typeof frame === "string") return frame;
-    frames.push(frame);
-    at = frame.end;
-  }
-  return frames.length > 0 ? frames : "no frame";
+  return splitFrames(bytes, frameMagic, readFrame);
 }
 
 function readFrame(bytes: Buffer, start: number): Lz4Frame | string {

@@ -1,16 +1,13 @@
 // Parses zstd frames (RFC 8878) without decompressing them: where each frame and block ends, and how large its output can be. Neither library offers this:
 // node:zlib stops after the first frame and accepts an incomplete one (Node.js 22), and the native package does not limit its output.
+import { splitFrames } from "./frames.ts";
 
 const frameMagic = 0xfd2fb528;
-const skippableMagicMask = 0xffff_fff0;
-const skippableMagic = 0x184d2a50;
 /** The most bytes to which a single block may decompress, whatever the frame's window is (RFC 8878, 3.1.1.2.4). */
 const blockOutputBytesMax = 128 * 1024;
 
 /** The largest accepted window: zstd's own default limit for streams, and the window of its level 22. */
 export const zstdWindowBytesMax = 128 * 1024 * 1024;
-/** The most frames that one input may have. Kafka's clients write only one. There is a limit because each frame costs a call into the library. */
-export const zstdFrameCountMax = 1024;
 
 export interface ZstdFrame {
   /** The frame's start and end, as positions in the input. */
@@ -31,28 +28,9 @@ export interface ZstdBlock {
   readonly outputBytesMax: number;
 }
 
-/**
- * Returns the frames of `bytes` in order, without skippable frames, which hold no data. If the frames are invalid or incomplete, returns a text that says why.
- */
+/** Returns the frames of `bytes`, or the reason why they are invalid. */
 export function zstdFrames(bytes: Buffer): ZstdFrame[] | string {
-  const frames: ZstdFrame[] = [];
-  let at = 0;
-  for (let count = 0; at < bytes.length; count++) {
-    if (count >= zstdFrameCountMax) return `more than ${zstdFrameCountMax} frames`;
-    if (bytes.length - at < 8) return "additional bytes after a frame";
-    const magic = bytes.readUInt32LE(at);
-    if ((magic & skippableMagicMask) >>> 0 === skippableMagic) {
-      at += 8 + bytes.readUInt32LE(at + 4);
-      if (at > bytes.length) return "an incomplete skippable frame";
-      continue;
-    }
-    if (magic !== frameMagic) return "the frame's magic number is missing";
-    const frame = readFrame(bytes, at);
-    if (typeof frame === "string") return frame;
-    frames.push(frame);
-    at = frame.end;
-  }
-  return frames.length > 0 ? frames : "no frame";
+  return splitFrames(bytes, frameMagic, readFrame);
 }
 
 interface FrameHeader {
