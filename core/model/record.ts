@@ -92,7 +92,7 @@ function readHeaders<Key>(
  * The position after the varint at `position`. Looks for the varint's last byte instead of computing the size from the value, because a writer may have used
  * more bytes than necessary.
  */
-function varintEnd(buffer: Buffer, position: number): number {
+export function varintEnd(buffer: Buffer, position: number): number {
   let at = position;
   while (buffer[at]! >= 0x80) at++;
   return at + 1;

@@ -318,7 +318,7 @@ class MemoryFile implements DiskFile {
 }
 
 /** The names in the path, in order. The first name keeps its slash, so that absolute and relative paths differ. */
-function namesOf(path: string): string[] {
+export function namesOf(path: string): string[] {
   const names = path.split("/").filter((name) => name !== "" && name !== ".");
   if (path.startsWith("/") && names.length > 0) names[0] = `/${names[0]}`;
   return names;

@@ -6,6 +6,7 @@
 //   disk.faults = { writeError: 0.01, syncError: 0.001 };     // probabilities
 //   disk.failNext("sync", /\.log$/, "EIO");                    // or a single failure
 //   disk.crash({ writes: "any", names: "any" });               // invalidates every handle and lock
+
 import {
   type DirectoryEntry,
   type Disk,
@@ -16,6 +17,7 @@ import {
   type FileStatus,
   seededRandom,
 } from "@blumfeld/core/base";
+import { namesOf } from "../disk/memory-disk.ts";
 import { FaultyContent, type LostWrites } from "./faulty-content.ts";
 import { FaultyDirectory, type LostNames, type Node } from "./faulty-directory.ts";
 import { lentCopy } from "./lent-copy.ts";
@@ -403,11 +405,4 @@ class FaultyFile implements DiskFile {
     if (this.isClosed || this.life !== this.disk.lifeCount || (isWrite && !this.isWritable))
       throw new DiskError("EBADF", this.path, "use");
   }
-}
-
-/** The names in the path, in order. The first name keeps its slash, so that absolute and relative paths differ. */
-function namesOf(path: string): string[] {
-  const names = path.split("/").filter((name) => name !== "" && name !== ".");
-  if (path.startsWith("/") && names.length > 0) names[0] = `/${names[0]}`;
-  return names;
 }

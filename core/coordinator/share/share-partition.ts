@@ -9,9 +9,10 @@
 // acquired      → available     released, its lock expired, or its member left
 //
 // While the next state is being persisted, no other member can acquire the records, so that none is finished twice.
+
 import { ErrorCode } from "../../protocol/index.ts";
 import { isFinalState, type OffsetSpan, type ShareRun, ShareRuns } from "./share-runs.ts";
-import { deliveryStates, type StateBatch } from "./state-batches.ts";
+import { deliveryStates, pushBatch, type StateBatch } from "./state-batches.ts";
 import type { ShareState } from "./state-shard.ts";
 
 /** The codes of the acknowledge types in ShareFetch and ShareAcknowledge. */
@@ -378,17 +379,6 @@ export class SharePartition {
 
 function spansOf({ batches }: ShareTransition): OffsetSpan[] {
   return batches.map(({ firstOffset, lastOffset }) => ({ first: firstOffset, last: lastOffset }));
-}
-
-function pushBatch(batches: StateBatch[], batch: StateBatch): void {
-  const last = batches[batches.length - 1];
-  const joins =
-    last !== undefined &&
-    last.lastOffset + 1 === batch.firstOffset &&
-    last.deliveryState === batch.deliveryState &&
-    last.deliveryCount === batch.deliveryCount;
-  if (joins) batches[batches.length - 1] = { ...last, lastOffset: batch.lastOffset };
-  else batches.push(batch);
 }
 
 function changeFor(type: number, deliveryCount: number, limits: SharePartitionLimits): Change {

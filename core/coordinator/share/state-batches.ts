@@ -23,7 +23,7 @@ export function combinedBatches(
   const kept: StateBatch[] = [];
   for (const one of merged(batches, inOrder(added))) {
     if (one.lastOffset < startOffset) continue;
-    push(kept, one.firstOffset >= startOffset ? one : { ...one, firstOffset: startOffset });
+    pushBatch(kept, one.firstOffset >= startOffset ? one : { ...one, firstOffset: startOffset });
   }
   return kept;
 }
@@ -55,23 +55,23 @@ function merged(ones: readonly StateBatch[], others: readonly StateBatch[]): Sta
   let other = others[0];
   while (one !== undefined && other !== undefined) {
     if (one.lastOffset < other.firstOffset) {
-      push(out, one);
+      pushBatch(out, one);
       one = ones[++oneAt];
     } else if (other.lastOffset < one.firstOffset) {
-      push(out, other);
+      pushBatch(out, other);
       other = others[++otherAt];
     } else {
       const first: number = Math.max(one.firstOffset, other.firstOffset);
       const last: number = Math.min(one.lastOffset, other.lastOffset);
-      if (one.firstOffset < first) push(out, { ...one, lastOffset: first - 1 });
-      if (other.firstOffset < first) push(out, { ...other, lastOffset: first - 1 });
-      push(out, { ...(isLater(one, other) ? one : other), firstOffset: first, lastOffset: last });
+      if (one.firstOffset < first) pushBatch(out, { ...one, lastOffset: first - 1 });
+      if (other.firstOffset < first) pushBatch(out, { ...other, lastOffset: first - 1 });
+      pushBatch(out, { ...(isLater(one, other) ? one : other), firstOffset: first, lastOffset: last });
       one = one.lastOffset > last ? { ...one, firstOffset: last + 1 } : ones[++oneAt];
       other = other.lastOffset > last ? { ...other, firstOffset: last + 1 } : others[++otherAt];
     }
   }
-  for (; one !== undefined; one = ones[++oneAt]) push(out, one);
-  for (; other !== undefined; other = others[++otherAt]) push(out, other);
+  for (; one !== undefined; one = ones[++oneAt]) pushBatch(out, one);
+  for (; other !== undefined; other = others[++otherAt]) pushBatch(out, other);
   return out;
 }
 
@@ -80,7 +80,7 @@ function isLater(one: StateBatch, other: StateBatch): boolean {
   return one.deliveryState > other.deliveryState;
 }
 
-function push(batches: StateBatch[], batch: StateBatch): void {
+export function pushBatch(batches: StateBatch[], batch: StateBatch): void {
   const last = batches[batches.length - 1];
   const isSame =
     last !== undefined &&

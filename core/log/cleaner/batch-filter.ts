@@ -16,6 +16,7 @@ import {
   batchRecordCount,
   batchRefreshCrc,
   RecordCursor,
+  varintEnd,
   varlongBytes,
   writeInt64,
   writeVarint,
@@ -267,10 +268,4 @@ function emptied(bytes: Buffer, at: number): BatchOutcome {
   batch.writeInt32BE(0, batchAt.recordCount);
   batchRefreshCrc(batch, 0);
   return { kind: "emptied", bytes: batch };
-}
-
-function varintEnd(bytes: Buffer, position: number): number {
-  let at = position;
-  while (bytes[at]! >= 0x80) at++;
-  return at + 1;
 }

@@ -52,7 +52,6 @@ export class ClusterConfig {
   readonly #uncommitted = new Map<string, Map<number, Config>>();
   readonly #fencings = new Map<string, Fencing>();
   readonly #restarts = new Map<string, Restart>();
-  readonly #loggerLevels = new Map<string, string>();
   #sessionKey: SessionKey | null = null;
   #nextOffset = -1;
 
@@ -67,11 +66,6 @@ export class ClusterConfig {
 
   get sessionKey(): SessionKey | null {
     return this.#sessionKey;
-  }
-
-  /** The log levels that were set for all workers, by logger. */
-  get loggerLevels(): ReadonlyMap<string, string> {
-    return this.#loggerLevels;
   }
 
   /** All connectors and tasks that the workers have to run. */
@@ -127,7 +121,6 @@ export class ClusterConfig {
         this.#sessionKey = record.sessionKey;
         return;
       case "logger":
-        this.#loggerLevels.set(record.namespace, record.level);
     }
   }
 

@@ -1,5 +1,6 @@
 // Writes TypeScript types for the values of a schema, so that a wrong field fails at compile time. The types describe the values that codecs return. A field
 // with a default is not optional: defaults are for readers, and a program that forgets a field should get an error.
+import { docComment } from "../base/doc-comment.ts";
 import type { AvroSchema } from "./schema.ts";
 import { type AvroType, type Field, innerTypes, isNamed, type NamedType, simpleName } from "./types.ts";
 import { unionForm } from "./value-forms.ts";
@@ -98,15 +99,15 @@ class TypeWriter {
     const name = this.names.get(type.name)!;
     if (type.kind === "enum") {
       const symbols = type.symbols.map((symbol) => JSON.stringify(symbol)).join(" | ");
-      return `${comment("", type.doc)}export type ${name} = ${symbols === "" ? "never" : symbols};\n`;
+      return `${docComment("", type.doc)}export type ${name} = ${symbols === "" ? "never" : symbols};\n`;
     }
     const fields = type.fields.map((field) => this.field(field));
-    return `${comment("", type.doc)}export interface ${name} {\n${fields.join("")}}\n`;
+    return `${docComment("", type.doc)}export interface ${name} {\n${fields.join("")}}\n`;
   }
 
   private field({ name, type, doc }: Field): string {
     const note = [doc, exampleOf(type)].filter((part) => part !== null && part !== "").join("\n");
-    return `${comment("  ", note)}  ${propertyName(name)}: ${this.type(type)};\n`;
+    return `${docComment("  ", note)}  ${propertyName(name)}: ${this.type(type)};\n`;
   }
 
   type(type: AvroType): string {
@@ -140,15 +141,4 @@ function exampleOf(type: AvroType): string | null {
     return `A decimal number of at most ${type.logical.precision} digits, ${type.logical.scale} of them after the decimal point.`;
   const example = examples[type.logical.name];
   return example === undefined ? null : `Such as ${example}.`;
-}
-
-function comment(indent: string, text: string | null): string {
-  if (text === null || text.trim() === "") return "";
-  // The text comes from the schema, and must not be able to end the generated comment.
-  const lines = text
-    .trim()
-    .replaceAll("*/", "*\\/")
-    .split(/\r\n|[\n\r\u2028\u2029]/);
-  if (lines.length === 1) return `${indent}/** ${lines[0]} */\n`;
-  return `${indent}/**\n${lines.map((line) => `${indent} * ${line}`.trimEnd()).join("\n")}\n${indent} */\n`;
 }

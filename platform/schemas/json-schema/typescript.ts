@@ -1,7 +1,9 @@
 // Writes TypeScript types for the values of a schema, so that a wrong field fails at compile time. An object gets an index signature only if its schema says
 // something about further properties: if every open object had one, any misspelt name would be accepted. Integers are numbers, and also bigints where the
 // schema shows that they have 64 bits. What types cannot express (`pattern`, `not`, `if`) is checked by the codec.
+
 import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject } from "@blumfeld/core/json";
+import { docComment } from "../base/doc-comment.ts";
 import { SchemaError } from "../schema.ts";
 import type { JsonSchema } from "./json-schema.ts";
 import { jsonSchemaLimits as limits } from "./limits.ts";
@@ -209,11 +211,5 @@ function literal(json: Json): string {
 
 function comment(schema: JsonObject, indent: string): string {
   const text = schema.get("description") ?? schema.get("title");
-  if (typeof text !== "string" || text.trim() === "") return "";
-  const lines = text
-    .trim()
-    .replaceAll("*/", "*\\/")
-    .split(/\r\n|[\n\r\u2028\u2029]/);
-  if (lines.length === 1) return `${indent}/** ${lines[0]} */\n`;
-  return `${indent}/**\n${lines.map((line) => `${indent} * ${line}`.trimEnd()).join("\n")}\n${indent} */\n`;
+  return docComment(indent, typeof text === "string" ? text : null);
 }

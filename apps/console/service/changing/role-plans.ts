@@ -1,4 +1,5 @@
 // Plans that grant and revoke roles, as `blum role` does.
+
 import {
   entriesOf,
   entriesToRevoke,
@@ -9,6 +10,7 @@ import {
   isSame,
   rolesIn,
 } from "@blumfeld/operations/access/role";
+import { throwRefused } from "@blumfeld/operations/desired/planned-change";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -31,10 +33,6 @@ function checked(grant: Grant): Grant {
   return { host, principal, role, scope };
 }
 
-function throwFirst(results: readonly { readonly error: unknown }[]): void {
-  for (const { error } of results) if (error !== null) throw error;
-}
-
 export const planGrant: Planner<"role.grant"> = async ({ view }, change) => {
   const grant = checked(change.grant);
   const { roles } = await knownIn(view);
@@ -54,7 +52,7 @@ export const planGrant: Planner<"role.grant"> = async ({ view }, change) => {
     apply: () =>
       one(
         role.name,
-        async () => throwFirst(await view.admin.createAcls([grantEntry(grant), ...entries], options)),
+        async () => throwRefused(await view.admin.createAcls([grantEntry(grant), ...entries], options)),
         `${grant.principal} has ${role.name} on ${grant.scope}.`,
       ),
   };
@@ -77,7 +75,7 @@ export const planRevoke: Planner<"role.revoke"> = async ({ view }, change) => {
       one(
         role,
         // The principal may have got another role since the plan was made, whose entries must stay.
-        async () => throwFirst(await view.admin.deleteAcls(entriesToRevoke(grant, await knownIn(view)), options)),
+        async () => throwRefused(await view.admin.deleteAcls(entriesToRevoke(grant, await knownIn(view)), options)),
         `${principal} no longer has ${role} on ${scope}.`,
       ),
   };
