@@ -120,7 +120,6 @@ export class ClusterConfig {
       case "session-key":
         this.#sessionKey = record.sessionKey;
         return;
-      case "logger":
     }
   }
 
