@@ -10,6 +10,7 @@ const commands: Readonly<Record<string, string>> = {
   examples: "the programs of examples/",
   flood: "thousands of hostile connections",
   fuzz: "invalid frames and damaged log files",
+  packages: "the packed packages work with Jest, webpack and vite, and from a git URL",
   released: "the current build opens what the releases stored",
   schedules: "random schedules of groups, share groups and transactions",
   sim: "simulated quorums, clusters and Connect workers",
@@ -18,7 +19,6 @@ const commands: Readonly<Record<string, string>> = {
   "sql-restarts": "golden and random SQL queries with a restart at every record, and with the state on disk",
   "sql-tables": "random tables through SQL's joins and aggregates, against SQLite",
   "streams-kills": "a Streams application loses no record while it and its broker are killed and paused",
-
   "streams-restarts": "the golden cases of Streams on disk, with restarts and with the cache",
   "streams-tables": "random joins and aggregates of Streams against a plain computation",
   types: "every column type through every source, converter and sink",
@@ -31,7 +31,7 @@ if (Object.hasOwn(commands, name)) {
   await import(program.href);
 } else {
   const rows = Object.entries(commands).map(([command, summary]) => `  ${command.padEnd(18)}${summary}\n`);
-  const usage = `npm run check -- NAME [OPTIONS], or npm run NAME -- [OPTIONS]\n${rows.join("")}`;
+  const usage = `npm run check -- NAME [OPTIONS]\n${rows.join("")}`;
   if (name === "--help") process.stdout.write(usage);
   else {
     process.stderr.write(`There is no check named ${name}.\n\n${usage}`);

@@ -1,6 +1,6 @@
 // Generates core/protocol/generated from core/protocol/messages.
-//   npm run codegen            writes the files
-//   npm run codegen:check      fails with a list of the files that are not current
+//   npm run codegen              writes the files
+//   npm run codegen -- --check   fails with a list of the files that are not current
 //   npm run codegen -- --freeze  also adds hashes to frozen.json for versions that have none yet
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";

@@ -35,7 +35,7 @@ export async function linesWithoutExports(root: string): Promise<string[]> {
   ];
 }
 
-/** The rows of a generated document's tables whose first cell is a name. `npm run codegen:check` keeps these documents current. */
+/** The rows of a generated document's tables whose first cell is a name. `npm run codegen -- --check` keeps these documents current. */
 function tableRows(root: string, document: string): string[][] {
   return readFileSync(join(root, document), "utf8")
     .split("\n")

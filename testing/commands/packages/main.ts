@@ -1,16 +1,17 @@
-// npm run package:check: installs the packages as users do, in a project of its own, and uses them under Jest and in bundles of webpack and vite. publint and
-// attw check them, and the installed command must serve the console's page. Then installs the project from a git URL and
-// starts a broker. Fetches these tools from the registry. package.system.test.ts covers esbuild and the types.
+// npm run check -- packages: installs the packages as users do, in a project of its own, and uses them under Jest and
+// in bundles of webpack and vite. publint and attw check them, and the installed command must serve the console's page.
+// Then installs the project from a git URL and starts a broker. Fetches these tools from the registry.
+// tools/package/package.system.test.ts covers esbuild and the types.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { startCommand } from "@blumfeld/testing/support/service/started-command.ts";
-import { consolePageFiles } from "./console-page.ts";
-import { publishedPackages } from "./packages.ts";
+import { consolePageFiles } from "../../../tools/package/console-page.ts";
+import { publishedPackages } from "../../../tools/package/packages.ts";
+import { startCommand } from "../../support/service/started-command.ts";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
+const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-package-check-"));
 const tools = [
   "jest@30.5.2",
