@@ -13,6 +13,7 @@ import { houseFindings } from "./house.ts";
 import { importFindings } from "./imports.ts";
 import { projectFindings } from "./project.ts";
 import { referenceFindings } from "./reference.ts";
+import { wordFindings } from "./words.ts";
 import { workspaceFindings } from "./workspaces.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
@@ -32,6 +33,7 @@ const files = readTree();
 const documented = { ...brokerDefinitions, ...topicDefinitions, ...groupDefinitions };
 const findings: Finding[] = [
   ...files.flatMap(importFindings),
+  ...files.flatMap(wordFindings),
   ...files.flatMap((file) => houseFindings(file, [`${root}/`, `${homedir()}/`])),
   ...projectFindings(files, {
     settingNames: Object.keys(documented).filter((name) => !documented[name as keyof typeof documented].internal),

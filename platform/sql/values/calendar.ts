@@ -11,8 +11,8 @@ export const distanceDaysMax = 100_000_000;
 export const distanceMsMax = distanceDaysMax * dayMs;
 
 /**
- * A timestamp is stored as an integer number of milliseconds, microseconds or nanoseconds, depending on its precision. This is how many of them a millisecond has:
- * 1, 1,000 or 1,000,000.
+ * A timestamp is stored as an integer number of milliseconds, microseconds or nanoseconds, depending on its precision.
+ * This is how many of them a millisecond has: 1, 1,000 or 1,000,000.
  */
 export const unitsPerMs = (precision: number): number => (precision <= 3 ? 1 : precision <= 6 ? 1000 : 1_000_000);
 

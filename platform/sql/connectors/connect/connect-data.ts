@@ -28,7 +28,8 @@ export interface ConnectForm {
 }
 
 /**
- * A TIMESTAMP is kept as an integer number of milliseconds, microseconds or nanoseconds, depending on its precision. Returns how many of them make a millisecond.
+ * A TIMESTAMP is kept as an integer number of milliseconds, microseconds or nanoseconds, depending on its precision.
+ * Returns how many of them make a millisecond.
  */
 const unitsPerMs = (precision: number): bigint => (precision <= 3 ? 1n : precision <= 6 ? 1000n : 1_000_000n);
 
