@@ -1,6 +1,7 @@
 import { Script } from "node:vm";
 import { expect, test, vi } from "vitest";
 import { javaPattern, javaRegExp } from "./bounded-matching.ts";
+import { likeRegExp, starRegExp } from "./wildcards.ts";
 
 const name = `${"a".repeat(60)}!`;
 
@@ -45,4 +46,15 @@ test.each([
   for (let round = 0; round < 2; round++) expect([...expression.exec(text)!]).toEqual(groups);
   expect(expression.exec("other")).toBeNull();
   expect(text.replace(expression, "x")).toBe("x");
+});
+
+test("wildcards match in bounded time, and other characters stand for themselves", () => {
+  expect(likeRegExp(`${"%a".repeat(30)}%b`).test(name)).toBe(false);
+  expect(starRegExp(`${"*a".repeat(30)}*b`).test(name)).toBe(false);
+  expect(["É_.-x\n", "é_a-x", "éa.-x"].map((text) => likeRegExp("é\\_.-_%", true).test(text))).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  expect(["a.b-1", "axb-1"].map((text) => starRegExp("a.b-*").test(text))).toEqual([true, false]);
 });

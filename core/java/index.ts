@@ -16,4 +16,5 @@ export { PatternError } from "./regular-expression.ts";
 export * from "./replacement.ts";
 export * from "./string-hash.ts";
 export * from "./time-zone.ts";
+export * from "./wildcards.ts";
 export { offsetText } from "./zone-text.ts";

@@ -1,5 +1,7 @@
 // What a request for records is about: the topics that it names, their partitions, and where reading begins and ends in each.
+
 import type { Admin, OffsetSpec } from "@blumfeld/client";
+import { starRegExp } from "@blumfeld/core/java";
 import type { Failure, From, Place, RecordsRequest } from "../../contract/index.ts";
 import { badRequest, ConsoleError, failureOf } from "../base/console-error.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -157,7 +159,7 @@ async function topicsOf(view: ClusterView, { position, topics: asked }: RecordsR
     // When a search begins, its patterns are compared with the topics of this moment. When it goes on, a list that is up to a minute old will do.
     const { error, value } = await view.topics.described.part(position === undefined ? 0 : 60_000, 10_000);
     if (value === null) throw new ConsoleError("CLUSTER_AWAY", error?.message ?? "the topics cannot be listed now");
-    const forms = patterns.map(patternOf);
+    const forms = patterns.map(starRegExp);
     for (const [row, name] of value.topics.names.entries())
       if (!value.topics.isInternal(row) && forms.some((form) => form.test(name))) names.add(name);
     if (names.size === 0) throw new ConsoleError("NOT_FOUND", `no topic is named like ${patterns.join(", ")}`);
@@ -183,10 +185,4 @@ async function topicsOf(view: ClusterView, { position, topics: asked }: RecordsR
       bytes: view.disks.value?.bytesOf(name) ?? null,
     };
   });
-}
-
-/** Turns a pattern, in which `*` stands for any characters, into a regular expression. */
-export function patternOf(pattern: string): RegExp {
-  const parts = pattern.split("*").map((part) => part.replace(/[\\^$.+?()[\]{}|]/g, "\\$&"));
-  return new RegExp(`^${parts.join(".*")}$`);
 }

@@ -1,6 +1,8 @@
 // What the JDBC connectors ask of a database. A `Dialect` knows its SQL and does no IO; a `Session` is one connection. Each database has one file with both.
+
 import type { Schema } from "@blumfeld/connect";
 import type { TimeZone } from "@blumfeld/core/java";
+import { likeRegExp } from "@blumfeld/core/java";
 import type { Instant } from "../base/instant.ts";
 import type { NameRules, TableName } from "../base/table-name.ts";
 
@@ -183,9 +185,5 @@ export function messageOf(error: unknown): string {
  * in a database without schemas.
  */
 export function isLike(pattern: string | null, name: string | null): boolean {
-  if (pattern === null) return true;
-  const source = pattern.replace(/\\?[\s\S]/g, (part) =>
-    part === "%" ? ".*" : part === "_" ? "." : part.slice(-1).replace(/[\\^$.*+?()[\]{}|/-]/, "\\$&"),
-  );
-  return new RegExp(`^${source}$`, "su").test(name ?? "");
+  return pattern === null || likeRegExp(pattern).test(name ?? "");
 }
