@@ -1,4 +1,5 @@
 // npm run lint, second part: rules that biome does not have. Prints the findings and exits with 1 unless all of them are warnings.
+
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -11,6 +12,7 @@ import { dependencyFindings } from "./dependencies.ts";
 import type { Finding, SourceFile } from "./finding.ts";
 import { houseFindings } from "./house.ts";
 import { importFindings } from "./imports.ts";
+import { patternFindings } from "./patterns.ts";
 import { projectFindings } from "./project.ts";
 import { referenceFindings } from "./reference.ts";
 import { wordFindings } from "./words.ts";
@@ -34,6 +36,7 @@ const documented = { ...brokerDefinitions, ...topicDefinitions, ...groupDefiniti
 const findings: Finding[] = [
   ...files.flatMap(importFindings),
   ...files.flatMap(wordFindings),
+  ...files.flatMap(patternFindings),
   ...files.flatMap((file) => houseFindings(file, [`${root}/`, `${homedir()}/`])),
   ...projectFindings(files, {
     settingNames: Object.keys(documented).filter((name) => !documented[name as keyof typeof documented].internal),
