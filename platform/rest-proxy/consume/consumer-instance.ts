@@ -37,7 +37,7 @@ const revokeWaitMsMax = 2_000;
 /** The shortest time between two searches for topics that match a pattern. */
 const patternMs = 30_000;
 
-type Subscription = { readonly topics: readonly string[] } | { readonly pattern: RegExp };
+type Subscription = { readonly topics: readonly string[] } | { readonly pattern: (topic: string) => boolean };
 
 export class ConsumerInstance {
   readonly parts: InstanceParts;
@@ -123,9 +123,7 @@ export class ConsumerInstance {
       if (this.#isAssigned || isOther)
         throw refusal(restCodes.illegalState, "Subscription to topics, partitions and pattern are mutually exclusive");
       if (pattern !== null) {
-        this.#subscription = {
-          pattern: refusingBadPattern(() => javaPattern(pattern, { isWhole: true, isForRemoteInput: true })),
-        };
+        this.#subscription = { pattern: topicMatcher(pattern) };
         this.#matchedMs = Number.NEGATIVE_INFINITY;
         await this.follow();
       } else {
@@ -141,9 +139,7 @@ export class ConsumerInstance {
     const nowMs = this.parts.clock.monotonicMs();
     if (subscription === null || !("pattern" in subscription) || nowMs - this.#matchedMs < patternMs) return;
     const listed = await (await this.user.admin()).listTopics();
-    const topics = listed.flatMap(({ isInternal, name }) =>
-      !isInternal && refusingBadPattern(() => subscription.pattern.test(name)) ? [name] : [],
-    );
+    const topics = listed.flatMap(({ isInternal, name }) => (!isInternal && subscription.pattern(name) ? [name] : []));
     this.#matchedMs = nowMs;
     if (topics.join() === this.#matched.join()) return;
     this.#matched = topics;
@@ -289,6 +285,12 @@ function checkAssigned({ consumer }: RecordFeed, places: readonly TopicPartition
   const missing = places.find(({ partition, topic }) => !assigned.has(`${topic}-${partition}`));
   if (missing !== undefined)
     throw refusal(restCodes.illegalState, `No current assignment for partition ${missing.topic}-${missing.partition}`);
+}
+
+/** Compiles the `topic_pattern` of a subscription. */
+export function topicMatcher(source: string): (topic: string) => boolean {
+  const pattern = refusingBadPattern(() => javaPattern(source, { isWhole: true, isForRemoteInput: true }));
+  return (topic) => refusingBadPattern(() => pattern.test(topic));
 }
 
 /** Turns the error of a pattern that is invalid, or too slow on a topic's name, into the response. */

@@ -90,7 +90,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
 }
 
 /** The topics that a sink connector reads. Throws SettingsRefused unless the configuration names them in exactly one way: by `topics` or by `topics.regex`. */
-function subscriptionOf(settings: SinkSettings): Subscription {
+export function subscriptionOf(settings: SinkSettings): Subscription {
   const [topics, pattern] = [settings.get("topics"), settings.get("topics.regex")];
   const isBoth = topics.length > 0 && pattern !== "";
   if (isBoth || (topics.length === 0 && pattern === "")) {

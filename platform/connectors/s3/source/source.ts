@@ -81,7 +81,7 @@ function extensionOf(own: SourceSettings): string | null {
  * Parses an entry `topic:expression`, where the expression selects the keys of the topic's objects. Throws an error if the entry has no topic or a wrong
  * expression.
  */
-function topicAndKeys(entry: string): readonly [string, RegExp] {
+export function topicAndKeys(entry: string): readonly [string, RegExp] {
   const [, topic, expression] = /^([A-Za-z0-9._-]+):(.+)$/.exec(entry) ?? [];
   if (topic === undefined) throw new Error(`has the entry ${entry}; write it as topic:expression`);
   return [topic, javaRegExp(expression!, { isWhole: true })];
