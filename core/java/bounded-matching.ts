@@ -2,7 +2,7 @@
 // a pattern such as `(a+)+b`. Where that is possible, RE2 matches instead, and what RE2 cannot do gets a time limit.
 import { type Context, createContext, Script } from "node:vm";
 import type { RE2JS } from "re2js";
-import { compileRe2 } from "./linear-regex.ts";
+import { compileRe2 } from "./re2.ts";
 import { inputEnd, PatternError, type Translation, translate } from "./regular-expression.ts";
 
 /** Thrown when a string takes too long to match. */

@@ -1,7 +1,7 @@
 // Patterns in RE2's syntax, which Kafka uses where a client sends one: subscriptions (KIP-848) and transactional ids.
 // re2js matches them in linear time. The limits here bound what compiling one may cost.
 import type { RE2JS } from "re2js";
-import { loadRe2js } from "./load-re2js.cjs";
+import { compileRe2 } from "./re2.ts";
 
 /** Patterns are sent in heartbeats and kept in the group's records, so their length is limited. */
 const patternCharactersMax = 10_240;
@@ -13,17 +13,6 @@ const wideSetSize = 400;
 
 export class RegexProblem extends Error {
   override name = "RegexProblem";
-}
-
-/** Compiles a pattern with re2js. Returns the reason if re2js refuses it. */
-export function compileRe2(pattern: string): RE2JS | string {
-  const re2js = loadRe2js() as typeof import("re2js");
-  try {
-    return re2js.RE2JS.compile(pattern);
-  } catch (error) {
-    if (error instanceof re2js.RE2JSException) return error.message;
-    throw error;
-  }
 }
 
 export class LinearRegex {
