@@ -3,7 +3,7 @@
 // method of Steele and White: digits are added until the rest is less than half the distance to the next number.
 
 /**
- * Whose digits to print. Flink's are those of "java17". "shortest" differs from "java19" only where one digit is enough
+ * Whose digits to print. Flink's are those of "java17". "shortest" is like "java19" except where one digit is enough
  * for a tiny number, which stored Avro schemas have as `5.0E-324`, not as `4.9E-324`.
  */
 export type DigitRule = "java17" | "java19" | "shortest";
