@@ -5,6 +5,7 @@ export * from "./bootstrap.ts";
 export * from "./broker-sessions.ts";
 export * from "./controller.ts";
 export * from "./decide/acl-filter.ts";
+export { checkClientMetricsSettings } from "./decide/client-metrics-settings.ts";
 export * from "./decide/features-table.ts";
 export * from "./decide/index.ts";
 export * from "./image/index.ts";

@@ -1,46 +1,42 @@
 // The settings, flags and options that take a Java pattern, each with the code that reads it and what it should answer.
-import { topicPattern } from "../../../apps/kafka-tools/base/kafka-tool.ts";
-import { isMatch, parseSubscription } from "../../../broker/telemetry/subscription.ts";
-import { checkClientMetricsSettings } from "../../../core/controller/decide/client-metrics-settings.ts";
-import { parseKerberosNaming } from "../../../core/security/sasl/kerberos-names.ts";
-import { parsePrincipalMapping } from "../../../core/security/tls/principal-mapping.ts";
-import { resolvePlaceholders } from "../../../host/security/config-providers.ts";
-import type { SinkRecord } from "../../../platform/connect/api/record.ts";
-import { schemaOf, struct } from "../../../platform/connect/data/schema.ts";
-import { builtInPlugins } from "../../../platform/connect/plugins/built-in.ts";
-import { readPluginSettings } from "../../../platform/connect/plugins/plugin-settings.ts";
-import { PluginTable } from "../../../platform/connect/plugins/plugin-table.ts";
-import { subscriptionOf } from "../../../platform/connect/runtime/sink/start-sink-task.ts";
-import { TopicCreation } from "../../../platform/connect/runtime/source/topic-creation.ts";
-import { sinkConnectorSettings } from "../../../platform/connect/settings/connector-settings.ts";
-import { ColumnRules } from "../../../platform/connectors/cdc/choice/column-rules.ts";
-import { KeyChoice } from "../../../platform/connectors/cdc/choice/key-choice.ts";
-import { NamePatterns } from "../../../platform/connectors/cdc/choice/patterns.ts";
-import { TableChoice } from "../../../platform/connectors/cdc/choice/table-choice.ts";
-import { editFor, httpSettings } from "../../../platform/connectors/http/settings.ts";
-import {
-  cloudEventsPattern,
-  debeziumSettings,
-  fieldFilter,
-} from "../../../platform/connectors/jdbc/debezium/settings.ts";
-import { connectionSettings } from "../../../platform/connectors/jdbc/settings.ts";
+
+import { isMatch, parseSubscription } from "@blumfeld/broker/telemetry/subscription.ts";
+import type { SinkRecord } from "@blumfeld/connect/api/record.ts";
+import { schemaOf, struct } from "@blumfeld/connect/data/schema.ts";
+import { builtInPlugins } from "@blumfeld/connect/plugins/built-in.ts";
+import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
+import { PluginTable } from "@blumfeld/connect/plugins/plugin-table.ts";
+import { subscriptionOf } from "@blumfeld/connect/runtime/sink/start-sink-task.ts";
+import { TopicCreation } from "@blumfeld/connect/runtime/source/topic-creation.ts";
+import { sinkConnectorSettings } from "@blumfeld/connect/settings/connector-settings.ts";
+import { ColumnRules } from "@blumfeld/connectors/cdc/choice/column-rules.ts";
+import { KeyChoice } from "@blumfeld/connectors/cdc/choice/key-choice.ts";
+import { NamePatterns } from "@blumfeld/connectors/cdc/choice/patterns.ts";
+import { TableChoice } from "@blumfeld/connectors/cdc/choice/table-choice.ts";
+import { editFor, httpSettings } from "@blumfeld/connectors/http/settings.ts";
+import { cloudEventsPattern, debeziumSettings, fieldFilter } from "@blumfeld/connectors/jdbc/debezium/settings.ts";
+import { connectionSettings } from "@blumfeld/connectors/jdbc/settings.ts";
 import {
   isListed,
   mappedColumns,
   patternSettings as tableSettings,
-} from "../../../platform/connectors/jdbc/source/table-patterns.ts";
-import { choiceFrom } from "../../../platform/connectors/mirror/choice.ts";
-import { nameFilter } from "../../../platform/connectors/mirror/name-filter.ts";
-import { checkpointSettings, sourceSettings } from "../../../platform/connectors/mirror/settings.ts";
-import { GtidSources } from "../../../platform/connectors/mysql-cdc/position/gtid-sources.ts";
-import { topicAndKeys } from "../../../platform/connectors/s3/source/source.ts";
-import { TopicRules } from "../../../platform/mqtt/topics/topic-rules.ts";
-import { topicMatcher } from "../../../platform/rest-proxy/consume/consumer-instance.ts";
-import { fileTable } from "../../../platform/sql/connectors/files/file-table.ts";
-import { kafkaTableOptions } from "../../../platform/sql/connectors/kafka/kafka-options.ts";
-import { canalJson } from "../../../platform/sql/formats/json/change-formats.ts";
-import { patternOf } from "../../../platform/sql/functions/text/pattern.ts";
-import { intType } from "../../../platform/sql/types/index.ts";
+} from "@blumfeld/connectors/jdbc/source/table-patterns.ts";
+import { choiceFrom } from "@blumfeld/connectors/mirror/choice.ts";
+import { nameFilter } from "@blumfeld/connectors/mirror/name-filter.ts";
+import { checkpointSettings, sourceSettings } from "@blumfeld/connectors/mirror/settings.ts";
+import { GtidSources } from "@blumfeld/connectors/mysql-cdc/position/gtid-sources.ts";
+import { topicAndKeys } from "@blumfeld/connectors/s3/source/source.ts";
+import { checkClientMetricsSettings } from "@blumfeld/core/controller";
+import { parseKerberosNaming, parsePrincipalMapping } from "@blumfeld/core/security";
+import { resolvePlaceholders } from "@blumfeld/host/security";
+import { topicPattern } from "@blumfeld/kafka-tools/base/kafka-tool";
+import { TopicRules } from "@blumfeld/mqtt/topics/topic-rules.ts";
+import { topicMatcher } from "@blumfeld/rest-proxy/consume/consumer-instance.ts";
+import { fileTable } from "@blumfeld/sql/connectors/files/file-table.ts";
+import { kafkaTableOptions } from "@blumfeld/sql/connectors/kafka/kafka-options.ts";
+import { canalJson } from "@blumfeld/sql/formats/json/change-formats.ts";
+import { patternOf } from "@blumfeld/sql/functions/text/pattern.ts";
+import { intType } from "@blumfeld/sql/types/index.ts";
 
 /** What Java answers for one pattern: a list has an entry for each name. */
 export interface Answers {
