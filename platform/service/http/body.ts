@@ -3,7 +3,6 @@
 
 import type { Timers } from "@blumfeld/core/base";
 import type { IncomingMessage, ServerResponse } from "@blumfeld/host/http";
-import { BodyMemory, lentBytesMin } from "./body-memory.ts";
 import { ByteCollector } from "./byte-collector.ts";
 import { HttpError } from "./http-error.ts";
 
@@ -21,45 +20,33 @@ const jsonObjectCountMax = 1_000_000;
 
 export class BodyReader {
   private readonly timers: Timers;
-  private readonly memory: BodyMemory;
   private heldBytes = 0;
 
   constructor(timers: Timers) {
     this.timers = timers;
-    this.memory = new BodyMemory(timers);
   }
 
   /**
    * Reads the whole body. Rejects with an HttpError if the body is too large, arrives too slowly or is incomplete, or if too many bodies are in memory. The
-   * rest of a refused body is read and discarded, so that the client gets the response. Call `release` when the body is no longer needed.
+   * rest of a refused body is read and discarded, so that the client gets the response.
    */
   read(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
     const declaredBytes = Number(request.headers["content-length"] ?? 0);
     if (declaredBytes > bytesMax) return Promise.reject(tooLarge(bytesMax));
     return new Promise((resolve, reject) => {
-      /** If an unused buffer is large enough for the declared length, the body's bytes go into it as they arrive. Otherwise they are collected first. */
-      const hasLength = declaredBytes >= lentBytesMin && request.headers["transfer-encoding"] === undefined;
-      const target = hasLength ? this.memory.take(declaredBytes) : null;
       const received = new ByteCollector();
       let size = 0;
       const end = (error: Error | null): void => {
         request.off("data", onData).off("end", onEnd).off("error", onGone).off("close", onGone);
         deadline.cancel();
         this.heldBytes -= size;
-        if (error === null) {
-          if (target !== null) return resolve(target.subarray(0, size));
-          if (size < lentBytesMin) return resolve(received.take());
-          return resolve(received.takeInto(this.memory.take(size) ?? this.memory.create(size)));
-        }
+        if (error === null) return resolve(received.take());
         received.clear();
-        if (target !== null) this.memory.give(target);
         request.on("error", () => {}).resume();
         reject(error);
       };
       const onData = (chunk: Buffer): void => {
-        // Node.js passes on no more bytes than the client has declared, so there is always room for them.
-        if (target !== null) target.set(chunk, size);
-        else received.push(chunk);
+        received.push(chunk);
         size += chunk.length;
         this.heldBytes += chunk.length;
         if (size > bytesMax) end(tooLarge(bytesMax));
@@ -81,11 +68,6 @@ export class BodyReader {
       );
       request.on("data", onData).on("end", onEnd).on("error", onGone).on("close", onGone);
     });
-  }
-
-  /** Call this when nobody reads the body any more: its memory is then used for other bodies. */
-  release(body: Buffer): void {
-    this.memory.give(body);
   }
 
   /**

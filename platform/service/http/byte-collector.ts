@@ -49,15 +49,6 @@ export class ByteCollector {
     return all;
   }
 
-  /** Copies all bytes to the beginning of `target`, and forgets them. Returns the view of `target` that contains them. */
-  takeInto(target: Buffer): Buffer {
-    this.#endPart();
-    let at = 0;
-    for (const part of this.#parts) at += part.copy(target, at);
-    this.clear();
-    return target.subarray(0, at);
-  }
-
   clear(): void {
     this.#parts = [];
     this.#length = 0;

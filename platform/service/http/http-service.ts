@@ -180,10 +180,7 @@ export class HttpService {
           const asked: unknown = new AskedRequest(request, reply, body, kept);
           return handler(asked as Parameters<typeof handler>[0]);
         };
-        if (kind !== "none") {
-          const body = this.#bodyOf(request.raw, reply.raw, kind, bytesMax);
-          return (kind === "bytes" ? this.#lent(body as Promise<Buffer>, handle) : body.then(handle)).then(respond);
-        }
+        if (kind !== "none") return this.#bodyOf(request.raw, reply.raw, kind, bytesMax).then(handle).then(respond);
         const result = handle(undefined);
         return result instanceof Promise ? result.then(respond) : respond(result);
       },
@@ -324,22 +321,7 @@ export class HttpService {
     if (kind === "stream") return new ArrivingBody(request, this.#parts.timers);
     const bytes = await this.#bodies.read(request, bytesMax);
     this.#bodies.hold(bytes.length, response);
-    if (kind === "bytes") return bytes;
-    try {
-      return parseJson(bytes);
-    } finally {
-      this.#bodies.release(bytes);
-    }
-  }
-
-  /** Waits for the body and passes it to the handler. When the handler has ended, the body's memory is used for other requests. */
-  async #lent(body: Promise<Buffer>, handle: (body: Buffer) => unknown): Promise<unknown> {
-    const bytes = await body;
-    try {
-      return await handle(bytes);
-    } finally {
-      this.#bodies.release(bytes);
-    }
+    return kind === "bytes" ? bytes : parseJson(bytes);
   }
 
   #refuse(reply: FastifyReply, error: unknown): FastifyReply | Promise<FastifyReply> {

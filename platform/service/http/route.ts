@@ -41,10 +41,7 @@ interface Bodies {
   none: undefined;
   /** The request's body, parsed as JSON whatever content type the client declares. An empty body is `undefined`. */
   json: unknown;
-  /**
-   * The bytes of the request's body. They may be read and overwritten until the handler has returned or its promise is settled. After that their memory is used
-   * for other requests.
-   */
+  /** The bytes of the request's body. The handler may overwrite them. */
   bytes: Buffer;
   /**
    * The bytes as they arrive: each item has all chunks that have arrived since the last one. While the handler does not read them, no more are accepted from
