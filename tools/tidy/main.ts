@@ -15,6 +15,7 @@ import { importFindings } from "./imports.ts";
 import { patternFindings } from "./patterns.ts";
 import { projectFindings } from "./project.ts";
 import { referenceFindings } from "./reference.ts";
+import { waitFindings } from "./waits.ts";
 import { wordFindings } from "./words.ts";
 import { workspaceFindings } from "./workspaces.ts";
 
@@ -37,6 +38,7 @@ const findings: Finding[] = [
   ...files.flatMap(importFindings),
   ...files.flatMap(wordFindings),
   ...files.flatMap(patternFindings),
+  ...files.flatMap(waitFindings),
   ...files.flatMap((file) => houseFindings(file, [`${root}/`, `${homedir()}/`])),
   ...projectFindings(files, {
     settingNames: Object.keys(documented).filter((name) => !documented[name as keyof typeof documented].internal),

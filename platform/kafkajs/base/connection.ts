@@ -2,9 +2,7 @@
 // kafkajs's connection settings to those of Blumfeld's client. Connects only in `connect`, because `brokers` may be a function.
 
 import { Admin, type ClientOptions, type TlsOptions } from "@blumfeld/client";
-import { sleep } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { systemTimers } from "@blumfeld/host/process";
 import type { KafkaConfig, SslOptions } from "../types/config.ts";
 import type { Logger } from "../types/logger.ts";
 import type { BrokerMetadata } from "../types/metadata.ts";
@@ -138,7 +136,7 @@ export class ClusterConnection {
       const failure = errorFromAnswer(code ?? 0);
       if (failure === null) return;
       if (!failure.retriable || Date.now() + leaderWaitMs > deadlineMs) throw failure;
-      await sleep(systemTimers, leaderWaitMs);
+      await new Promise((resolve) => setTimeout(resolve, leaderWaitMs));
     }
   }
 
