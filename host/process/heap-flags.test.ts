@@ -1,0 +1,29 @@
+// V8 may drop a flag in any version. So a program runs with each flag and without it, in a process of its own.
+import { execFileSync } from "node:child_process";
+import { buildSync } from "esbuild";
+import { expect, test } from "vitest";
+
+const contents = `
+  import { getHeapSpaceStatistics } from "node:v8";
+  import { holdYoungGeneration, limitHeapGrowth, systemHeap } from "./heap.ts";
+  if (process.argv[2] === "young") holdYoungGeneration();
+  if (process.argv[2] === "growth") limitHeapGrowth(40);
+  let kept = Array.from({ length: 200_000 }, (_, id) => ({ id, name: "customer " + id }));
+  const result = kept.reduce((sum, { id, name }) => sum + id + name.length, 0);
+  const youngBytes = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space").space_size;
+  const fullBytes = systemHeap.usedBytes();
+  kept = null;
+  systemHeap.collect();
+  console.log(JSON.stringify({ result, youngBytes, freedBytes: fullBytes - systemHeap.usedBytes() }));`;
+
+test("the flags change how much memory a program holds, and not its result", () => {
+  const stdin = { contents, resolveDir: import.meta.dirname };
+  const input = buildSync({ stdin, bundle: true, platform: "node", write: false, logLevel: "error" }).outputFiles[0]!
+    .text;
+  const [plain, young, growth] = ["plain", "young", "growth"].map((flag) =>
+    JSON.parse(execFileSync(process.execPath, ["-", flag], { input, encoding: "utf8" })),
+  );
+  expect([young.result, growth.result]).toEqual([plain.result, plain.result]);
+  expect(young.youngBytes).toBeLessThan(plain.youngBytes / 2);
+  expect(plain.freedBytes).toBeGreaterThan(4_000_000);
+}, 60_000);
