@@ -1,7 +1,7 @@
 // Sends requests to the active controller: by a function call if the controller is in this process, otherwise over the network. The node's own requests,
 // such as heartbeats, are sent with its own login. All others are sent in an envelope with the principal and address of the client (KIP-590). If the controller
 // changes, a request is sent again to the new one, until it times out. There is no queue: each request looks for the controller on its own.
-import { type Clock, ipAddressBytes, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { type Clock, ipAddressBytes, sleep, type Timers } from "@blumfeld/core/base";
 import type { Controller } from "@blumfeld/core/controller";
 import {
   ApiKey,
@@ -62,7 +62,7 @@ class ControllerNotHere extends Error {
 
 export class ControllerRouter implements ControllerChannel {
   private readonly options: ControllerRouterOptions;
-  private readonly pauses = new Map<TimerHandle, () => void>();
+  private readonly closing = new AbortController();
   private isClosed = false;
 
   constructor(options: ControllerRouterOptions) {
@@ -89,7 +89,7 @@ export class ControllerRouter implements ControllerChannel {
           );
         }
       }
-      await this.pause();
+      await sleep(this.options.timers, retryMs, this.closing.signal);
     }
   }
 
@@ -192,24 +192,10 @@ export class ControllerRouter implements ControllerChannel {
     }
   }
 
-  private pause(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.options.timers.after(retryMs, () => {
-        this.pauses.delete(timer);
-        resolve();
-      });
-      this.pauses.set(timer, resolve);
-    });
-  }
-
   /** Ends the pauses between attempts, so that the waiting requests fail at once. */
   close(): void {
     this.isClosed = true;
-    for (const [timer, resolve] of this.pauses) {
-      timer.cancel();
-      resolve();
-    }
-    this.pauses.clear();
+    this.closing.abort();
   }
 }
 

@@ -1,7 +1,7 @@
 // Keeps track of which segments remote storage has. The topic `__remote_log_metadata` stores this (KIP-405), and this class creates the topic when it is first
 // needed. Each change is sent as a record to the leader of one of the topic's partitions. It takes effect here only when the record is read back. Never decides
 // which segments to copy or delete.
-import type { Clock, Logger, Timers, Uuid } from "@blumfeld/core/base";
+import { type Clock, type Logger, type Timers, timedOut, type Uuid, within } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { type LogRecord, RecordBatchBuilder } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
@@ -141,15 +141,10 @@ export class RemoteLogMetadata {
     }
   }
 
-  private orTimeout(done: Promise<boolean>, what: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const timer = this.parts.timers.after(publishMsMax, () => reject(new Error(`${what} was not read in time`)));
-      void done.then((isRead) => {
-        timer.cancel();
-        if (isRead) resolve();
-        else reject(new Error(`this broker no longer reads ${what}`));
-      });
-    });
+  private async orTimeout(done: Promise<boolean>, what: string): Promise<void> {
+    const isRead = await within(this.parts.timers, publishMsMax, done);
+    if (isRead === timedOut) throw new Error(`${what} was not read in time`);
+    if (!isRead) throw new Error(`this broker no longer reads ${what}`);
   }
 
   /** Creates the topic with Kafka's settings and defaults, but with no more replicas than brokers. */

@@ -2,7 +2,7 @@
 // time would divide the records between them.
 
 import type { CommittedOffset, RebalanceListener, TopicPartitionInput } from "@blumfeld/client";
-import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, type TimerHandle, type Timers, within } from "@blumfeld/core/base";
 import { javaPattern } from "@blumfeld/core/java";
 import { HttpError, type User } from "@blumfeld/service";
 import { refusal, restCodes } from "../base/errors.ts";
@@ -256,14 +256,8 @@ export class ConsumerInstance {
    * Gives the answer of a read some time to go out, so that its records can be committed before their partitions move. If it takes longer, they are not
    * committed, and the next owner of the partitions reads them again.
    */
-  #finishRead(feed: RecordFeed): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.parts.timers.after(revokeWaitMsMax, resolve);
-      void feed.finishRead().then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+  async #finishRead(feed: RecordFeed): Promise<void> {
+    await within(this.parts.timers, revokeWaitMsMax, feed.finishRead());
   }
 
   #listener(feed: RecordFeed): RebalanceListener {
