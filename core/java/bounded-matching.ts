@@ -20,7 +20,7 @@ export interface PatternOptions {
 }
 
 /** JavaScript's engine runs unwatched if the worst case has at most this many steps, a few milliseconds. */
-const stepsMax = 1_000_000;
+const stepsMax = 5_000_000;
 /** A pattern with no more loops and choices than this is fast on all ordinary strings. */
 const simple = { loopsMax: 2, stepsMax: 10_000 };
 const re2SizeMax = 20_000;
@@ -47,7 +47,7 @@ export function javaPattern(source: string, options: PatternOptions): RegExp {
   const degree = loops + (options.isWhole ? 0 : 1);
   const steps = Math.max(1, size) * ways;
   const isSimple = steps <= simple.stepsMax && (options.isForRemoteInput ? degree <= 1 : loops <= simple.loopsMax);
-  const lengthMax = steps > stepsMax ? 0 : (stepsMax / ways) ** (1 / Math.max(1, degree));
+  const lengthMax = steps > stepsMax ? 0 : lengthWithin(stepsMax / ways, Math.max(1, degree));
   try {
     if (isSimple && groupNumbers === null) return new RegExp(translation.source, flags);
     return new BoundedRegExp(source, translation, flags, isSimple ? Number.POSITIVE_INFINITY : lengthMax);
@@ -55,6 +55,14 @@ export function javaPattern(source: string, options: PatternOptions): RegExp {
     const reason = (error as Error).message.split(": ").at(-1);
     throw new PatternError(`the regular expression ${JSON.stringify(source)} is not supported: ${reason}`, true);
   }
+}
+
+/** The longest string that `loops` loops can divide among them in at most so many ways: (n + loops)^loops / loops!. */
+function lengthWithin(waysMax: number, loops: number): number {
+  if (loops > 20) return 0;
+  let factorial = 1;
+  for (let factor = 2; factor <= loops; factor++) factorial *= factor;
+  return (waysMax * factorial) ** (1 / loops) - loops;
 }
 
 /** Returns what `compile` returns, or the PatternError that it throws. */
@@ -88,6 +96,7 @@ class BoundedRegExp extends RegExp {
   readonly #lengthMax: number;
   readonly #results = new Map<string, RegExpExecArray | null>();
   #re2: RE2JS | null | undefined;
+  #names: readonly (readonly [name: string, group: number])[] | undefined;
 
   constructor(pattern: string, translation: Translation, flags: string, lengthMax: number) {
     super(translation.source, flags);
@@ -123,10 +132,13 @@ class BoundedRegExp extends RegExp {
     const isFound = from <= text.length && matcher.find(from);
     if (this.global) this.lastIndex = isFound ? matcher.end() : 0;
     if (!isFound) return null;
-    const found = Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? undefined);
-    const named = Object.entries<number>(this.#re2.namedGroups()).map(([name, group]) => [name, found[group]]);
-    const groups = named.length === 0 ? undefined : Object.fromEntries(named);
-    return Object.assign(found, { index: matcher.start(), input: text, groups }) as RegExpExecArray;
+    const found = [matcher.group(0)] as RegExpExecArray;
+    for (let group = 1; group <= matcher.groupCount(); group++) found.push((matcher.group(group) ?? undefined)!);
+    found.index = matcher.start();
+    found.input = text;
+    this.#names ??= Object.entries<number>(this.#re2.namedGroups());
+    if (this.#names.length > 0) found.groups = Object.fromEntries(this.#names.map(([name, at]) => [name, found[at]!]));
+    return found;
   }
 
   #inTime(text: string, from: number, attempt = 1): RegExpExecArray | null {
