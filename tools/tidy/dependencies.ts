@@ -27,7 +27,17 @@ const codecs = ["@node-rs/crc32", "@toondepauw/node-zstd", "lz4-napi", "snappy"]
 /** Dependencies that no import names, by workspace: they are loaded by name at run time, or run as programs. */
 const usedWithoutImport: Readonly<Record<string, readonly string[]>> = {
   // dist/ loads these beside itself, also where this repository is installed from its git URL.
-  "": [...codecs, "pino", "koffi", "vega-datasets", "@biomejs/biome", "tsx", "@types/node", "kafkajs"],
+  "": [
+    ...codecs,
+    "pino",
+    "koffi",
+    "vega-datasets",
+    "@biomejs/biome",
+    "tsx",
+    "typescript-native",
+    "@types/node",
+    "kafkajs",
+  ],
   "core/": codecs,
   "host/": ["koffi"],
   // For host, pino is optional. The package blumfeld always logs with it.
