@@ -2,6 +2,7 @@
 // of topics requests all of them; in v0 an empty list does. Missing topics are created if the request and auto.create.topics.enable allow it. Until they exist,
 // the response has an error for them after which the client retries. v8–10 can return which operations the client may do on the cluster, v8 and later which it
 // may do on each topic.
+
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { leaderNone, type MetadataImage, type PartitionImage, type TopicImage } from "@blumfeld/core/controller";
 import { isInternalTopic, topicNameProblem } from "@blumfeld/core/model";
@@ -17,6 +18,7 @@ import {
 } from "../base/security-interfaces.ts";
 import { TopicCreator } from "../metadata/internal-topics.ts";
 import type { BrokerParts } from "../parts.ts";
+import { operationsOmitted } from "./60-describe-cluster.ts";
 import { originOf } from "./forward.ts";
 import { anyUnfencedBrokerId, isReachable, offlineReplicas, reachableBrokers } from "./reachable-brokers.ts";
 
@@ -26,8 +28,6 @@ type Context = RequestContext<typeof ApiKey.Metadata>;
 type Topic = ResponseInitOf<typeof ApiKey.Metadata>["topics"][number];
 type Partition = Topic["partitions"][number];
 
-/** The value of an authorized operations field that the client has not requested, as in Kafka. */
-const operationsOmitted = -2147483648;
 /** The first version of Metadata that has an error code for a missing listener. */
 const listenerErrorFrom = 6;
 const topicIdFrom = 12;

@@ -1,11 +1,11 @@
 // DescribeGroups v0–6: the state and the members of classic groups. v3: authorized operations. v6: a missing group is an error (KIP-1043).
+
 import type { DescribedGroup } from "@blumfeld/core/coordinator";
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import { AclOperation, authorizedOperations, ResourceType } from "../base/security-interfaces.ts";
+import { operationsOmitted } from "./60-describe-cluster.ts";
 import { type GroupHandlerParts, mayOnGroup } from "./group-rules.ts";
-
-const operationsOmitted = -2147483648;
 
 export function createDescribeGroupsHandler(parts: GroupHandlerParts): Handler<typeof ApiKey.DescribeGroups> {
   const { groups } = parts.coordinators;

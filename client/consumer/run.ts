@@ -7,15 +7,11 @@
 // Messages that must be handled one after another, such as those with the same key, form a lane. A message may have to wait: before a retry, or because it is
 // from a retry topic and its delay is not over. It keeps its place in its partition and its lane, so the messages behind it in its lane wait too. A waiting
 // message does not count towards `concurrency`, so other messages are handled meanwhile.
+
 import type { TimerHandle } from "@blumfeld/core/base";
+import { isPromise } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
-import {
-  type FailureDecision,
-  HandlerContext,
-  HandlerRun,
-  isPromise,
-  type RunContext,
-} from "../handlers/handler-run.ts";
+import { type FailureDecision, HandlerContext, HandlerRun, type RunContext } from "../handlers/handler-run.ts";
 import type { RetryOptions } from "../retry/options.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
 import type { Message, MessageBatch } from "./message.ts";

@@ -7,7 +7,9 @@
 //
 // Heartbeats run in the background, also while the role finishes its work or takes over an assignment, since both may take longer than the session timeout.
 // They stop only while a JoinGroup is in flight, which the coordinator accepts as a sign of life.
+
 import type { TimerHandle } from "@blumfeld/core/base";
+import { asBuffer } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type ResponseOf } from "@blumfeld/core/protocol";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
@@ -405,8 +407,4 @@ export class ClassicSession {
     this.#heartbeatTimer?.cancel();
     this.#sessionTimer?.cancel();
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -16,10 +16,6 @@ export interface RunContext {
  */
 export type FailureDecision = "stop" | "retry" | "skip" | { readonly retryAfterMs: number };
 
-export function isPromise(value: unknown): value is PromiseLike<unknown> {
-  return typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
-}
-
 /** The context of one handler call. Creates the signal only when the handler asks for it: creating one costs more than most handlers do. */
 export class HandlerContext implements RunContext {
   #controller: AbortController | null = null;

@@ -21,3 +21,8 @@ export function decodeText(source: Uint8Array | string): string {
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
+
+/** Orders strings by their UTF-16 code units, as Java does, whatever the locale. */
+export function compareStrings(one: string, other: string): number {
+  return one < other ? -1 : one > other ? 1 : 0;
+}

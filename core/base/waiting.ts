@@ -77,3 +77,8 @@ function notify(this: AbortSignal): void {
   for (const callback of [...callbacks]) if (callbacks.delete(callback)) callback();
   this.removeEventListener("abort", notify);
 }
+
+/** Whether `await` would wait for this value. The query builders of many database libraries are such objects. */
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return typeof value === "object" && value !== null && typeof (value as PromiseLike<unknown>).then === "function";
+}

@@ -57,8 +57,3 @@ export interface Codec {
   compressLater(bytes: Uint8Array, level?: number): Promise<Buffer>;
   decompressLater(bytes: Uint8Array, options: DecompressionOptions): Promise<Buffer | DecompressionProblem>;
 }
-
-/** Returns `bytes` as a Buffer that uses the same memory. */
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}

@@ -1,7 +1,8 @@
 // The lz4 codec: LZ4 frames, written and read by the native library. The library has only its fast mode, so a level is accepted and ignored; every LZ4
 // implementation can read the result. The library does not limit its output. The size is therefore checked before decompression: first with a fast upper bound
 // and, if that exceeds the limit, exactly, sequence by sequence.
-import { asBuffer, type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
+import { asBuffer } from "../base/index.ts";
+import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
 import { type Lz4Frame, lz4FrameOutputBytes, lz4Frames } from "./lz4-frame.ts";
 import { CodecUnavailable, lazyNative } from "./native.ts";
 

@@ -1,5 +1,6 @@
 // The codec for uncompressed batches: the output is the input, in the same memory.
-import { asBuffer, type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
+import { asBuffer } from "../base/index.ts";
+import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
 
 function decompress(bytes: Uint8Array, options: DecompressionOptions): Buffer | DecompressionProblem {
   if (bytes.length <= options.outputBytesMax) return asBuffer(bytes);

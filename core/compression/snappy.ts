@@ -1,7 +1,8 @@
 // The snappy codec. The native library handles only raw blocks, so this code writes the framing of Java's streams around them, and reads framed and raw input.
 // Every block declares its decompressed size, and the library enforces it. So before anything is decompressed, the sum of the declared sizes is compared with
 // the output limit.
-import { asBuffer, type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
+import { asBuffer } from "../base/index.ts";
+import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
 import { CodecUnavailable, lazyNative } from "./native.ts";
 import { type SnappyBlock, snappyBlocks, snappyChunkBytes, snappyStreamHeader } from "./snappy-frame.ts";
 

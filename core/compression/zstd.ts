@@ -1,6 +1,7 @@
 // The zstd codec. It works with two libraries: node:zlib and a native package. This code parses the frames itself and decompresses them one by one, so that
 // frames without a declared size, concatenated frames and incomplete frames have the same result with both.
-import { asBuffer, type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
+import { asBuffer } from "../base/index.ts";
+import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
 import { CodecUnavailable } from "./native.ts";
 import { type ZstdFrame, zstdFrames, zstdWindowBytesMax } from "./zstd-frame.ts";
 import { type ZstdLibrary, zstdLibrary } from "./zstd-library.ts";

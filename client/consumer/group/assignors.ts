@@ -1,6 +1,7 @@
 // How the leader of a classic group divides the partitions among its members. The result depends only on the input, so that every leader computes the same:
 // everything is sorted. Range and round-robin are Kafka's. Cooperative-sticky follows Kafka's rules (balance first, then keep what members own) but not its
 // code, so ties may be decided differently.
+import { compareStrings } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import type { TopicPartitionInput } from "../../base/records.ts";
 import { readStickyState, writeStickyState } from "./sticky-user-data.ts";
@@ -47,14 +48,10 @@ export type AnyAssignor = Assignor | Assignor<Promise<Assignment>>;
 
 /** Sorts static members first, by instance id, so that a restart does not change the order. The others follow by member id. */
 function compareMembers(one: MemberSubscription, other: MemberSubscription): number {
-  if (one.instanceId !== null && other.instanceId !== null) return compare(one.instanceId, other.instanceId);
+  if (one.instanceId !== null && other.instanceId !== null) return compareStrings(one.instanceId, other.instanceId);
   if (one.instanceId !== null) return -1;
   if (other.instanceId !== null) return 1;
-  return compare(one.memberId, other.memberId);
-}
-
-function compare(one: string, other: string): number {
-  return one < other ? -1 : one > other ? 1 : 0;
+  return compareStrings(one.memberId, other.memberId);
 }
 
 function emptyAssignment(members: readonly MemberSubscription[]): Assignment {

@@ -94,13 +94,6 @@ export function writeVarint(target: Uint8Array, value: number, at: number): numb
   return position;
 }
 
-export function varintBytes(value: number): number {
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  if (value < 0x20_0000) return 3;
-  return value < 0x1000_0000 ? 4 : 5;
-}
-
 /** Reads the number that `writeVarint` wrote. `varintBytes` tells how many bytes it takes. */
 export function readVarint(bytes: Uint8Array, at: number): number {
   let value = 0;

@@ -2,10 +2,12 @@
 //
 // A record is: its length (4) ‖ checksum (4) ‖ number of the commit (8) ‖ deleted ranges ‖ offsets ‖ entries up to its end. The numbers of commits follow each
 // other without a gap. So if the end of a log was lost in a power failure, the commits of the next log do not fit, and are not applied.
+
 import type { Disk, DiskFile } from "@blumfeld/core/base";
+import { unsignedVarintBytes } from "@blumfeld/core/base";
 import { crc32c } from "@blumfeld/core/model";
 import type { KeyRange } from "../base/store.ts";
-import { copyBytes, readVarint, varintBytes, writeVarint } from "./bytes.ts";
+import { copyBytes, readVarint, writeVarint } from "./bytes.ts";
 import type { Cursor } from "./cursor.ts";
 
 const headBytes = 8;
@@ -80,7 +82,7 @@ export class CommitLog {
   }
 
   #number(value: number): void {
-    const at = this.#room(varintBytes(value));
+    const at = this.#room(unsignedVarintBytes(value));
     writeVarint(this.#buffer, value, at);
   }
 
@@ -144,7 +146,7 @@ function readCommit(record: Buffer): LoggedCommit {
   let at = commitNumberBytes;
   const number = (): number => {
     const value = readVarint(record, at);
-    at += varintBytes(value);
+    at += unsignedVarintBytes(value);
     return value;
   };
   const piece = (length: number): Buffer => {

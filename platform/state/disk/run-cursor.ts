@@ -1,5 +1,6 @@
 // Goes through the entries of a run, which is a file of sorted entries, forwards or backwards.
-import { compareKey, readVarint, varintBytes } from "./bytes.ts";
+import { unsignedVarintBytes } from "@blumfeld/core/base";
+import { compareKey, readVarint } from "./bytes.ts";
 import type { Cursor } from "./cursor.ts";
 import type { Run } from "./run.ts";
 import type { BlockSource } from "./run-blocks.ts";
@@ -80,12 +81,12 @@ export class RunCursor implements Cursor {
     let position = entryAt + 1;
     if (keyLength >= 0x80) {
       keyLength = readVarint(bytes, entryAt);
-      position = entryAt + varintBytes(keyLength);
+      position = entryAt + unsignedVarintBytes(keyLength);
     }
     let valueNumber = bytes[position]!;
     if (valueNumber >= 0x80) {
       valueNumber = readVarint(bytes, position);
-      position += varintBytes(valueNumber);
+      position += unsignedVarintBytes(valueNumber);
     } else position++;
     this.start = position;
     this.end = position + keyLength;

@@ -1,8 +1,10 @@
 // Writes a run, which is a file of sorted entries that never changes. The entries must come in the order of their keys.
+
 import type { DiskFile } from "@blumfeld/core/base";
+import { unsignedVarintBytes } from "@blumfeld/core/base";
 import { crc32c } from "@blumfeld/core/model";
 import { BloomFilter } from "./bloom-filter.ts";
-import { copyBytes, hashBytes, readVarint, varintBytes, writeVarint } from "./bytes.ts";
+import { copyBytes, hashBytes, readVarint, writeVarint } from "./bytes.ts";
 import type { Cursor } from "./cursor.ts";
 import { blockBytes, blockEndBytes, encodeTrailer } from "./run-format.ts";
 
@@ -42,7 +44,7 @@ export class RunWriter {
   add({ bytes, end, isDeleted, start, valueEnd, valueStart }: Cursor): void {
     const keyLength = end - start;
     const valueNumber = isDeleted ? 0 : valueEnd - valueStart + 1;
-    const length = varintBytes(keyLength) + varintBytes(valueNumber) + valueEnd - start;
+    const length = unsignedVarintBytes(keyLength) + unsignedVarintBytes(valueNumber) + valueEnd - start;
     const used = this.#at - this.#blockStart + this.#startCount * 2 + blockEndBytes;
     if (this.#startCount > 0 && used + length + 2 > blockBytes) this.#endBlock();
     if (this.#startCount === 0) this.#beginBlock(bytes, start, end, length + 2 + blockEndBytes);
@@ -128,8 +130,8 @@ export class RunWriter {
 
   #keyAt(entryAt: number): Buffer {
     const length = readVarint(this.#output, entryAt);
-    const valueNumber = readVarint(this.#output, entryAt + varintBytes(length));
-    const start = entryAt + varintBytes(length) + varintBytes(valueNumber);
+    const valueNumber = readVarint(this.#output, entryAt + unsignedVarintBytes(length));
+    const start = entryAt + unsignedVarintBytes(length) + unsignedVarintBytes(valueNumber);
     return Buffer.from(this.#output.subarray(start, start + length));
   }
 

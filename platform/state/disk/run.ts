@@ -1,10 +1,10 @@
 // Reads a run, which is a file of sorted entries that never changes. The run's index and its Bloom filter are in memory, its blocks come through the cache.
-import { type Disk, DiskError, type DiskFile } from "@blumfeld/core/base";
+import { type Disk, DiskError, type DiskFile, unsignedVarintBytes } from "@blumfeld/core/base";
 import { crc32c } from "@blumfeld/core/model";
 import { StateDamagedError } from "../base/damaged.ts";
 import type { BlockCache, BlockOwner } from "./block-cache.ts";
 import { BloomFilter } from "./bloom-filter.ts";
-import { compareKey, ownBytes, readVarint, varintBytes } from "./bytes.ts";
+import { compareKey, ownBytes, readVarint } from "./bytes.ts";
 import type { Cursor } from "./cursor.ts";
 import { CachedBlocks, ScannedBlocks } from "./run-blocks.ts";
 import { RunCursor } from "./run-cursor.ts";
@@ -109,9 +109,9 @@ export class Run implements BlockOwner {
       const middle = (low + high) >>> 1;
       const entryAt = bytes[table + middle * 2]! | (bytes[table + middle * 2 + 1]! << 8);
       const keyLength = readVarint(bytes, entryAt);
-      const valueNumberAt = entryAt + varintBytes(keyLength);
+      const valueNumberAt = entryAt + unsignedVarintBytes(keyLength);
       const valueNumber = readVarint(bytes, valueNumberAt);
-      const keyAt = valueNumberAt + varintBytes(valueNumber);
+      const keyAt = valueNumberAt + unsignedVarintBytes(valueNumber);
       const order = compareKey(key, bytes, keyAt, keyAt + keyLength);
       if (order === 0)
         return valueNumber === 0 ? null : ownBytes(bytes, keyAt + keyLength, keyAt + keyLength + valueNumber - 1);

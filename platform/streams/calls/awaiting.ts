@@ -1,9 +1,10 @@
 // The operators through which a task waits for promises: before an operator, for the results of the functions that it
 // calls, and behind one, for the promises that it has sent as keys or values.
+import { isPromise } from "@blumfeld/core/base";
 import { type Headers, interruption, Operator, type OperatorHost } from "../operators/index.ts";
 import type { TaskContext } from "../task/context.ts";
 import { Calls } from "./calls.ts";
-import { isPromise, markHandled } from "./promises.ts";
+import { markHandled } from "./promises.ts";
 import { noteUndefined } from "./undefined-results.ts";
 
 /**

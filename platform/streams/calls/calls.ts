@@ -4,13 +4,13 @@
 // operator is interrupted, and its further input is queued. When the promise has settled, the operator gets the same
 // input again, and the calls that it has already made return their results from memory. So each function is called once
 // for each input, and one call ends before the next begins. The task takes no new record meanwhile.
+import { isPromise } from "@blumfeld/core/base";
 
 import { StreamsError } from "../errors.ts";
 import { type Headers, interruption, type Operator, type OperatorHost } from "../operators/index.ts";
 import type { RecordContext } from "../stores/context.ts";
 import type { PendingWork, TaskContext } from "../task/context.ts";
 import type { InputRecord } from "../task/input-queue.ts";
-import { isPromise } from "./promises.ts";
 import { noteUndefined, type Part } from "./undefined-results.ts";
 
 /** Gives an operator its input. `isLatest` is null for a record of a stream. */

@@ -1,7 +1,7 @@
 // Waits for a promise whose result nobody needs, such as that of a processor's asynchronous `init`.
+import { isPromise } from "@blumfeld/core/base";
 import type { PendingWork, TaskContext } from "../task/context.ts";
 import { outcomeOf } from "./calls.ts";
-import { isPromise } from "./promises.ts";
 
 /** While one of its promises is pending, the task neither takes a record nor commits. */
 export class Hold implements PendingWork {

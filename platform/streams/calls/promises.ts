@@ -1,12 +1,8 @@
 // What counts as a promise, and what happens to one that nothing can wait for.
+import { isPromise } from "@blumfeld/core/base";
 
 /** A value, or a promise of it. The task waits for the promise before it processes the next record. */
 export type Awaitable<T> = T | PromiseLike<T>;
-
-/** Whether `await` would wait for this value. The query builders of many database libraries are such objects. */
-export function isPromise(value: unknown): value is PromiseLike<unknown> {
-  return typeof value === "object" && value !== null && typeof (value as PromiseLike<unknown>).then === "function";
-}
 
 /** Keeps the rejection of a promise from ending the process. The caller reports it later, or reports another error. */
 export function markHandled(value: unknown): void {

@@ -1,7 +1,7 @@
 // Checks the shape of what the functions of `map`, `flatMap` and their like return, so that an error names the function.
+import { isPromise } from "@blumfeld/core/base";
 import type { KeyValue } from "../operators/index.ts";
 import type { AnyFunction, Calls } from "./calls.ts";
-import { isPromise } from "./promises.ts";
 
 const typeOf = (value: unknown): string =>
   value === null || value === undefined ? String(value) : Array.isArray(value) ? "an array" : `a ${typeof value}`;

@@ -1,7 +1,9 @@
 // A serde may fail on undefined far behind the function that returned it. This file lets the error name that function.
+
 import type { SerdeContext } from "@blumfeld/client";
+import { isPromise } from "@blumfeld/core/base";
 import { StreamsError } from "../errors.ts";
-import { isPromise, markHandled } from "./promises.ts";
+import { markHandled } from "./promises.ts";
 
 export type Part = SerdeContext["part"];
 

@@ -1,18 +1,8 @@
 // Encodes the values in two kinds of changelogs: that of `suppress`, and that of stream records that wait to be joined with a versioned table. The records of
 // these changelogs have the header `v` = 3 and no timestamp.
-import { ByteReader } from "@blumfeld/core/base";
+import { asBuffer, ByteReader } from "@blumfeld/core/base";
 import type { StoredHeaders } from "../stores/api.ts";
-import {
-  asBuffer,
-  decode,
-  int32Of,
-  readTime,
-  requireBytes,
-  timeBytes,
-  timeFrom,
-  timeOf,
-  withLength,
-} from "./reading.ts";
+import { decode, int32Of, readTime, requireBytes, timeBytes, timeFrom, timeOf, withLength } from "./reading.ts";
 
 /** A header of changelog records. It says that the value has version 3 of Kafka Streams' format for buffered values. */
 export const bufferedValueHeader = { key: "v", value: Buffer.of(3) } as const;

@@ -1,8 +1,8 @@
 // The messages and the store keys of a foreign-key join. The left table subscribes to a key of the right table. The answer has the right table's value, and the
 // hash of the left table's value for which the subscription was made.
-import { MalformedMessage } from "@blumfeld/core/base";
+import { asBuffer, MalformedMessage } from "@blumfeld/core/base";
 import { murmur3Bytes } from "./murmur3.ts";
-import { asBuffer, int32Of, requireBytes } from "./reading.ts";
+import { int32Of, requireBytes } from "./reading.ts";
 
 /**
  * In a join by a foreign key, the left table's side sends subscriptions to the right table's side. These are the instructions that a subscription can have.

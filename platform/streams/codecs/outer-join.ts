@@ -1,6 +1,6 @@
 // The store of a left or outer join of streams: records that wait for a match, by time, side and key. Each entry has a list of values.
-import { MalformedMessage } from "@blumfeld/core/base";
-import { asBuffer, decode, int32Of, readTime, requireBytes, timeBytes, timeOf, withLength } from "./reading.ts";
+import { asBuffer, MalformedMessage } from "@blumfeld/core/base";
+import { decode, int32Of, readTime, requireBytes, timeBytes, timeOf, withLength } from "./reading.ts";
 
 export type JoinSide = "left" | "right";
 

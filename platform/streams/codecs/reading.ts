@@ -1,5 +1,5 @@
 // What the codecs of this folder share. Numbers are big-endian. Damaged bytes are refused with an error that names the format, never read as something else.
-import { ByteReader, ByteWriter, MalformedMessage } from "@blumfeld/core/base";
+import { asBuffer, ByteReader, ByteWriter, MalformedMessage } from "@blumfeld/core/base";
 
 export const timeBytes = 8;
 
@@ -57,10 +57,6 @@ export function int32Of(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(4);
   bytes.writeInt32BE(value);
   return bytes;
-}
-
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Encodes a number as a zigzag varint. */

@@ -1,7 +1,8 @@
 // The operator of a sink: encodes records and gives them to the task's collector.
 
 import type { Serde, SerdeContext } from "@blumfeld/client";
-import { computeBefore, isPromise, refusePromise } from "../calls/promises.ts";
+import { isPromise } from "@blumfeld/core/base";
+import { computeBefore, refusePromise } from "../calls/promises.ts";
 import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
 import { encodeChange } from "../codecs/index.ts";
 import { refuseIdInHeader, withSerdeHeaders } from "../codecs/serde-headers.ts";

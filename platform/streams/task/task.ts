@@ -8,10 +8,10 @@
 //   task.commit(changelogOffsets);
 
 import type { Serde } from "@blumfeld/client";
+import { isPromise } from "@blumfeld/core/base";
 import { type StateStore as ByteStore, StateDamagedError, StateWriteError } from "@blumfeld/state";
 import { outcomeOf } from "../calls/calls.ts";
 import { Hold } from "../calls/hold.ts";
-import { isPromise } from "../calls/promises.ts";
 import { withOrigin } from "../calls/undefined-results.ts";
 import type { Differences } from "../differences.ts";
 import { StreamsError } from "../errors.ts";

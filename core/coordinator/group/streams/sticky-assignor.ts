@@ -1,5 +1,6 @@
 // Kafka's `sticky` task assignor. A task stays at its member as long as the balance allows; otherwise it goes to a member with a standby copy, or else to the
 // process with the lowest load. Standby copies go to other processes than the active task. The same input always gives the same assignment.
+import { compareStrings } from "../../../base/index.ts";
 import { type RoleTarget, type TaskTarget, taskKey } from "./tasks.ts";
 
 export interface AssignorMember {
@@ -151,7 +152,9 @@ class StickyAssignment {
   private assignActive(): void {
     // If a member had more tasks than it may have now, it keeps only some of them. The tasks are assigned in the order of their partition numbers, so that such
     // a member keeps the tasks for the same partitions in all subtopologies.
-    let left = [...this.tasks].sort((a, b) => a.partition - b.partition || compare(a.subtopologyId, b.subtopologyId));
+    let left = [...this.tasks].sort(
+      (a, b) => a.partition - b.partition || compareStrings(a.subtopologyId, b.subtopologyId),
+    );
     left = left.filter((task) => {
       const seat = this.activeBefore.get(task.key);
       return !this.giveActive(task, seat);
@@ -160,7 +163,7 @@ class StickyAssignment {
       const seat = leastLoaded(this.standbyBefore.get(task.key) ?? []);
       return !this.giveActive(task, seat);
     });
-    left.sort((a, b) => compare(a.subtopologyId, b.subtopologyId) || a.partition - b.partition);
+    left.sort((a, b) => compareStrings(a.subtopologyId, b.subtopologyId) || a.partition - b.partition);
     for (const task of left) this.addActive(task, leastProcess(this.processes)!.leastSeat());
   }
 
@@ -185,7 +188,7 @@ class StickyAssignment {
   private assignStandby(): void {
     const stateful = this.tasks
       .filter(({ isStateful }) => isStateful)
-      .sort((a, b) => b.partition - a.partition || compare(b.subtopologyId, a.subtopologyId));
+      .sort((a, b) => b.partition - a.partition || compareStrings(b.subtopologyId, a.subtopologyId));
     const rest: { readonly task: Task; readonly copies: number }[] = [];
     for (const task of stateful) {
       let copies = this.standbyReplicaCount;
@@ -197,7 +200,9 @@ class StickyAssignment {
       }
       if (copies > 0) rest.push({ task, copies });
     }
-    rest.sort((a, b) => compare(b.task.subtopologyId, a.task.subtopologyId) || b.task.partition - a.task.partition);
+    rest.sort(
+      (a, b) => compareStrings(b.task.subtopologyId, a.task.subtopologyId) || b.task.partition - a.task.partition,
+    );
     for (const { task, copies } of rest) {
       for (let left = copies; left > 0; left--) {
         const process = leastProcess(this.processes, task.key);
@@ -255,8 +260,4 @@ function compacted(tasks: readonly Task[]): RoleTarget {
   }
   for (const partitions of target.values()) partitions.sort((a, b) => a - b);
   return target;
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -1,12 +1,14 @@
 // How the rows of a table appear in records: the schemas of key and value, and the conversion of rows. Prepared once for each table, and again after a change
 // of its columns.
+
 import { type Config, DataError, type Field, type Schema, schemaOf, struct } from "@blumfeld/connect";
+import { setMember } from "@blumfeld/core/json";
 import { ColumnRules } from "../choice/column-rules.ts";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { type Column, type Row, type Table, type TableId, tableText, unavailable } from "../table.ts";
 import { Notices } from "../task/notices.ts";
 import { placeholderOf, zeroOf } from "../types/stand-ins.ts";
-import { type Fields, setField } from "./fields.ts";
+import type { Fields } from "./fields.ts";
 import { adjustedName, type NameAdjustment, TopicNames } from "./names.ts";
 
 export interface TableFormat {
@@ -215,8 +217,8 @@ function convert(parts: readonly Part[], row: Row, table: Table): Fields {
     for (const part of parts) {
       column = part.name;
       const value = row[part.index];
-      if (value === null || value === undefined) setField(fields, column, part.nothing);
-      else setField(fields, column, value === unavailable ? part.leftOut : part.convert(value));
+      if (value === null || value === undefined) setMember(fields, column, part.nothing);
+      else setMember(fields, column, value === unavailable ? part.leftOut : part.convert(value));
     }
   } catch (error) {
     const place = `the column ${column} of ${tableText(table.id)}`;

@@ -1,6 +1,6 @@
 // Divides the stored state of a query among its subtasks, and collects their changes again. The state is stored alike for each parallelism: all subtasks write
 // into the same tables, with different ids. So a job can be restored with any number of subtasks: each record goes to the one that gets the rows of its key.
-import { ByteReader } from "@blumfeld/core/base";
+import { asBuffer, ByteReader } from "@blumfeld/core/base";
 import { ChangeList, MemoryStore, type StateReader } from "@blumfeld/state";
 import { restoreStates, stateChangeBlocks } from "../state/operator-states.ts";
 import type { StateOwner } from "../state/state-table.ts";
@@ -96,6 +96,3 @@ function useOwnIds({ keyed, operators, subtask }: DividedOperators, freeId: numb
     for (const table of operators[index]!.tables.slice(watermarkTable + 1))
       table.useIds(freeId + subtask.index, subtask.count);
 }
-
-/** A Buffer that was sent to another thread arrives as a plain Uint8Array. */
-const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,6 +1,8 @@
 // The range assignor: each subscriber of a topic gets one range of its partitions. Members with the same subscription get the same partition numbers in each
 // topic, so that topics with equal partitioning can be joined.
+
 import type { Uuid } from "../../../../base/index.ts";
+import { compareStrings } from "../../../../base/index.ts";
 import { type Assignor, type AssignorMember, targetOfLists } from "./assignor.ts";
 
 export const assignRange: Assignor = ({ members, topics }) => {
@@ -27,12 +29,8 @@ function run(from: number, count: number): number[] {
 
 /** Sorts the members. Static members come first, sorted by instance id, so that they keep their ranges when they return with a new member id. */
 function byName(one: AssignorMember, other: AssignorMember): number {
-  if (one.instanceId !== null && other.instanceId !== null) return compare(one.instanceId, other.instanceId);
+  if (one.instanceId !== null && other.instanceId !== null) return compareStrings(one.instanceId, other.instanceId);
   if (one.instanceId !== null) return -1;
   if (other.instanceId !== null) return 1;
-  return compare(one.memberId, other.memberId);
-}
-
-function compare(one: string, other: string): number {
-  return one < other ? -1 : one > other ? 1 : 0;
+  return compareStrings(one.memberId, other.memberId);
 }
