@@ -73,15 +73,6 @@ export async function repackBatchLater(
   return assemble(batch, await options.codec.compressLater(records, options.level), options);
 }
 
-/** Decompresses `batch` and compresses it with another codec. */
-export function recompressBatch(
-  batch: RecordBatchView,
-  options: RecompressOptions & DecompressionOptions,
-): Buffer | DecompressionProblem {
-  const records = batchRecordsBytes(batch, options);
-  return records instanceof DecompressionProblem ? records : repackBatch(batch, records, options);
-}
-
 function assemble(batch: RecordBatchView, compressed: Buffer, options: RecompressOptions): Buffer {
   const result = Buffer.allocUnsafeSlow(batchHeaderBytes + compressed.length);
   batch.buffer.copy(result, 0, batch.position, batch.position + batchHeaderBytes);

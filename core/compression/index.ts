@@ -3,7 +3,7 @@
 //   const records = codecByName("zstd")!.decompress(bytes, { outputBytesMax: 10 * mebibyte });
 //   if (records instanceof DecompressionProblem) …                       // "too-large" | "corrupt" | "unsupported"
 //   const all = readBatchRecords(batch, { outputBytesMax });             // LogRecord[] | RecordProblem | DecompressionProblem
-//   const repacked = recompressBatch(batch, { codec, outputBytesMax });  // offsets and producer fields stay
+//   const repacked = repackBatch(batch, recordBytes, { codec });         // offsets and producer fields stay
 //   builder.build({ compressor: codec, level });                         // a Codec is a BatchCompressor
 //
 // For work that may take more than a few milliseconds, use the `Later` functions, which run on the thread pool.

@@ -5,17 +5,29 @@ import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
 import { batchDamage, type LogRecord, RecordBatchBuilder, RecordBatchView } from "../model/index.ts";
 import {
+  batchRecordsBytes,
   batchRecordsBytesLater,
   type Codec,
   codecByName,
   codecs,
+  type DecompressionOptions,
+  DecompressionProblem,
+  type RecompressOptions,
   readBatchRecords,
-  recompressBatch,
   repackBatch,
   repackBatchLater,
 } from "./index.ts";
 import { zstdOn } from "./zstd.ts";
 import { zstdNodeLibrary, zstdPackageLibrary } from "./zstd-library.ts";
+
+/** Decompresses `batch` and compresses it with another codec. */
+function recompressBatch(
+  batch: RecordBatchView,
+  options: RecompressOptions & DecompressionOptions,
+): Buffer | DecompressionProblem {
+  const records = batchRecordsBytes(batch, options);
+  return records instanceof DecompressionProblem ? records : repackBatch(batch, records, options);
+}
 
 const recording = "protocol/record-batches.jsonl";
 

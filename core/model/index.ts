@@ -8,7 +8,7 @@
 //   builder.append(timestampMs, "key", value);
 //   const bytes = builder.build({ producerId, producerEpoch, baseSequence });
 //
-// Compressed batches are read and rewritten by core/compression (readBatchRecords, recompressBatch).
+// Compressed batches are read and rewritten by core/compression (readBatchRecords, repackBatch).
 export * from "./control-record.ts";
 export { crc32c, crc32cIsNative } from "./crc32c.ts";
 export * from "./ids.ts";

@@ -1,6 +1,6 @@
 // Turns a typed expression into a JavaScript function that takes a row and returns the expression's value. No code is generated as text: each SQL function
 // returns a closure that calls the closures of its arguments.
-import type { Row, Value } from "../values/value.ts";
+import type { Value } from "../values/value.ts";
 import { fitterOf, isConstant } from "./constants.ts";
 import type { Compute, RunContext, TypedExpression } from "./typed.ts";
 
@@ -39,14 +39,4 @@ function closureOf(expression: TypedExpression, context: RunContext, compileArg:
       return expression.fn.compile(args, types, expression.type, context);
     }
   }
-}
-
-/** Makes the function that takes a row and returns a new one, with the value of each expression as a column. */
-export function compileRow(expressions: readonly TypedExpression[], context: RunContext): (row: Row) => Value[] {
-  const columns = expressions.map((expression) => compile(expression, context));
-  return (row) => {
-    const result = new Array<Value>(columns.length);
-    for (let index = 0; index < columns.length; index++) result[index] = columns[index]!(row);
-    return result;
-  };
 }

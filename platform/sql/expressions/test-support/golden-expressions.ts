@@ -10,7 +10,7 @@ import { type PlainJson, printedNull, printerOf, toPlainJson } from "../../value
 import { fromPlainJson } from "../../values/test-support/from-plain-json.ts";
 import type { Row } from "../../values/value.ts";
 import { columnOf } from "../columns.ts";
-import { compileRow } from "../compile.ts";
+import { compile } from "../compile.ts";
 import { foldConstants } from "../fold.ts";
 import { emptyScope } from "../scope.ts";
 import { typeExpression, typeValue } from "../type-expression.ts";
@@ -140,7 +140,8 @@ export function differencesIn(
     const written = select(text).map((node) => typeValue(node, scope));
     const typed = written.map((expression) => foldConstants(expression, context));
     const types = typed.map(({ type }) => type);
-    const computed = rows.map(compileRow(typed, context));
+    const compiled = typed.map((expression) => compile(expression, context));
+    const computed = rows.map((row) => compiled.map((compute) => compute(row)));
     const print = printerOf(types[0]!, { zone: timeZone(zoneName) ?? utc, isResult: true });
     return {
       types,

@@ -18,10 +18,6 @@ export interface PlanColumn {
 
 export const plainColumn = (name: string, type: SqlType): PlanColumn => ({ name, type, time: null });
 
-/** The type as the schema of a query shows it. */
-export const shownTypeText = (column: PlanColumn): string =>
-  columnTypeText({ ...column, time: column.time ?? column.shownTime ?? null });
-
 /** The type with its time attribute: `TIMESTAMP(3) *ROWTIME*`. */
 export function columnTypeText({ time, type }: PlanColumn): string {
   if (time === null) return typeText(type);

@@ -18,13 +18,17 @@ import type { SqlType } from "../../types/index.ts";
 import { type PlainJson, toPlainJson } from "../../values/plain-json.ts";
 import { fromPlainJson } from "../../values/test-support/from-plain-json.ts";
 import type { Value } from "../../values/value.ts";
-import { shownTypeText } from "../base/column.ts";
+import { columnTypeText, type PlanColumn } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";
 import { valueForms } from "../build/object-forms.ts";
 import { describeQuery, type JobHost, type Plan, planInserts, planQuery } from "../index.ts";
 import type { TestJob } from "./divided-job.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase, GoldenError, GoldenRows, InputItem } from "./golden-case.ts";
 import { TestSession } from "./test-session.ts";
+
+/** The type as the schema of a query shows it. */
+const shownTypeText = (column: PlanColumn): string =>
+  columnTypeText({ ...column, time: column.time ?? column.shownTime ?? null });
 
 const kindNames = ["+I", "-U", "+U", "-D"];
 
