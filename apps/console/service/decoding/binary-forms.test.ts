@@ -63,6 +63,8 @@ test.each([
   ["CBOR", cborText, "0000", "ends at byte 1 of 2"],
   ["CBOR", cborText, "9bffffffffffffffff", "too early"],
   ["CBOR", cborText, "81".repeat(200), "nested deeper"],
+  ["CBOR", cborText, "a1".repeat(40) + "00".repeat(41), "nested too deeply in other keys"],
+  ["MessagePack", messagePackText, "81".repeat(40) + "00".repeat(41), "nested too deeply in other keys"],
   ["MessagePack", messagePackText, "c1", "no value begins"],
   ["MessagePack", messagePackText, "ddffffffff", "no room for 4294967295 more"],
   ["Protobuf", protobufText, "07", "no field has"],

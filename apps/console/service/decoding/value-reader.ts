@@ -44,6 +44,13 @@ export class ValueReader extends ByteCursor {
 
 /** Writes the members of an object in their order. JSON allows only texts as names of members, so any other key is put in quotes: 5 becomes `"5"`. */
 export const objectText = (members: readonly (readonly [key: string, value: string])[]): string =>
-  `{${members.map(([key, value]) => `${key.startsWith('"') ? key : JSON.stringify(key)}:${value}`).join(",")}}`;
+  `{${members.map(([key, value]) => `${keyText(key)}:${value}`).join(",")}}`;
+
+function keyText(key: string): string {
+  if (key.startsWith('"')) return key;
+  // Quoting doubles the backslashes of the keys inside this key, so thirty bytes could become a gigabyte.
+  if (key.includes("\\".repeat(15))) throw new RangeError("it has keys that are nested too deeply in other keys");
+  return JSON.stringify(key);
+}
 
 export const listText = (items: readonly string[]): string => `[${items.join(",")}]`;
