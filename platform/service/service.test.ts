@@ -2,7 +2,12 @@
 import { connect, type Socket } from "node:net";
 import { Consumer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
-import { echoService, endlessStreams, slowRequests } from "@blumfeld/testing/support/service/echo-service.ts";
+import {
+  echoService,
+  endlessStreams,
+  keptRoute,
+  slowRequests,
+} from "@blumfeld/testing/support/service/echo-service.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type RunningService, startService } from "./index.ts";
 
@@ -32,8 +37,8 @@ const json = async (path: string, init?: RequestInit): Promise<[number, unknown]
 };
 
 /** Sends text as it is, and resolves with everything that comes back until the service ends the connection. */
-function raw(text: string, onSocket: (socket: Socket) => void = () => {}): Promise<string> {
-  const { hostname, port } = new URL(echo.url);
+function raw(text: string, onSocket: (socket: Socket) => void = () => {}, service = echo): Promise<string> {
+  const { hostname, port } = new URL(service.url);
   return new Promise((resolve) => {
     let answer = "";
     const socket = connect(Number(port), hostname, () => socket.write(text));
@@ -188,12 +193,39 @@ test("a name that is not the service's is refused, also for an answer that is ke
   expect([await statusOf("/live", "other.example"), await statusOf("/health", "other.example")]).toEqual([200, 200]);
 });
 
-test("a stop lets a running request end, and refuses new ones", async () => {
-  const second = await startService(echoService, { bootstrapServers: broker.bootstrap, port: 0 });
-  const running = fetch(`${second.url}/slow`);
-  await expect.poll(() => slowRequests.count).toBe(1);
-  const closed = second.close();
-  expect(await (await running).json()).toEqual({ slow: true });
-  await closed;
-  await expect(fetch(`${second.url}/who`)).rejects.toThrow();
+describe("a service without CORS", () => {
+  let second: RunningService;
+  beforeAll(async () => {
+    second = await startService(echoService, { bootstrapServers: broker.bootstrap, port: 0 });
+  }, startMsMax);
+  afterAll(() => second?.close());
+
+  test("a cached response equals the one that its route makes, and ends with its revision", async () => {
+    const get = async (more = "", host = "localhost"): Promise<string[]> => {
+      const response = await raw(
+        `GET /kept HTTP/1.1\r\nhost: ${host}\r\n${more}connection: close\r\n\r\n`,
+        undefined,
+        second,
+      );
+      return response.split("\r\n").filter((line) => !/^date:/i.test(line));
+    };
+    for (let round = 0; round < 2; round++) {
+      const [revision, calls] = [++keptRoute.revision, keptRoute.calls];
+      // A request that announces a body is never served from the cache.
+      const made = await get("content-length: 0\r\n");
+      expect(made.at(-1)).toBe(JSON.stringify({ kept: "ä", revision }));
+      expect([await get(), await get(), await get()]).toEqual([made, made, made]);
+      expect(keptRoute.calls).toBe(calls + 2);
+    }
+    expect((await get("", "other.example"))[0]).toContain(" 403 ");
+  });
+
+  test("a stop lets a running request end, and refuses new ones", async () => {
+    const running = fetch(`${second.url}/slow`);
+    await expect.poll(() => slowRequests.count).toBe(1);
+    const closed = second.close();
+    expect(await (await running).json()).toEqual({ slow: true });
+    await closed;
+    await expect(fetch(`${second.url}/who`)).rejects.toThrow();
+  });
 });

@@ -262,6 +262,15 @@ describe("hostile bytes and values", () => {
   });
 });
 
+test("short strings are read as Node.js reads them, wherever they have a byte that is not ASCII", () => {
+  for (let length = 0; length <= 30; length++)
+    for (let at = 0; at <= length; at++) {
+      const bytes = Buffer.from("abcdefghijklmnopqrstuvwxyz0123".slice(0, length));
+      bytes.fill(0xe4, at, Math.min(at + 1, length));
+      expect(new BytesIn(Buffer.from([2 * length, ...bytes, 65])).string()).toBe(bytes.toString());
+    }
+});
+
 test("names cannot add code to the generated functions", () => {
   const name = '"]: process.exit(1), ["\\\n\u2028`';
   const schema = parseAvro(JSON.stringify([record("R", { [name]: "int" }), record("S", { __proto__x: "int" })]), [], {

@@ -18,7 +18,10 @@ export const echoService = defineService({
     const topic = settings.get("echo.topic") ?? "";
     const producer = new Producer(cluster);
     const kept = meter.counter("echo_lines_total", "Lines that were kept.");
-    http.route("GET", "/kept", { revision: () => 1 }, () => ({ kept: true }));
+    http.route("GET", "/kept", { revision: () => keptRoute.revision }, () => {
+      keptRoute.calls++;
+      return { kept: "ä", revision: keptRoute.revision };
+    });
     http.route("GET", "/who", ({ origin, user }) => ({ user: user.name, origin }));
     http.route("GET", "/texts/:text/of/:count", ({ params, query }) => ({ ...params, all: query.getAll("a") }));
     http.route("POST", "/echo", ({ body }) => ({ body, repeat: settings.get("echo.repeat") }));
@@ -73,3 +76,6 @@ async function* endless(signal: AbortSignal): AsyncGenerator<Buffer> {
 async function* upperCased(body: AsyncIterable<readonly Buffer[]>): AsyncGenerator<string> {
   for await (const chunks of body) yield Buffer.concat(chunks).toString("utf8").toUpperCase();
 }
+
+/** The revision of the data of `/kept`, and how often its handler has run. */
+export const keptRoute = { revision: 1, calls: 0 };

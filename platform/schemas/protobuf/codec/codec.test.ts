@@ -10,6 +10,7 @@ import { loadFile } from "../descriptor/load.ts";
 import { ProtobufSchema } from "../schema.ts";
 import { makeCodec } from "./codec.ts";
 import { plansOf } from "./compile.ts";
+import { readString } from "./read-text.ts";
 
 const scalars = [
   "double",
@@ -195,6 +196,15 @@ test.each([
   expect(() => new ProtobufSchema(schema, []).codec().decode(Buffer.from(hex, "hex"))).toThrow(
     expect.objectContaining({ name: "ValueError", path }),
   );
+});
+
+test("short strings are read as Node.js reads them, wherever they have a byte that is not ASCII", () => {
+  for (let length = 0; length <= 30; length++)
+    for (let at = 0; at <= length; at++) {
+      const bytes = Buffer.from("abcdefghijklmnopqrstuvwxyz0123".slice(0, length));
+      bytes.fill(0xe4, at, Math.min(at + 1, length));
+      expect(readString(Buffer.from([65, ...bytes, 65]), 1, length + 1)).toBe(bytes.toString());
+    }
 });
 
 test("other forms of a value give the same bytes", () => {
