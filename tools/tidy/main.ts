@@ -12,6 +12,7 @@ import { dependencyFindings } from "./dependencies.ts";
 import type { Finding, SourceFile } from "./finding.ts";
 import { houseFindings } from "./house.ts";
 import { importFindings } from "./imports.ts";
+import { parserFindings } from "./parsers.ts";
 import { patternFindings } from "./patterns.ts";
 import { projectFindings } from "./project.ts";
 import { referenceFindings } from "./reference.ts";
@@ -39,6 +40,7 @@ const findings: Finding[] = [
   ...files.flatMap(wordFindings),
   ...files.flatMap(patternFindings),
   ...files.flatMap(waitFindings),
+  ...files.flatMap(parserFindings),
   ...files.flatMap((file) => houseFindings(file, [`${root}/`, `${homedir()}/`])),
   ...projectFindings(files, {
     settingNames: Object.keys(documented).filter((name) => !documented[name as keyof typeof documented].internal),
