@@ -94,24 +94,24 @@ function listenerConfigs(settings: BrokerSettings, listenersOf: "clients" | "con
  * checked when the setting was set.
  */
 class AddressCounts {
-  private readonly textNow: () => string;
-  private text = "";
-  private counts: ReadonlyMap<string, number> = new Map();
+  readonly #textNow: () => string;
+  #text = "";
+  #counts: ReadonlyMap<string, number> = new Map();
 
   constructor(textNow: () => string) {
-    this.textNow = textNow;
+    this.#textNow = textNow;
   }
 
   read(): ReadonlyMap<string, number> {
-    const text = this.textNow();
-    if (text === this.text) return this.counts;
+    const text = this.#textNow();
+    if (text === this.#text) return this.#counts;
     const counts = new Map<string, number>();
     for (const entry of text.split(",").map((part) => part.trim())) {
       const colon = entry.lastIndexOf(":");
       if (colon > 0) counts.set(entry.slice(0, colon).trim(), Number(entry.slice(colon + 1)));
     }
-    this.text = text;
-    this.counts = counts;
+    this.#text = text;
+    this.#counts = counts;
     return counts;
   }
 }

@@ -143,51 +143,51 @@ class Node implements ClusterNode {
   readonly isController: boolean;
   bootstrap = "";
   clusterId = "";
-  private readonly planned: PlannedNode;
-  private readonly parts: NodeParts;
-  private running: RunningNode | null = null;
-  private changing: Promise<void> = Promise.resolve();
+  readonly #planned: PlannedNode;
+  readonly #parts: NodeParts;
+  #running: RunningNode | null = null;
+  #changing: Promise<void> = Promise.resolve();
 
   constructor(planned: PlannedNode, parts: NodeParts) {
-    this.planned = planned;
-    this.parts = parts;
+    this.#planned = planned;
+    this.#parts = parts;
     this.nodeId = planned.nodeId;
     this.isController = planned.isController;
   }
 
   get isRunning(): boolean {
-    return this.running !== null;
+    return this.#running !== null;
   }
 
   start(): Promise<void> {
-    return this.change(() => this.startNow());
+    return this.#change(() => this.#startNow());
   }
 
   stop(): Promise<void> {
-    return this.change(async () => {
-      const { running } = this;
-      this.running = null;
+    return this.#change(async () => {
+      const running = this.#running;
+      this.#running = null;
       await running?.close();
     });
   }
 
   abandon(): Promise<void> {
-    return this.change(async () => {
-      this.running = null;
+    return this.#change(async () => {
+      this.#running = null;
     });
   }
 
   /** Runs the node's starts and stops one after the other. If one fails, only its caller gets the error, and the next one still runs. */
-  private change(work: () => Promise<void>): Promise<void> {
-    const changed = this.changing.then(work);
-    this.changing = changed.catch(() => {});
+  #change(work: () => Promise<void>): Promise<void> {
+    const changed = this.#changing.then(work);
+    this.#changing = changed.catch(() => {});
     return changed;
   }
 
-  private async startNow(): Promise<void> {
-    if (this.running !== null) return;
-    const { planned } = this;
-    const { logger, onBroker, ports } = this.parts;
+  async #startNow(): Promise<void> {
+    if (this.#running !== null) return;
+    const planned = this.#planned;
+    const { logger, onBroker, ports } = this.#parts;
     const properties = { ...planned.properties };
     // A restarted node keeps its address and port, because clients know the node by them.
     if (this.bootstrap !== "")
@@ -196,8 +196,8 @@ class Node implements ClusterNode {
     if (!outcome.ok) throw new SettingsRefused(outcome.problems);
     const { settings } = outcome;
     if (ports.disk.status(`${planned.directory}/meta.properties`) === null)
-      formatNode(settings, { ...ports, nowMs: ports.clock.wallMs(), clusterId: this.parts.clusterId });
-    this.running = await startNode({
+      formatNode(settings, { ...ports, nowMs: ports.clock.wallMs(), clusterId: this.#parts.clusterId });
+    this.#running = await startNode({
       settings,
       isInMemory: false,
       logger: logger.child({ nodeId: planned.nodeId }),
@@ -209,7 +209,7 @@ class Node implements ClusterNode {
         void this.stop();
       },
     });
-    this.bootstrap = this.running.bootstrap;
-    this.clusterId = this.running.clusterId;
+    this.bootstrap = this.#running.bootstrap;
+    this.clusterId = this.#running.clusterId;
   }
 }

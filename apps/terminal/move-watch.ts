@@ -13,14 +13,14 @@ const rateSettings = ["leader.replication.throttled.rate", "follower.replication
 const replicaSettings = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 export class MoveWatch {
-  private readonly io: CliIo;
-  private readonly admin: Admin;
-  private readonly wanted: readonly PlannedMove[];
+  readonly #io: CliIo;
+  readonly #admin: Admin;
+  readonly #wanted: readonly PlannedMove[];
 
   constructor(io: CliIo, admin: Admin, wanted: readonly PlannedMove[]) {
-    this.io = io;
-    this.admin = admin;
-    this.wanted = wanted;
+    this.#io = io;
+    this.#admin = admin;
+    this.#wanted = wanted;
   }
 
   /**
@@ -28,21 +28,21 @@ export class MoveWatch {
    * topics.
    */
   async throttle(bytesPerSecond: number): Promise<void> {
-    await this.alter(String(bytesPerSecond), "*");
+    await this.#alter(String(bytesPerSecond), "*");
   }
 
   async liftThrottle(): Promise<void> {
-    await this.alter(null, null);
+    await this.#alter(null, null);
   }
 
-  private async alter(rate: string | null, replicas: string | null): Promise<void> {
-    const topics = new Set(this.wanted.map(({ topic }) => topic));
-    const brokers = new Set(this.wanted.flatMap(({ from, replicas: to }) => [...from, ...to]));
+  async #alter(rate: string | null, replicas: string | null): Promise<void> {
+    const topics = new Set(this.#wanted.map(({ topic }) => topic));
+    const brokers = new Set(this.#wanted.flatMap(({ from, replicas: to }) => [...from, ...to]));
     const changes = (names: readonly string[], value: string | null) =>
       names.map((name) =>
         value === null ? { name, operation: "delete" as const } : { name, operation: "set" as const, value },
       );
-    const altered = await this.admin.alterConfigs([
+    const altered = await this.#admin.alterConfigs([
       ...[...brokers].map((id) => ({
         type: "broker" as const,
         name: String(id),
@@ -56,9 +56,9 @@ export class MoveWatch {
 
   /** Resolves with true when all moves are done, or with false if `stopped` aborts before that. */
   async untilDone(stopped: AbortSignal): Promise<boolean> {
-    const total = this.wanted.length;
+    const total = this.#wanted.length;
     let bar: SingleBar | null = null;
-    if (this.io.isTerminal) {
+    if (this.#io.isTerminal) {
       const { default: cliProgress } = await import("cli-progress");
       bar = new cliProgress.SingleBar(
         {
@@ -72,9 +72,9 @@ export class MoveWatch {
     try {
       for (;;) {
         const ongoing = new Set(
-          (await this.admin.listReassignments()).map(({ partition, topic }) => `${topic}-${partition}`),
+          (await this.#admin.listReassignments()).map(({ partition, topic }) => `${topic}-${partition}`),
         );
-        const left = this.wanted.filter(({ partition, topic }) => ongoing.has(`${topic}-${partition}`)).length;
+        const left = this.#wanted.filter(({ partition, topic }) => ongoing.has(`${topic}-${partition}`)).length;
         bar?.update(total - left);
         if (left === 0) return true;
         if (stopped.aborted) return false;

@@ -149,10 +149,10 @@ const method = "SCRAM-SHA-256";
 
 /** The messages of a login with SCRAM, as the data of AUTH packets. */
 class ScramLogin {
-  private readonly scram: ScramClient;
+  readonly #scram: ScramClient;
 
   constructor(user: string, password: string) {
-    this.scram = new ScramClient({
+    this.#scram = new ScramClient({
       mechanism: method,
       user,
       password,
@@ -161,12 +161,12 @@ class ScramLogin {
     });
   }
 
-  first = () => ({ authenticationMethod: method, authenticationData: this.scram.first() });
+  first = () => ({ authenticationMethod: method, authenticationData: this.#scram.first() });
   last = async (challenge: Buffer | undefined) => ({
     authenticationMethod: method,
-    authenticationData: await this.scram.final(challenge!),
+    authenticationData: await this.#scram.final(challenge!),
   });
-  check = (proof: Buffer | undefined): void => this.scram.check(proof!);
+  check = (proof: Buffer | undefined): void => this.#scram.check(proof!);
 }
 
 test("enhanced authentication: a client logs in with SCRAM, and again on the same connection", async () => {

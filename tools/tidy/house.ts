@@ -12,6 +12,7 @@ export const commentColumnsMax = 160;
 const unfinished = new RegExp(
   `\\b(${["TO", "FIX"].map((word, index) => word + ["DO", "ME"][index]).join("|")}|X{3})\\b`,
 );
+const hashPrivate = /^(client|platform|apps)\//;
 const machinePath = /(?<![\w.$-])(\/work\/main|\/root\/|\/home\/[a-z][\w-]*\/|\/Users\/[A-Za-z][\w-]*\/)/;
 
 export function houseFindings(file: SourceFile, machinePaths: readonly string[] = []): Finding[] {
@@ -58,6 +59,16 @@ function sourceFindings({ path, text }: SourceFile, add: Add): void {
     functionFinding(node, source, add);
     if (ts.isSpreadAssignment(node) && ts.isObjectLiteralExpression(node.expression))
       add("spread", node.getStart(source), "write the properties out: the spread of a literal copies them at run time");
+    if (
+      node.kind === ts.SyntaxKind.PrivateKeyword &&
+      hashPrivate.test(path) &&
+      !ts.isConstructorDeclaration(node.parent)
+    )
+      add(
+        "private",
+        node.getStart(source),
+        "write #name: `private` is only for code in which the simulator plants bugs",
+      );
     if (ts.isExportAssignment(node) && !name.endsWith(".config.ts"))
       add(
         "default-export",

@@ -92,6 +92,8 @@ test("sizes, names, openings, exports, unfinished words, paths", () => {
   expect(rulesOf(path, `${opening}// ${"TO"}DO more\n`)).toEqual(["unfinished"]);
   expect(rulesOf(path, `${opening}const a = "${"/home"}/someone/x";\n`)).toEqual(["machine-path"]);
   expect(rulesOf(path, `${opening}const a = { ...{ b, c }, d };\n`)).toEqual(["spread"]);
+  const privateField = `${opening}class A {\n  private b = 1;\n}\n`;
+  expect([rulesOf("client/a.ts", privateField), rulesOf("broker/a.ts", privateField)]).toEqual([["private"], []]);
   expect(rulesOf(path, `${opening}// ${"word ".repeat(32)}\n`)).toEqual(["comment-width"]);
   expect(rulesOf(path, `${opening}function long() {\n${"a();\n".repeat(70)}}\n`)).toEqual(["function-length"]);
 });

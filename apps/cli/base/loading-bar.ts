@@ -14,14 +14,14 @@ export interface Progress {
 }
 
 export class LoadingBar {
-  private readonly io: CliIo;
-  private readonly startedMs = performance.now();
-  private bar: SingleBar | null = null;
-  private loading = false;
-  private ended = false;
+  readonly #io: CliIo;
+  readonly #startedMs = performance.now();
+  #bar: SingleBar | null = null;
+  #loading = false;
+  #ended = false;
 
   constructor(io: CliIo) {
-    this.io = io;
+    this.#io = io;
   }
 
   /**
@@ -29,31 +29,31 @@ export class LoadingBar {
    * checked.
    */
   show(progress: Progress): void {
-    if (this.ended || !this.io.isTerminal || performance.now() - this.startedMs < barDelayMs) return;
+    if (this.#ended || !this.#io.isTerminal || performance.now() - this.#startedMs < barDelayMs) return;
     const { checkedBytes = 0, bytesToCheck = 0, loaded } = progress;
     const areBytes = bytesToCheck > 0;
     const total = areBytes ? megabytes(bytesToCheck) : progress.total;
     const value = areBytes ? megabytes(checkedBytes) : loaded;
     const payload = { unit: areBytes ? "MB" : "partitions" };
-    if (this.bar !== null) {
-      this.bar.setTotal(total);
-      this.bar.update(value, payload);
-    } else if (!this.loading) {
-      this.loading = true;
+    if (this.#bar !== null) {
+      this.#bar.setTotal(total);
+      this.#bar.update(value, payload);
+    } else if (!this.#loading) {
+      this.#loading = true;
       void import("cli-progress").then(({ default: { Presets, SingleBar } }) => {
-        if (this.ended) return;
-        this.bar = new SingleBar(
+        if (this.#ended) return;
+        this.#bar = new SingleBar(
           { format: "checking logs {bar} {value} of {total} {unit}, {eta_formatted} left", clearOnComplete: true },
           Presets.shades_classic,
         );
-        this.bar.start(total, value, payload);
+        this.#bar.start(total, value, payload);
       });
     }
   }
 
   end(): void {
-    this.ended = true;
-    this.bar?.stop();
+    this.#ended = true;
+    this.#bar?.stop();
   }
 }
 

@@ -17,15 +17,15 @@ export interface SupervisorOptions {
 }
 
 export class Supervisor {
-  private readonly children: Node[];
+  readonly #children: Node[];
 
   constructor(nodes: readonly LocalNode[], options: SupervisorOptions) {
-    this.children = nodes.map((node) => new Node(node, options));
+    this.#children = nodes.map((node) => new Node(node, options));
   }
 
   /** Resolves when every node is ready. Rejects with the last log line of a node that cannot start. */
   async start(): Promise<void> {
-    await Promise.all(this.children.map((child) => child.start()));
+    await Promise.all(this.#children.map((child) => child.start()));
   }
 
   /**
@@ -33,8 +33,8 @@ export class Supervisor {
    * of the controllers runs.
    */
   async stop(): Promise<void> {
-    const controllerCount = controllerCountOf(this.children.length);
-    for (const [at, child] of [...this.children.entries()].reverse()) {
+    const controllerCount = controllerCountOf(this.#children.length);
+    for (const [at, child] of [...this.#children.entries()].reverse()) {
       const hasMajority = Math.min(at + 1, controllerCount) > controllerCount / 2;
       await child.stop(hasMajority);
     }
@@ -42,100 +42,100 @@ export class Supervisor {
 
   /** The cluster's id, once the nodes are ready. */
   get clusterId(): string {
-    return this.children[0]!.clusterId;
+    return this.#children[0]!.clusterId;
   }
 
   /** Call this when the Schema Registry may have a new address. */
   tellRegistry(): void {
-    for (const child of this.children) child.tellRegistry();
+    for (const child of this.#children) child.tellRegistry();
   }
 
   killAll(): void {
-    for (const child of this.children) child.kill();
+    for (const child of this.#children) child.kill();
   }
 }
 
 class Node {
   readonly nodeId: number;
   clusterId = "";
-  private readonly node: LocalNode;
-  private readonly options: SupervisorOptions;
-  private readonly restarter: Restarter;
-  private child: Child | null = null;
+  readonly #node: LocalNode;
+  readonly #options: SupervisorOptions;
+  readonly #restarter: Restarter;
+  #child: Child | null = null;
   /**
    * True once this node is being stopped at a time when too few controllers are left for a majority. The node then warns that no controller answers. These
    * warnings are expected, so they are not shown.
    */
-  private isLeftAlone = false;
-  private lastWords = "";
+  #isLeftAlone = false;
+  #lastWords = "";
 
   constructor(node: LocalNode, options: SupervisorOptions) {
     this.nodeId = node.nodeId;
-    this.node = node;
-    this.options = options;
-    this.restarter = new Restarter({
-      run: (events) => this.run(events),
-      onRestart: (how, delayMs) => this.say(`ended ${how}; starts again in ${delayMs} ms`),
-      onReadyAgain: () => this.say("ready again"),
+    this.#node = node;
+    this.#options = options;
+    this.#restarter = new Restarter({
+      run: (events) => this.#run(events),
+      onRestart: (how, delayMs) => this.#say(`ended ${how}; starts again in ${delayMs} ms`),
+      onReadyAgain: () => this.#say("ready again"),
     });
   }
 
   get pid(): number | undefined {
-    return this.child?.pid;
+    return this.#child?.pid;
   }
 
   async start(): Promise<void> {
     try {
-      await this.restarter.start();
+      await this.#restarter.start();
     } catch (error) {
-      throw new Error(`node ${this.nodeId}: ${(error as Error).message} before it was ready: ${this.lastWords}`);
+      throw new Error(`node ${this.nodeId}: ${(error as Error).message} before it was ready: ${this.#lastWords}`);
     }
   }
 
   stop(hasMajority: boolean): Promise<void> {
-    this.isLeftAlone = !hasMajority;
-    return this.restarter.stop();
+    this.#isLeftAlone = !hasMajority;
+    return this.#restarter.stop();
   }
 
   kill(): void {
-    this.restarter.kill();
+    this.#restarter.kill();
   }
 
   tellRegistry(): void {
-    const url = this.options.registryUrl?.();
-    if (url != null) this.child?.send(url);
+    const url = this.#options.registryUrl?.();
+    if (url != null) this.#child?.send(url);
   }
 
-  private run(events: RunEvents): Run {
+  #run(events: RunEvents): Run {
     const { args, command } = ownCommand();
     const child = new Child({
       command,
-      args: [...args, "start", "--config", this.node.propertiesFile, "--json", "--log-level", this.options.logLevel],
+      args: [...args, "start", "--config", this.#node.propertiesFile, "--json", "--log-level", this.#options.logLevel],
       environment: {
         [supervisedVariable]: "1",
-        [registryBesideVariable]: this.options.registryUrl === undefined ? "" : "1",
+        [registryBesideVariable]: this.#options.registryUrl === undefined ? "" : "1",
       },
       onOutput: (line) => {
-        if (!line.includes('"ready":true')) return this.say(line);
+        if (!line.includes('"ready":true')) return this.#say(line);
         this.clusterId = (JSON.parse(line) as { clusterId: string }).clusterId;
         events.ready();
       },
       onError: (line) => {
-        this.lastWords = line;
-        this.say(line);
+        this.#lastWords = line;
+        this.#say(line);
       },
       onExit: (code, signal) => {
-        this.child = null;
+        this.#child = null;
         events.ended(endText(code, signal));
       },
     });
-    this.child = child;
+    this.#child = child;
     this.tellRegistry();
     return child;
   }
 
-  private say(line: string): void {
-    if (this.isLeftAlone && line.includes(warningLevel)) return;
-    this.options.io.error(`node-${this.nodeId} | ${line}\n`);
+  #say(line: string): void {
+    if (this.#isLeftAlone && line.includes(warningLevel)) return;
+    this.#options.io.error(`node-${this.nodeId} | ${line}\n`);
   }
 }

@@ -35,14 +35,14 @@ export class ShellProblem extends Error {
 }
 
 export class MetadataShell {
-  private readonly root: MetadataFolder;
-  private readonly out: (line: string) => void;
-  private folder: readonly string[] = [];
-  private readonly typed: string[] = [];
+  readonly #root: MetadataFolder;
+  readonly #out: (line: string) => void;
+  #folder: readonly string[] = [];
+  readonly #typed: string[] = [];
 
   constructor(root: MetadataFolder, out: (line: string) => void) {
-    this.root = root;
-    this.out = out;
+    this.#root = root;
+    this.#out = out;
   }
 
   /**
@@ -52,9 +52,9 @@ export class MetadataShell {
   runLine(line: string): boolean {
     const words = wordsOf(line);
     if (words.length === 0) return true;
-    this.typed.push(line.trim());
+    this.#typed.push(line.trim());
     const [name, ...rest] = words;
-    this.run(name!, rest, Object.keys(shellCommands) as ShellCommandName[]);
+    this.#run(name!, rest, Object.keys(shellCommands) as ShellCommandName[]);
     return name !== "exit";
   }
 
@@ -64,7 +64,7 @@ export class MetadataShell {
    */
   look(name: string, paths: readonly string[]): void {
     const names = Object.keys(shellCommands) as ShellCommandName[];
-    this.run(
+    this.#run(
       name,
       paths,
       names.filter((each) => shellCommands[each].isLook),
@@ -74,14 +74,14 @@ export class MetadataShell {
   /** Paths that begin with `text`, for completion with the Tab key. */
   completionsOf(text: string): string[] {
     const head = text.slice(0, text.lastIndexOf("/") + 1);
-    return findNodes(this.root, this.folder, head === "" ? "." : head).flatMap(({ node }) =>
+    return findNodes(this.#root, this.#folder, head === "" ? "." : head).flatMap(({ node }) =>
       typeof node === "string"
         ? []
         : [...node.keys()].map((name) => head + name).filter((path) => path.startsWith(text)),
     );
   }
 
-  private run(name: string, words: readonly string[], known: readonly ShellCommandName[]): void {
+  #run(name: string, words: readonly string[], known: readonly ShellCommandName[]): void {
     const command = known.find((each) => each === name);
     if (command === undefined)
       throw new ShellProblem(`invalid choice: '${name}' (choose from ${known.map((each) => `'${each}'`).join(", ")})`);
@@ -90,30 +90,30 @@ export class MetadataShell {
     if (words.length > most) throw new ShellProblem(`unrecognized arguments: '${words.slice(most).join(" ")}'`);
     switch (command) {
       case "cat":
-        return this.each("cat", words, (node, path) => {
+        return this.#each("cat", words, (node, path) => {
           if (typeof node !== "string") throw new ShellProblem(`cat: ${path}: Is a directory`);
-          this.out(node);
+          this.#out(node);
         });
       case "find":
-        return this.each("find", words.length > 0 ? words : ["."], (node, path) => this.findBelow(node, path));
+        return this.#each("find", words.length > 0 ? words : ["."], (node, path) => this.#findBelow(node, path));
       case "tree":
-        return this.each("tree", words, (node) => this.tree(node, ""));
+        return this.#each("tree", words, (node) => this.#tree(node, ""));
       case "ls":
-        return this.list(words.length > 0 ? words : ["."]);
+        return this.#list(words.length > 0 ? words : ["."]);
       case "cd":
-        return this.each("cd", [words[0] ?? "/"], (node, path, place) => {
+        return this.#each("cd", [words[0] ?? "/"], (node, path, place) => {
           if (typeof node === "string") throw new ShellProblem(`cd: ${path}: not a directory.`);
-          this.folder = place;
+          this.#folder = place;
         });
       case "pwd":
-        return this.out(`/${this.folder.join("/")}`);
+        return this.#out(`/${this.#folder.join("/")}`);
       case "history":
-        return this.history(words[0]);
+        return this.#history(words[0]);
       case "help":
-        for (const [each, { summary }] of Object.entries(shellCommands)) this.out(`  ${each.padEnd(8)} ${summary}`);
+        for (const [each, { summary }] of Object.entries(shellCommands)) this.#out(`  ${each.padEnd(8)} ${summary}`);
         return;
       case "man":
-        return this.explain(words[0]!);
+        return this.#explain(words[0]!);
       case "exit":
     }
   }
@@ -122,14 +122,14 @@ export class MetadataShell {
    * Calls `show` for everything that the patterns match, even if some of them match nothing. Then throws a ShellProblem that lists all problems, if there were
    * any.
    */
-  private each(
+  #each(
     command: ShellCommandName,
     patterns: readonly string[],
     show: (node: MetadataNode, path: string, place: readonly string[]) => void,
   ): void {
     const problems: string[] = [];
     for (const pattern of patterns) {
-      const found = findNodes(this.root, this.folder, pattern);
+      const found = findNodes(this.#root, this.#folder, pattern);
       if (found.length === 0)
         problems.push(`${command}: ${pattern}: no such ${command === "cd" ? "directory" : "file or directory"}.`);
       for (const { node, path } of found) {
@@ -144,26 +144,26 @@ export class MetadataShell {
     if (problems.length > 0) throw new ShellProblem(problems.join("\n"));
   }
 
-  private findBelow(node: MetadataNode, path: string): void {
-    this.out(path);
+  #findBelow(node: MetadataNode, path: string): void {
+    this.#out(path);
     if (typeof node === "string") return;
-    for (const [name, make] of node) this.findBelow(make(), `${path.replace(/\/$/, "")}/${name}`);
+    for (const [name, make] of node) this.#findBelow(make(), `${path.replace(/\/$/, "")}/${name}`);
   }
 
-  private tree(node: MetadataNode, indent: string): void {
-    if (typeof node === "string") return this.out(indent + node);
+  #tree(node: MetadataNode, indent: string): void {
+    if (typeof node === "string") return this.#out(indent + node);
     for (const [name, make] of node) {
-      this.out(`${indent}${name}:`);
-      this.tree(make(), `${indent}  `);
+      this.#out(`${indent}${name}:`);
+      this.#tree(make(), `${indent}  `);
     }
   }
 
   /** Lists files first, then each folder's content, with the folder's name if there are several. */
-  private list(patterns: readonly string[]): void {
+  #list(patterns: readonly string[]): void {
     const files: string[] = [];
     const folders: [name: string, folder: MetadataFolder][] = [];
     try {
-      this.each("ls", patterns, (node, _path, place) => {
+      this.#each("ls", patterns, (node, _path, place) => {
         const name = place.at(-1) ?? "/";
         if (typeof node === "string") files.push(name);
         else folders.push([name, node]);
@@ -176,21 +176,21 @@ export class MetadataShell {
       const lines = (files.length > 0 ? [files, ...blocks] : blocks).flatMap((block, at) =>
         at > 0 ? ["", ...block] : block,
       );
-      for (const line of lines) this.out(line);
+      for (const line of lines) this.#out(line);
     }
   }
 
-  private history(count = "Infinity"): void {
+  #history(count = "Infinity"): void {
     if (!(Number(count) >= 0)) throw new ShellProblem(`history: ${count} is not a valid number of entries`);
-    for (const [at, line] of [...this.typed.entries()].slice(Math.max(0, this.typed.length - Number(count))))
-      this.out(`${String(at).padStart(5)}  ${line}`);
+    for (const [at, line] of [...this.#typed.entries()].slice(Math.max(0, this.#typed.length - Number(count))))
+      this.#out(`${String(at).padStart(5)}  ${line}`);
   }
 
-  private explain(name: string): void {
+  #explain(name: string): void {
     if (!Object.hasOwn(shellCommands, name))
       throw new ShellProblem(`man: unknown command ${name}. Type help to get a list of commands.`);
     const { summary, usage } = shellCommands[name as ShellCommandName];
-    this.out(`${name}: ${summary}\n\nusage: ${usage}`);
+    this.#out(`${name}: ${summary}\n\nusage: ${usage}`);
   }
 }
 

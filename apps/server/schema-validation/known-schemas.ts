@@ -51,19 +51,19 @@ class Part {
   /** Until this time, keys (or values) without a schema are accepted, because the registry had no subject for them when it was asked. */
   freeUntilMs = Number.NEGATIVE_INFINITY;
   readonly schemas = new Map<number, Remembered>();
-  private readonly isChecked: boolean;
+  readonly #isChecked: boolean;
 
   constructor(isChecked: boolean) {
-    this.isChecked = isChecked;
+    this.#isChecked = isChecked;
   }
 
   /** True if the keys (or values) are not checked, or if the validation thread has ever reported that they need no schema. That report may be outdated. */
   get isFree(): boolean {
-    return !this.isChecked || this.freeUntilMs > Number.NEGATIVE_INFINITY;
+    return !this.#isChecked || this.freeUntilMs > Number.NEGATIVE_INFINITY;
   }
 
   needsSchema(nowMs: number): boolean {
-    return this.isChecked && this.freeUntilMs < nowMs;
+    return this.#isChecked && this.freeUntilMs < nowMs;
   }
 
   /** The ids of the schemas that records have used since the last call. */
@@ -102,54 +102,54 @@ export class KnownSchemas {
    * What is known about the schemas of a topic. The key is the configuration object of one of the topic's partitions. Each partition may have an object of its
    * own, and gets a new one when the topic's settings change.
    */
-  private readonly byConfig = new WeakMap<LogConfig, KnownTopic>();
-  private readonly byRules = new Map<string, KnownTopic>();
-  private readonly byNumber = new Map<number, KnownTopic>();
-  private lastNumber = 0;
-  private outlineNumbers = 0;
-  private readonly cursor = new RecordCursor();
-  private readonly check = new OutlineCheck();
+  readonly #byConfig = new WeakMap<LogConfig, KnownTopic>();
+  readonly #byRules = new Map<string, KnownTopic>();
+  readonly #byNumber = new Map<number, KnownTopic>();
+  #lastNumber = 0;
+  #outlineNumbers = 0;
+  readonly #cursor = new RecordCursor();
+  readonly #check = new OutlineCheck();
 
   /** Sets how many steps the checks may take in this round of the event loop. Call this at the beginning of each round in which batches are checked. */
   startTurn(): void {
-    this.check.steps = turnStepsMax;
+    this.#check.steps = turnStepsMax;
   }
 
   topic(topic: string, config: LogConfig, recordsBytesMax: number): KnownTopic {
-    const known = this.byConfig.get(config);
-    if (known !== undefined && this.byNumber.has(known.number)) return known;
+    const known = this.#byConfig.get(config);
+    if (known !== undefined && this.#byNumber.has(known.number)) return known;
     const rules = config.schemaValidation!;
     const name = `${topic} ${recordsBytesMax} ${JSON.stringify(rules)}`;
-    const found = this.byRules.get(name) ?? this.add(name, { topic, rules, recordsBytesMax });
-    this.byConfig.set(config, found);
+    const found = this.#byRules.get(name) ?? this.#add(name, { topic, rules, recordsBytesMax });
+    this.#byConfig.set(config, found);
     return found;
   }
 
-  private add(name: string, checked: CheckedTopic): KnownTopic {
-    if (this.byRules.size >= countMax) this.forgetAll();
-    const topic = new KnownTopic(++this.lastNumber, checked);
-    this.byRules.set(name, topic);
-    this.byNumber.set(topic.number, topic);
+  #add(name: string, checked: CheckedTopic): KnownTopic {
+    if (this.#byRules.size >= countMax) this.#forgetAll();
+    const topic = new KnownTopic(++this.#lastNumber, checked);
+    this.#byRules.set(name, topic);
+    this.#byNumber.set(topic.number, topic);
     return topic;
   }
 
-  private forgetAll(): void {
-    this.byRules.clear();
-    this.byNumber.clear();
-    this.outlineNumbers = 0;
+  #forgetAll(): void {
+    this.#byRules.clear();
+    this.#byNumber.clear();
+    this.#outlineNumbers = 0;
   }
 
   /** Remembers what the validation thread has found out about the schemas of a topic's keys or values. */
   learn(number: number, part: "key" | "value", { isFree, schemas }: KnownPart, nowMs: number): void {
-    const topic = this.byNumber.get(number);
+    const topic = this.#byNumber.get(number);
     if (topic === undefined) return;
     const known = topic[part];
     topic.renewalDueMs = nowMs + renewalMs;
     const untilMs = nowMs + knownMsMax;
     if (isFree) known.freeUntilMs = untilMs;
     for (const schema of schemas) {
-      this.outlineNumbers += schema.outline.length - (known.schemas.get(schema.id)?.outline.length ?? 0);
-      if (this.outlineNumbers > outlineNumbersMax || known.schemas.size >= countMax) return this.forgetAll();
+      this.#outlineNumbers += schema.outline.length - (known.schemas.get(schema.id)?.outline.length ?? 0);
+      if (this.#outlineNumbers > outlineNumbersMax || known.schemas.size >= countMax) return this.#forgetAll();
       known.schemas.set(schema.id, { ...schema, untilMs, isUsed: false });
     }
   }
@@ -162,17 +162,19 @@ export class KnownSchemas {
   accepts(batch: Buffer, records: Buffer | undefined, { key, value }: KnownTopic, nowMs: number): boolean {
     if (batch.length < batchHeaderBytes || batchSizeAt(batch, 0) !== batch.length) return false;
     if (records === undefined && batchCodecId(batch, 0) !== 0) return false;
-    this.check.steps -= recordSteps * Math.max(0, batchRecordCount(batch, 0));
-    if (this.check.steps < 0) return false;
+    this.#check.steps -= recordSteps * Math.max(0, batchRecordCount(batch, 0));
+    if (this.#check.steps < 0) return false;
     const cursor =
-      records === undefined ? this.cursor.openBatch(batch, 0) : this.cursor.open(batch, 0, records, 0, records.length);
+      records === undefined
+        ? this.#cursor.openBatch(batch, 0)
+        : this.#cursor.open(batch, 0, records, 0, records.length);
     const isKeyChecked = key.needsSchema(nowMs);
     const isValueChecked = value.needsSchema(nowMs);
     while (cursor.next()) {
       if (cursor.headerCount > 0 && cursorHeaders(cursor).some((header) => schemaHeaders.has(header.key))) return false;
       const { buffer } = cursor;
-      if (isKeyChecked && !this.fits(key, buffer, cursor.keyPosition, cursor.keyLength, nowMs)) return false;
-      if (isValueChecked && !this.fits(value, buffer, cursor.valuePosition, cursor.valueLength, nowMs)) return false;
+      if (isKeyChecked && !this.#fits(key, buffer, cursor.keyPosition, cursor.keyLength, nowMs)) return false;
+      if (isValueChecked && !this.#fits(value, buffer, cursor.valuePosition, cursor.valueLength, nowMs)) return false;
     }
     return cursor.problem === null;
   }
@@ -181,7 +183,7 @@ export class KnownSchemas {
    * Whether a key or value begins with the id of a known schema, and its other bytes have the form that this schema requires. The schema's outline describes
    * this form. A null key or value always fits.
    */
-  private fits({ schemas }: Part, buffer: Buffer, position: number, length: number, nowMs: number): boolean {
+  #fits({ schemas }: Part, buffer: Buffer, position: number, length: number, nowMs: number): boolean {
     if (length < 0) return true;
     if (length < idBytes || buffer[position] !== 0) return false;
     const schema = schemas.get(buffer.readInt32BE(position + 1));
@@ -192,7 +194,7 @@ export class KnownSchemas {
     // In Protobuf, the payload comes after a list that says which of the schema's message types it has. A single zero byte stands for the first type.
     // `schema.outline` describes only this type, so payloads of other types are left to the validation thread.
     if (schema.hasIndexes && (start === end || buffer[start++] !== 0)) return false;
-    return this.check.fits(schema.outline, buffer, start, end);
+    return this.#check.fits(schema.outline, buffer, start, end);
   }
 }
 

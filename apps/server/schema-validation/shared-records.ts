@@ -31,15 +31,15 @@ export class SharedRecords {
    * validation thread to forget these blocks.
    */
   unused: number[] = [];
-  private readonly shared = new Set<Block>();
-  private current: Block | null = null;
-  private heldBytes = 0;
-  private lastNumber = 0;
+  readonly #shared = new Set<Block>();
+  #current: Block | null = null;
+  #heldBytes = 0;
+  #lastNumber = 0;
 
   /** Copies the batch into shared memory. Returns null if there is no room for it. */
   hold(batch: Buffer): HeldBatch | null {
     const { length } = batch;
-    const block = length > sharingBytesMax ? this.newBlock(length, false) : this.blockFor(length);
+    const block = length > sharingBytesMax ? this.#newBlock(length, false) : this.#blockFor(length);
     if (block === null) return null;
     const start = block.usedBytes;
     block.usedBytes += length;
@@ -52,39 +52,39 @@ export class SharedRecords {
   release({ block }: HeldBatch): void {
     if (--block.batchCount > 0) return;
     block.usedBytes = 0;
-    if (!block.isShared || this.shared.size > emptyBlocksMax) this.giveUp(block);
+    if (!block.isShared || this.#shared.size > emptyBlocksMax) this.#giveUp(block);
   }
 
-  private giveUpEmptyBlocks(): void {
-    for (const block of [...this.shared]) if (block.batchCount === 0) this.giveUp(block);
+  #giveUpEmptyBlocks(): void {
+    for (const block of [...this.#shared]) if (block.batchCount === 0) this.#giveUp(block);
   }
 
-  private giveUp(block: Block): void {
-    this.shared.delete(block);
-    if (this.current === block) this.current = null;
-    this.heldBytes -= block.memory.byteLength;
+  #giveUp(block: Block): void {
+    this.#shared.delete(block);
+    if (this.#current === block) this.#current = null;
+    this.#heldBytes -= block.memory.byteLength;
     this.unused.push(block.number);
   }
 
-  private blockFor(bytes: number): Block | null {
-    if (this.current !== null && this.current.usedBytes + bytes <= blockBytes) return this.current;
-    this.current = this.emptyBlock() ?? this.newBlock(blockBytes, true);
-    return this.current;
+  #blockFor(bytes: number): Block | null {
+    if (this.#current !== null && this.#current.usedBytes + bytes <= blockBytes) return this.#current;
+    this.#current = this.#emptyBlock() ?? this.#newBlock(blockBytes, true);
+    return this.#current;
   }
 
-  private emptyBlock(): Block | null {
-    for (const block of this.shared) if (block.batchCount === 0) return block;
+  #emptyBlock(): Block | null {
+    for (const block of this.#shared) if (block.batchCount === 0) return block;
     return null;
   }
 
-  private newBlock(bytes: number, isShared: boolean): Block | null {
-    if (this.heldBytes + bytes > heldBytesMax) this.giveUpEmptyBlocks();
-    if (this.heldBytes > 0 && this.heldBytes + bytes > heldBytesMax) return null;
+  #newBlock(bytes: number, isShared: boolean): Block | null {
+    if (this.#heldBytes + bytes > heldBytesMax) this.#giveUpEmptyBlocks();
+    if (this.#heldBytes > 0 && this.#heldBytes + bytes > heldBytesMax) return null;
     const memory = newMemory(bytes);
     if (memory === null) return null;
-    this.heldBytes += bytes;
-    const block = { number: ++this.lastNumber, memory, isShared, usedBytes: 0, batchCount: 0 };
-    if (isShared) this.shared.add(block);
+    this.#heldBytes += bytes;
+    const block = { number: ++this.#lastNumber, memory, isShared, usedBytes: 0, batchCount: 0 };
+    if (isShared) this.#shared.add(block);
     return block;
   }
 }

@@ -18,20 +18,21 @@ let progress = new Int32Array(new SharedArrayBuffer(4));
  * `ChecksWanted`, the message also says what the thread has learnt about the schemas.
  */
 class Report {
-  private accepted: number[] = [];
-  private refused: { id: number; refusal: BatchRefusal }[] = [];
+  #accepted: number[] = [];
+  #refused: { id: number; refusal: BatchRefusal }[] = [];
 
   add(id: number, refusal: BatchRefusal | null): this {
-    if (refusal === null) this.accepted.push(id);
-    else this.refused.push({ id, refusal });
+    if (refusal === null) this.#accepted.push(id);
+    else this.#refused.push({ id, refusal });
     return this;
   }
 
   send(learnt: readonly LearntTopic[] | null): void {
-    const { accepted, refused } = this;
+    const accepted = this.#accepted;
+    const refused = this.#refused;
     send({ accepted, refused, learnt: learnt ?? [], isEnd: learnt !== null } satisfies ChecksDone);
-    this.accepted = [];
-    this.refused = [];
+    this.#accepted = [];
+    this.#refused = [];
   }
 }
 

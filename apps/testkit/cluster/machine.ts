@@ -50,28 +50,28 @@ export class Machine implements TopicNames {
   /** How long each write and sync of a topic's log takes, in ms of the cluster's time. 0: the disk is not slow. */
   writeMs = 0;
   broker: Broker | null = null;
-  private readonly world: TestWorld;
-  private process: TestProcess;
-  private tcp = new TcpNetwork();
-  private readonly listeners = new Set<NetworkListener>();
+  readonly #world: TestWorld;
+  #process: TestProcess;
+  #tcp = new TcpNetwork();
+  readonly #listeners = new Set<NetworkListener>();
 
   constructor(nodeId: number, world: TestWorld) {
     this.nodeId = nodeId;
-    this.world = world;
-    this.process = this.newProcess();
+    this.#world = world;
+    this.#process = this.#newProcess();
     const { time } = world;
     this.disk = new FaultyDisk({
       wallMs: () => time.wallMs(),
       later: (operation, path) =>
         new Promise((resolve) => {
           const isSlow = this.writeMs > 0 && operation !== "read" && !path.includes(metadataFolder);
-          if (isSlow) time.at(this.writeMs, this.process, resolve);
+          if (isSlow) time.at(this.writeMs, this.#process, resolve);
           else resolve();
         }),
     });
   }
 
-  private newProcess(): TestProcess {
+  #newProcess(): TestProcess {
     return new TestProcess(`node-${this.nodeId}`, this.nodeId);
   }
 
@@ -80,18 +80,19 @@ export class Machine implements TopicNames {
   /** The clock, disk and network of the machine's current process. Each start of the node creates a new process, so these are read again at each start. */
   get ports(): NodePorts {
     const machine = this;
-    const { disk, world } = this;
+    const disk = this.disk;
+    const world = this.#world;
     return {
       disk,
       clock: world.time,
       random: systemRandom,
       get timers() {
-        return world.time.timersOf(machine.process);
+        return world.time.timersOf(machine.#process);
       },
       get network(): Network {
-        const { process, tcp } = machine;
+        const [process, tcp] = [machine.#process, machine.#tcp];
         return {
-          listen: (options, accept) => machine.listen(process, options, accept),
+          listen: (options, accept) => machine.#listen(process, options, accept),
           connect: (options, handlerOf) => connectFrom(process, world.links, tcp, options, handlerOf),
         };
       },
@@ -99,24 +100,24 @@ export class Machine implements TopicNames {
   }
 
   /** Listens on one port both for real sockets and for links in memory. */
-  private async listen(
+  async #listen(
     process: TestProcess,
     options: ListenOptions,
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<NetworkListener> {
-    const watched = (connection: Connection): ConnectionHandler => this.accept(connection, accept);
-    const outside = await this.tcp.listen(options, watched);
-    this.listeners.add(outside);
+    const watched = (connection: Connection): ConnectionHandler => this.#accept(connection, accept);
+    const outside = await this.#tcp.listen(options, watched);
+    this.#listeners.add(outside);
     const { host, port } = outside;
     const inside =
       options.tls === undefined
-        ? await this.world.links.networkOf(process).listen({ ...options, host, port }, watched)
+        ? await this.#world.links.networkOf(process).listen({ ...options, host, port }, watched)
         : null;
     return {
       host,
       port,
       close: async () => {
-        this.listeners.delete(outside);
+        this.#listeners.delete(outside);
         await inside?.close();
         await outside.close();
       },
@@ -124,12 +125,12 @@ export class Machine implements TopicNames {
   }
 
   /** Wraps connections of clients, so that faults apply to them. Connections between nodes are not wrapped. */
-  private accept(connection: Connection, accept: (connection: Connection) => ConnectionHandler): ConnectionHandler {
+  #accept(connection: Connection, accept: (connection: Connection) => ConnectionHandler): ConnectionHandler {
     if (connection instanceof SimConnection && (connection.peerOwner as TestProcess).nodeId !== null)
       return accept(connection);
-    const { faults, time } = this.world;
+    const { faults, time } = this.#world;
     const faulty = new FaultyConnection(connection, {
-      timers: time.timersOf(this.process),
+      timers: time.timersOf(this.#process),
       strike: (frame) => faults.strike(frame, this.nodeId, this),
     });
     return faulty.begin(accept(faulty));
@@ -139,15 +140,15 @@ export class Machine implements TopicNames {
 
   /** Kills the node as SIGKILL does: nothing in progress is finished and no other node is told. The next start finds what was written to the disk. */
   async kill(): Promise<void> {
-    this.process.isAlive = false;
-    this.world.links.onKilled(this.process);
-    this.tcp.destroyAll();
-    const closing = [...this.listeners].map((listener) => listener.close());
-    this.listeners.clear();
+    this.#process.isAlive = false;
+    this.#world.links.onKilled(this.#process);
+    this.#tcp.destroyAll();
+    const closing = [...this.#listeners].map((listener) => listener.close());
+    this.#listeners.clear();
     this.disk.crash();
     this.broker = null;
-    this.process = this.newProcess();
-    this.tcp = new TcpNetwork();
+    this.#process = this.#newProcess();
+    this.#tcp = new TcpNetwork();
     await Promise.all(closing);
   }
 

@@ -40,41 +40,41 @@ interface Waiter {
 export class Fault {
   /** @internal */
   readonly action: FaultAction;
-  private readonly filter: FaultFilter;
-  private readonly apis: ReadonlySet<number> | null;
-  private readonly first: number;
-  private readonly last: number;
-  private readonly onEnded: (fault: Fault) => void;
-  private waiters: Waiter[] = [];
-  private fittingCount = 0;
-  private struck = 0;
+  readonly #filter: FaultFilter;
+  readonly #apis: ReadonlySet<number> | null;
+  readonly #first: number;
+  readonly #last: number;
+  readonly #onEnded: (fault: Fault) => void;
+  #waiters: Waiter[] = [];
+  #fittingCount = 0;
+  #struck = 0;
 
   /** @internal */
   constructor(action: FaultAction, filter: FaultFilter, onEnded: (fault: Fault) => void) {
     checkNames(filter);
     const { api, nth = 1, times = 1 } = filter;
     this.action = action;
-    this.filter = filter;
-    this.apis = api === undefined ? null : new Set([api].flat().map((name) => apiKeyOf(name)));
-    this.first = positive("nth", nth);
-    this.last = this.first + (times === Number.POSITIVE_INFINITY ? times : positive("times", times)) - 1;
-    this.onEnded = onEnded;
+    this.#filter = filter;
+    this.#apis = api === undefined ? null : new Set([api].flat().map((name) => apiKeyOf(name)));
+    this.#first = positive("nth", nth);
+    this.#last = this.#first + (times === Number.POSITIVE_INFINITY ? times : positive("times", times)) - 1;
+    this.#onEnded = onEnded;
   }
 
   /** How many requests the fault has applied to so far. */
   get struckCount(): number {
-    return this.struck;
+    return this.#struck;
   }
 
   /** Resolves when the fault has applied to `count` requests. */
   hasStruck(count = 1): Promise<void> {
-    if (this.struck >= count) return Promise.resolve();
-    return new Promise((resolve) => void this.waiters.push({ count, resolve }));
+    if (this.#struck >= count) return Promise.resolve();
+    return new Promise((resolve) => void this.#waiters.push({ count, resolve }));
   }
 
   /** Ends the fault. Further calls have no effect. */
   remove(): void {
-    this.onEnded(this);
+    this.#onEnded(this);
   }
 
   [Symbol.dispose](): void {
@@ -83,20 +83,20 @@ export class Fault {
 
   /** @internal Counts the request if the filter matches it. Returns whether the fault applies to it. */
   takes(request: RequestView, nodeId: number): boolean {
-    if (!this.fits(request, nodeId)) return false;
-    this.fittingCount++;
-    if (this.fittingCount < this.first) return false;
-    this.struck++;
-    if (this.fittingCount >= this.last) this.onEnded(this);
-    const done = this.waiters.filter(({ count }) => count <= this.struck);
-    this.waiters = this.waiters.filter(({ count }) => count > this.struck);
+    if (!this.#fits(request, nodeId)) return false;
+    this.#fittingCount++;
+    if (this.#fittingCount < this.#first) return false;
+    this.#struck++;
+    if (this.#fittingCount >= this.#last) this.#onEnded(this);
+    const done = this.#waiters.filter(({ count }) => count <= this.#struck);
+    this.#waiters = this.#waiters.filter(({ count }) => count > this.#struck);
     for (const { resolve } of done) resolve();
     return true;
   }
 
-  private fits(request: RequestView, nodeId: number): boolean {
-    const { clientId, nodeId: wantedId, topic } = this.filter;
-    if (this.apis !== null && !this.apis.has(request.apiKey)) return false;
+  #fits(request: RequestView, nodeId: number): boolean {
+    const { clientId, nodeId: wantedId, topic } = this.#filter;
+    if (this.#apis !== null && !this.#apis.has(request.apiKey)) return false;
     if (wantedId !== undefined && wantedId !== nodeId) return false;
     if (clientId !== undefined && clientId !== request.clientId) return false;
     return topic === undefined || request.topics().has(typeof topic === "string" ? topic : topic.name);

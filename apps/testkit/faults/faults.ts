@@ -11,7 +11,7 @@ import {
 import { type RequestView, type TopicNames, viewOf } from "./request-view.ts";
 
 export class Faults {
-  private readonly active = new Set<Fault>();
+  readonly #active = new Set<Fault>();
 
   /**
    * Drops matching requests: the client gets no more answers on that connection and must wait for its request timeout. The broker carries out the request only
@@ -19,7 +19,7 @@ export class Faults {
    * @example cluster.fault.drop({ api: "Fetch", nth: 3 })
    */
   drop({ lose = "request", ...filter }: FaultFilter & { readonly lose?: LostPart } = {}): Fault {
-    return this.add({ kind: "drop", lose }, filter);
+    return this.#add({ kind: "drop", lose }, filter);
   }
 
   /**
@@ -27,13 +27,13 @@ export class Faults {
    * of the answer.
    */
   disconnect({ lose = "request", ...filter }: FaultFilter & { readonly lose?: LostPart } = {}): Fault {
-    return this.add({ kind: "disconnect", lose }, filter);
+    return this.#add({ kind: "disconnect", lose }, filter);
   }
 
   /** Delays each matching request by `ms` of the cluster's time. Later requests on the same connection wait behind it. */
   delay({ ms, ...filter }: FaultFilter & { readonly ms: number }): Fault {
     if (!Number.isFinite(ms) || ms < 0) throw new RangeError(`ms=${ms} is not a time of 0 or more`);
-    return this.add({ kind: "delay", ms }, filter);
+    return this.#add({ kind: "delay", ms }, filter);
   }
 
   /**
@@ -44,17 +44,17 @@ export class Faults {
     error,
     ...filter
   }: FaultFilter & { readonly api: ApiName | readonly ApiName[]; readonly error: ErrorName }): Fault {
-    return this.add({ kind: "error", errorCode: errorCodeOf(error) }, filter);
+    return this.#add({ kind: "error", errorCode: errorCodeOf(error) }, filter);
   }
 
   /** Ends all faults. */
   clear(): void {
-    this.active.clear();
+    this.#active.clear();
   }
 
-  private add(action: FaultAction, filter: FaultFilter): Fault {
-    const fault = new Fault(action, filter, (ended) => this.active.delete(ended));
-    this.active.add(fault);
+  #add(action: FaultAction, filter: FaultFilter): Fault {
+    const fault = new Fault(action, filter, (ended) => this.#active.delete(ended));
+    this.#active.add(fault);
     return fault;
   }
 
@@ -63,10 +63,10 @@ export class Faults {
    * applies. The faults after that one do not see the request, so they do not count it for their options `nth` and `times`.
    */
   strike(frame: Buffer, nodeId: number, names: TopicNames): { action: FaultAction; request: RequestView } | null {
-    if (this.active.size === 0) return null;
+    if (this.#active.size === 0) return null;
     const request = viewOf(frame, names);
     if (request === null) return null;
-    for (const fault of [...this.active]) if (fault.takes(request, nodeId)) return { action: fault.action, request };
+    for (const fault of [...this.#active]) if (fault.takes(request, nodeId)) return { action: fault.action, request };
     return null;
   }
 }

@@ -16,13 +16,13 @@ export interface TopicNames {
 export class RequestView {
   readonly head: RequestHead;
   readonly body: unknown;
-  private readonly names: TopicNames;
-  private named: ReadonlySet<string> | null = null;
+  readonly #names: TopicNames;
+  #named: ReadonlySet<string> | null = null;
 
   constructor(head: RequestHead, names: TopicNames) {
     this.head = head;
     this.body = head.api.decodeRequest(head.reader, head.version);
-    this.names = names;
+    this.#names = names;
   }
 
   get apiKey(): number {
@@ -34,15 +34,15 @@ export class RequestView {
   }
 
   topics(): ReadonlySet<string> {
-    this.named ??= new Set(this.findTopics());
-    return this.named;
+    this.#named ??= new Set(this.#findTopics());
+    return this.#named;
   }
 
-  private findTopics(): string[] {
+  #findTopics(): string[] {
     const found: string[] = [];
-    collectTopics(this.body, this.names, found);
+    collectTopics(this.body, this.#names, found);
     const { sessionId } = this.body as { sessionId?: number };
-    if (sessionId !== undefined && sessionId > 0) found.push(...this.names.ofFetchSession(sessionId));
+    if (sessionId !== undefined && sessionId > 0) found.push(...this.#names.ofFetchSession(sessionId));
     return found;
   }
 }

@@ -11,17 +11,17 @@ export type StoredPositions = Readonly<Record<string, readonly number[]>>;
 
 export class Places {
   readonly all: Place[] = [];
-  private readonly byTopic = new Map<string, number[]>();
+  readonly #byTopic = new Map<string, number[]>();
 
   /**
    * Returns the gateway's own number for a partition. The gateway numbers the partitions of all topics together. A partition that has no such number yet gets
    * the next free one.
    */
   numberOf(topic: string, partition: number): number {
-    let numbers = this.byTopic.get(topic);
+    let numbers = this.#byTopic.get(topic);
     if (numbers === undefined) {
       numbers = [];
-      this.byTopic.set(topic, numbers);
+      this.#byTopic.set(topic, numbers);
     }
     const known = numbers[partition];
     if (known !== undefined) return known;
@@ -32,7 +32,7 @@ export class Places {
 
   stored(positions: Float64Array): StoredPositions {
     const stored: Record<string, number[]> = {};
-    for (const [topic, numbers] of this.byTopic)
+    for (const [topic, numbers] of this.#byTopic)
       stored[topic] = Array.from(numbers, (number) => positions[number] ?? 0);
     return stored;
   }
@@ -40,7 +40,7 @@ export class Places {
   positionsOf(stored: StoredPositions): Float64Array {
     // A Kafka topic to which the gateway's rules no longer map any MQTT topic is not read. But a partition that this gateway has not found yet will be read.
     const known = Object.entries(stored)
-      .filter(([topic]) => this.byTopic.has(topic))
+      .filter(([topic]) => this.#byTopic.has(topic))
       .flatMap(([topic, offsets]) => offsets.map((offset, partition) => [this.numberOf(topic, partition), offset]));
     const positions = new Float64Array(this.all.length);
     for (const [number, offset] of known) positions[number!] = offset!;

@@ -22,64 +22,64 @@ type LoggedIn = (user: ClientUser, data: Buffer) => void;
 const noBytes = Buffer.alloc(0);
 
 export class Authentication {
-  private readonly client: AuthenticatedClient;
-  private readonly ports: Pick<GatewayPorts, "beginLogin" | "audit">;
-  private readonly method: string;
+  readonly #client: AuthenticatedClient;
+  readonly #ports: Pick<GatewayPorts, "beginLogin" | "audit">;
+  readonly #method: string;
   /** The login that is in progress; null if none is. */
-  private exchange: LoginExchange | null = null;
+  #exchange: LoginExchange | null = null;
   /** The name in the first message of a SCRAM login, for the audit log. */
-  private claimed: string | null = null;
-  private onLoggedIn: LoggedIn = () => {};
+  #claimed: string | null = null;
+  #onLoggedIn: LoggedIn = () => {};
 
   constructor(client: AuthenticatedClient, ports: Pick<GatewayPorts, "beginLogin" | "audit">, method: string) {
-    this.client = client;
-    this.ports = ports;
-    this.method = method;
+    this.#client = client;
+    this.#ports = ports;
+    this.#method = method;
   }
 
   /** Begins a login. Throws an MqttProblem if the gateway does not support the client's authentication method. */
   begin(data: Buffer | undefined, done: LoggedIn): void {
-    this.exchange = this.ports.beginLogin(this.method);
-    if (this.exchange === null)
+    this.#exchange = this.#ports.beginLogin(this.#method);
+    if (this.#exchange === null)
       throw new MqttProblem(reason.badAuthenticationMethod, "logins are by password, token, certificate or SCRAM");
-    this.claimed = /,n=([^,]+)/.exec(data?.toString("utf8", 0, 512) ?? "")?.[1] ?? null;
-    this.onLoggedIn = done;
-    this.next(this.exchange, data);
+    this.#claimed = /,n=([^,]+)/.exec(data?.toString("utf8", 0, 512) ?? "")?.[1] ?? null;
+    this.#onLoggedIn = done;
+    this.#next(this.#exchange, data);
   }
 
   onPacket({ code, properties }: AuthPacket): void {
     const { authenticationData, authenticationMethod } = properties;
-    if (authenticationMethod !== this.method)
+    if (authenticationMethod !== this.#method)
       throw protocolError("AUTH has another authentication method than the CONNECT");
-    if (code === reason.continueAuthentication && this.exchange !== null)
-      return this.next(this.exchange, authenticationData);
-    if (code !== reason.reAuthenticate || this.exchange !== null)
+    if (code === reason.continueAuthentication && this.#exchange !== null)
+      return this.#next(this.#exchange, authenticationData);
+    if (code !== reason.reAuthenticate || this.#exchange !== null)
       throw protocolError("AUTH does not fit the state of the login");
     this.begin(authenticationData, (user, data) => {
-      if (user.name === this.client.user!.name) return this.client.sendAuth(reason.success, this.method, data);
-      this.client.refuse(new MqttProblem(reason.notAuthorized, "the client has logged in again as another user"));
+      if (user.name === this.#client.user!.name) return this.#client.sendAuth(reason.success, this.#method, data);
+      this.#client.refuse(new MqttProblem(reason.notAuthorized, "the client has logged in again as another user"));
     });
   }
 
   close(): void {
-    this.exchange?.close();
+    this.#exchange?.close();
   }
 
-  private next(exchange: LoginExchange, data: Buffer = noBytes): void {
-    const unblock = this.client.block();
+  #next(exchange: LoginExchange, data: Buffer = noBytes): void {
+    const unblock = this.#client.block();
     exchange.next(data, (step) => {
-      if (this.client.isClosed) return;
+      if (this.#client.isClosed) return;
       if ("code" in step) {
         if (step.code === reason.badLogin)
-          this.ports.audit.failedLogin(this.claimed, this.client.channel.remoteAddress);
+          this.#ports.audit.failedLogin(this.#claimed, this.#client.channel.remoteAddress);
         // `step.code` is a code for a CONNACK. A client that logs in again on its open connection gets a DISCONNECT instead, with the code "not authorized".
-        const code = this.client.user === null ? step.code : reason.notAuthorized;
-        return this.client.refuse(new MqttProblem(code, "the login was refused"));
+        const code = this.#client.user === null ? step.code : reason.notAuthorized;
+        return this.#client.refuse(new MqttProblem(code, "the login was refused"));
       }
-      if (step.user === null) this.client.sendAuth(reason.continueAuthentication, this.method, step.data);
+      if (step.user === null) this.#client.sendAuth(reason.continueAuthentication, this.#method, step.data);
       else {
-        this.exchange = null;
-        this.onLoggedIn(step.user, step.data);
+        this.#exchange = null;
+        this.#onLoggedIn(step.user, step.data);
       }
       unblock();
     });

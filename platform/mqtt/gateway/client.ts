@@ -56,74 +56,74 @@ export class Client {
    */
   onAcknowledged: (() => void) | null = null;
   /** MQTT 5's enhanced authentication, in which client and server exchange several messages. Null if the client's CONNECT names no authentication method. */
-  private authentication: Authentication | null = null;
-  private readonly gateway: Gateway;
-  private readonly stream: PacketStream;
-  private stage: Stage = "new";
+  #authentication: Authentication | null = null;
+  readonly #gateway: Gateway;
+  readonly #stream: PacketStream;
+  #stage: Stage = "new";
   /** Each call of `block` adds 1, and the function that it returns subtracts 1 again. While this number is above 0, no packet is read from the client. */
-  private blocks = 0;
-  private isReading = false;
-  private isThrottled = false;
-  private isHeld = false;
-  private nameRights: NameRights | null = null;
+  #blocks = 0;
+  #isReading = false;
+  #isThrottled = false;
+  #isHeld = false;
+  #nameRights: NameRights | null = null;
   /** Whether the connection has ended. Packets that arrived before may still wait to be handled. */
-  private isPeerGone = false;
+  #isPeerGone = false;
   /** `bytes`: how many bytes the client has received. `sinceMs`: since when this number has not changed although more bytes wait to be sent. */
-  private taken = { bytes: 0, sinceMs: 0 };
-  private packetBytesMax = Number.POSITIVE_INFINITY;
+  #taken = { bytes: 0, sinceMs: 0 };
+  #packetBytesMax = Number.POSITIVE_INFINITY;
 
   constructor(gateway: Gateway, channel: Channel, nowMs: number) {
-    this.gateway = gateway;
+    this.#gateway = gateway;
     this.channel = channel;
     this.receivedMs = nowMs;
-    this.stream = new PacketStream(gateway.settings.packetBytesMax);
+    this.#stream = new PacketStream(gateway.settings.packetBytesMax);
   }
 
   get isClosed(): boolean {
-    return this.stage === "closed";
+    return this.#stage === "closed";
   }
 
   /** Whether messages may be sent to the client now. `Gateway.pump` is called when that becomes true again. */
   get isReady(): boolean {
-    return this.stage === "open" && !this.isThrottled && !this.isHeld && !this.isPeerGone && !this.channel.isFull;
+    return this.#stage === "open" && !this.#isThrottled && !this.#isHeld && !this.#isPeerGone && !this.channel.isFull;
   }
 
   /** The MQTT topic names that the client may read and write now. Null: all. */
   get names(): NameRights | null {
     const rules = this.user!.nameRules ?? null;
     if (rules === null) return null;
-    if (this.nameRights?.rules !== rules) this.nameRights = new NameRights(rules, this.user!.name, this.clientId);
-    return this.nameRights;
+    if (this.#nameRights?.rules !== rules) this.#nameRights = new NameRights(rules, this.user!.name, this.clientId);
+    return this.#nameRights;
   }
 
   /** Lets the client's messages wait, or go on. */
   hold(isHeld: boolean): void {
-    const isReleased = this.isHeld && !isHeld;
-    this.isHeld = isHeld;
+    const isReleased = this.#isHeld && !isHeld;
+    this.#isHeld = isHeld;
     if (isReleased) this.onDrain();
   }
 
   /** Closes the connection if the client sends nothing, or reads nothing, for too long. Called every second. */
   checkProgress(nowMs: number): void {
     const { isFull, sentBytes } = this.channel;
-    if (!isFull || sentBytes !== this.taken.bytes) this.taken = { bytes: sentBytes, sinceMs: nowMs };
-    if (nowMs - this.taken.sinceMs > limits.unreadMsMax)
+    if (!isFull || sentBytes !== this.#taken.bytes) this.#taken = { bytes: sentBytes, sinceMs: nowMs };
+    if (nowMs - this.#taken.sinceMs > limits.unreadMsMax)
       return this.disconnect(reason.implementationError, "the client reads nothing");
     // While the gateway reads nothing from this client, it cannot tell whether the client is silent.
-    if (nowMs - this.receivedMs > this.silenceMsMax && this.blocks === 0 && !isFull)
+    if (nowMs - this.receivedMs > this.silenceMsMax && this.#blocks === 0 && !isFull)
       this.disconnect(reason.keepAliveTimeout, "nothing came within one and a half times the keep alive");
   }
 
   onBytes(chunk: Buffer): void {
-    if (this.stage === "closed") return;
+    if (this.#stage === "closed") return;
     // The time for the CONNECT counts from the beginning of the connection, however slowly its bytes arrive.
-    if (this.stage !== "new") this.receivedMs = this.gateway.nowMs();
-    this.stream.push(chunk);
-    this.read();
+    if (this.#stage !== "new") this.receivedMs = this.#gateway.nowMs();
+    this.#stream.push(chunk);
+    this.#read();
   }
 
   onDrain(): void {
-    if (this.session !== null && this.stage === "open") this.gateway.pump(this.session);
+    if (this.session !== null && this.#stage === "open") this.#gateway.pump(this.session);
   }
 
   /**
@@ -131,54 +131,55 @@ export class Client {
    * anything. If these packets still wait, for example for a permission, they are handled first.
    */
   onClose(): void {
-    this.isPeerGone = true;
-    if (this.blocks === 0 || (this.stage !== "open" && !this.stream.hasBytes)) this.close(false);
+    this.#isPeerGone = true;
+    if (this.#blocks === 0 || (this.#stage !== "open" && !this.#stream.hasBytes)) this.#close(false);
   }
 
   /** Reads nothing more from the client until the returned function is called. */
   block(): () => void {
-    this.blocks++;
-    if (this.blocks === 1) this.channel.pause();
+    this.#blocks++;
+    if (this.#blocks === 1) this.channel.pause();
     let isOver = false;
     return () => {
       if (isOver) return;
       isOver = true;
-      this.blocks--;
-      if (this.blocks > 0 || this.stage === "closed") return;
-      this.receivedMs = this.gateway.nowMs();
+      this.#blocks--;
+      if (this.#blocks > 0 || this.#stage === "closed") return;
+      this.receivedMs = this.#gateway.nowMs();
       this.channel.resume();
-      this.read();
+      this.#read();
     };
   }
 
-  private read(): void {
+  #read(): void {
     // If this method is called while a packet is being handled, the loop below is already running. It also handles the packets that come next.
-    if (this.isReading) return;
-    this.isReading = true;
+    if (this.#isReading) return;
+    this.#isReading = true;
     try {
-      while (this.blocks === 0 && this.stage !== "closed") {
-        const packet = this.stream.next();
+      while (this.#blocks === 0 && this.#stage !== "closed") {
+        const packet = this.#stream.next();
         if (packet === null) break;
-        this.onPacket(packet);
+        this.#onPacket(packet);
       }
     } catch (error) {
       if (!(error instanceof MqttProblem)) throw error;
       this.refuse(error);
     } finally {
-      this.isReading = false;
+      this.#isReading = false;
     }
-    if (this.isPeerGone && this.blocks === 0) this.close(false);
+    if (this.#isPeerGone && this.#blocks === 0) this.#close(false);
   }
 
-  private onPacket(packet: ClientPacket): void {
-    const { gateway, session } = this;
-    if (this.stage === "connecting" && packet.type !== packetType.auth) {
-      if (packet.type === packetType.disconnect) return this.close(true);
+  #onPacket(packet: ClientPacket): void {
+    const gateway = this.#gateway;
+    const session = this.session;
+    if (this.#stage === "connecting" && packet.type !== packetType.auth) {
+      if (packet.type === packetType.disconnect) return this.#close(true);
       throw protocolError("the client sends other packets while it logs in");
     }
     switch (packet.type) {
       case packetType.connect:
-        return this.onConnect(packet);
+        return this.#onConnect(packet);
       case packetType.publish:
         return gateway.publishing.onPublish(this, session!, packet);
       case packetType.pubrel:
@@ -186,7 +187,7 @@ export class Client {
       case packetType.puback:
       case packetType.pubrec:
       case packetType.pubcomp:
-        return this.onAck(session!, packet);
+        return this.#onAck(session!, packet);
       case packetType.subscribe:
         return gateway.subscribing.onSubscribe(this, session!, packet);
       case packetType.unsubscribe:
@@ -194,18 +195,18 @@ export class Client {
       case packetType.pingreq:
         return this.channel.send(pingresp);
       case packetType.disconnect:
-        return this.onDisconnect(session!, packet);
+        return this.#onDisconnect(session!, packet);
       case packetType.auth:
-        if (this.authentication === null) throw protocolError("AUTH on a connection without an authentication method");
-        return this.authentication.onPacket(packet);
+        if (this.#authentication === null) throw protocolError("AUTH on a connection without an authentication method");
+        return this.#authentication.onPacket(packet);
     }
   }
 
-  private onConnect(packet: ConnectPacket): void {
-    this.stage = "connecting";
+  #onConnect(packet: ConnectPacket): void {
+    this.#stage = "connecting";
     this.version = packet.version;
     this.isBridge = packet.isBridge === true && packet.version === 4;
-    this.stream.version = packet.version;
+    this.#stream.version = packet.version;
     const { clientId, isClean, properties, version } = packet;
     if (clientId === "" && version === 4 && !isClean)
       throw new MqttProblem(reason.clientIdInvalid, "a client without an identifier needs clean session 1");
@@ -214,46 +215,47 @@ export class Client {
         reason.clientIdInvalid,
         `a client identifier has more than ${limits.clientIdCharsMax} characters`,
       );
-    this.packetBytesMax = properties.packetBytesMax ?? Number.POSITIVE_INFINITY;
+    this.#packetBytesMax = properties.packetBytesMax ?? Number.POSITIVE_INFINITY;
     const { authenticationData, authenticationMethod } = properties;
-    if (authenticationMethod === undefined) return this.open(packet, {});
-    this.authentication = new Authentication(this, this.gateway.ports, authenticationMethod);
-    this.authentication.begin(authenticationData, (user, data) => {
+    if (authenticationMethod === undefined) return this.#open(packet, {});
+    this.#authentication = new Authentication(this, this.#gateway.ports, authenticationMethod);
+    this.#authentication.begin(authenticationData, (user, data) => {
       this.user = user;
-      this.open(packet, { authenticationMethod, authenticationData: data });
+      this.#open(packet, { authenticationMethod, authenticationData: data });
     });
   }
 
   /** Opens the client's session, and answers the CONNECT. `login`: what the CONNACK says about the login. */
-  private open(packet: ConnectPacket, login: Properties): void {
+  #open(packet: ConnectPacket, login: Properties): void {
     const { keepAliveSeconds, version } = packet;
     this.silenceMsMax = Number.POSITIVE_INFINITY;
     const unblock = this.block();
-    this.gateway.connect(this, packet, (outcome) => {
-      if (this.stage === "closed") return;
+    this.#gateway.connect(this, packet, (outcome) => {
+      if (this.#stage === "closed") return;
       if ("code" in outcome) return this.refuse(new MqttProblem(outcome.code, outcome.message));
       if (keepAliveSeconds > 0) this.silenceMsMax = keepAliveSeconds * 1_500;
-      this.receivedMs = this.gateway.nowMs();
-      this.stage = "open";
+      this.receivedMs = this.#gateway.nowMs();
+      this.#stage = "open";
       const { isSessionPresent, session } = outcome;
-      const answer = { ...this.answerTo(packet, session), ...login };
+      const answer = { ...this.#answerTo(packet, session), ...login };
       this.channel.send(encodeConnack(version, { isSessionPresent, code: reason.success, properties: answer })!);
-      this.gateway.resume(session);
+      this.#gateway.resume(session);
       unblock();
     });
   }
 
-  private answerTo({ clientId, properties }: ConnectPacket, session: Session): Properties {
+  #answerTo({ clientId, properties }: ConnectPacket, session: Session): Properties {
     const answer: Properties = { topicAliasMaximum: limits.topicAliasMax, receiveMaximum: limits.receiveMaximum };
-    answer.packetBytesMax = this.gateway.settings.packetBytesMax;
+    answer.packetBytesMax = this.#gateway.settings.packetBytesMax;
     if (clientId === "") answer.assignedClientId = session.clientId;
     if ((properties.sessionExpirySeconds ?? 0) !== session.expirySeconds)
       answer.sessionExpirySeconds = session.expirySeconds;
     return answer;
   }
 
-  private onAck(session: Session, { code, packetId, type }: AckPacket): void {
-    const { gateway, version } = this;
+  #onAck(session: Session, { code, packetId, type }: AckPacket): void {
+    const gateway = this.#gateway;
+    const version = this.version;
     const delivery = session.outbox.get(packetId);
     if (type === packetType.pubrec) {
       if (delivery?.qos !== 2 || (code < 0x80 && delivery.phase === "storing")) {
@@ -268,23 +270,24 @@ export class Client {
     gateway.sendNext(session);
   }
 
-  private onDisconnect(session: Session, { code, properties }: DisconnectPacket): void {
+  #onDisconnect(session: Session, { code, properties }: DisconnectPacket): void {
     const { sessionExpirySeconds } = properties;
     if (sessionExpirySeconds !== undefined) {
       if (session.expirySeconds === 0 && sessionExpirySeconds > 0)
         throw protocolError("DISCONNECT gives an expiry to a session that had none");
-      session.expirySeconds = Math.min(sessionExpirySeconds, this.gateway.settings.expirySecondsMax);
+      session.expirySeconds = Math.min(sessionExpirySeconds, this.#gateway.settings.expirySecondsMax);
     }
     if (code === reason.success) session.will = null;
-    this.close(true);
+    this.#close(true);
   }
 
   /** Ends the connection because of something that the client did, and tells it why. */
   refuse(problem: MqttProblem): void {
-    const { stage, version } = this;
+    const stage = this.#stage;
+    const version = this.version;
     const { code, message } = problem;
     if (stage === "closed") return;
-    this.gateway.noteRefusal(this, code, message);
+    this.#gateway.noteRefusal(this, code, message);
     if (stage === "open") return this.disconnect(code, message);
     const level = problem instanceof UnsupportedVersion ? problem.level : null;
     // Send a CONNACK only if the peer has sent a CONNECT, even if that asks for an unsupported version. Any other peer gets no answer.
@@ -292,43 +295,44 @@ export class Client {
       const answer = encodeConnack((level ?? version) < 5 ? 4 : 5, { isSessionPresent: false, code });
       if (answer !== null) this.channel.send(answer);
     }
-    this.close(true);
+    this.#close(true);
   }
 
   /** Ends the connection. Clients of MQTT 5 get the reason. */
   disconnect(code: number, message?: string): void {
-    if (this.stage === "closed") return;
-    if (this.stage === "open" && this.version === 5) {
+    if (this.#stage === "closed") return;
+    if (this.#stage === "open" && this.version === 5) {
       const explained = encodeDisconnect(code, message === undefined ? undefined : { reasonString: message });
-      this.channel.send(explained.length <= this.packetBytesMax ? explained : encodeDisconnect(code));
+      this.channel.send(explained.length <= this.#packetBytesMax ? explained : encodeDisconnect(code));
     }
-    this.close(true);
+    this.#close(true);
   }
 
   disconnectForError(message: string): void {
     this.disconnect(reason.unspecifiedError, message);
   }
 
-  private close(isEnding: boolean): void {
-    if (this.stage === "closed") return;
-    this.stage = "closed";
+  #close(isEnding: boolean): void {
+    if (this.#stage === "closed") return;
+    this.#stage = "closed";
     if (this.user?.isEnded === true && this.session?.client === this) this.session.isWillBarred = true;
-    this.authentication?.close();
+    this.#authentication?.close();
     if (isEnding) this.channel.end();
-    this.gateway.onClosed(this);
+    this.#gateway.onClosed(this);
   }
 
   /** Sends a PUBLISH to the client. Returns false if the packet is larger than the client accepts. It is then not sent. */
   sendPublish(publish: SentPublish): boolean {
-    const { gateway, user } = this;
-    const size = sendPublish(this.channel, this.version, publish, this.packetBytesMax);
+    const gateway = this.#gateway;
+    const user = this.user;
+    const size = sendPublish(this.channel, this.version, publish, this.#packetBytesMax);
     if (size < 0) {
       gateway.counts.tooLarge++;
       return false;
     }
     gateway.counts.sent[publish.qos]! += 1;
     const waitMs = user!.use("READ", this.session!.clientId, size);
-    if (waitMs > 0) this.throttleSending(waitMs);
+    if (waitMs > 0) this.#throttleSending(waitMs);
     return true;
   }
 
@@ -337,18 +341,18 @@ export class Client {
   }
 
   sendAck(type: AckType, packetId: number, code: number): void {
-    if (this.stage === "open") sendAck(this.channel, this.version, type, packetId, code);
+    if (this.#stage === "open") sendAck(this.channel, this.version, type, packetId, code);
   }
 
   sendAuth(code: number, authenticationMethod: string, authenticationData: Buffer): void {
     this.channel.send(encodeAuth(code, { authenticationMethod, authenticationData }));
   }
 
-  private throttleSending(waitMs: number): void {
-    if (this.isThrottled) return;
-    this.isThrottled = true;
-    this.gateway.after(Math.min(waitMs, limits.throttleMsMax), () => {
-      this.isThrottled = false;
+  #throttleSending(waitMs: number): void {
+    if (this.#isThrottled) return;
+    this.#isThrottled = true;
+    this.#gateway.after(Math.min(waitMs, limits.throttleMsMax), () => {
+      this.#isThrottled = false;
       this.onDrain();
     });
   }

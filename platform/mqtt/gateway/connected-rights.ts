@@ -10,45 +10,45 @@ import type { ClientUser } from "./ports.ts";
 const roundSeconds = 5;
 
 export class ConnectedRights {
-  private readonly gateway: Gateway;
+  readonly #gateway: Gateway;
   /** The clients that are still to be checked in this round. */
-  private left: Client[] = [];
-  private countPerTick = 0;
-  private tickCount = 0;
+  #left: Client[] = [];
+  #countPerTick = 0;
+  #tickCount = 0;
 
   constructor(gateway: Gateway) {
-    this.gateway = gateway;
+    this.#gateway = gateway;
   }
 
   /** Checks some of the clients. Called every second, so that all are checked once in `roundSeconds`. */
   tick(): void {
-    const { clients } = this.gateway;
-    if (this.tickCount++ % roundSeconds === 0) {
-      this.left = [...clients];
-      this.countPerTick = Math.ceil(clients.size / roundSeconds);
+    const { clients } = this.#gateway;
+    if (this.#tickCount++ % roundSeconds === 0) {
+      this.#left = [...clients];
+      this.#countPerTick = Math.ceil(clients.size / roundSeconds);
     }
-    for (const client of this.left.splice(-this.countPerTick)) {
+    for (const client of this.#left.splice(-this.#countPerTick)) {
       const { session, user } = client;
       user?.confirm?.();
       if (session === null || user === null || user.isEnded === true) continue;
-      this.checkWill(client, session, user);
-      this.checkReading(client, session, user);
+      this.#checkWill(client, session, user);
+      this.#checkReading(client, session, user);
     }
-    for (const client of clients) if (client.user?.isEnded === true) this.end(client);
+    for (const client of clients) if (client.user?.isEnded === true) this.#end(client);
   }
 
-  private end(client: Client): void {
+  #end(client: Client): void {
     if (client.isClosed) return;
     const { session, user } = client;
     if (session !== null) session.isWillBarred = true;
-    this.gateway.ports.audit.failedLogin(user!.name, client.channel.remoteAddress);
+    this.#gateway.ports.audit.failedLogin(user!.name, client.channel.remoteAddress);
     client.disconnect(reason.notAuthorized, "the login is no longer valid");
   }
 
-  private checkWill(client: Client, session: Session, user: ClientUser): void {
+  #checkWill(client: Client, session: Session, user: ClientUser): void {
     const { will } = session;
     const topic =
-      will === null || session.user === null ? undefined : this.gateway.publishing.placeOf(will.topic)?.topic;
+      will === null || session.user === null ? undefined : this.#gateway.publishing.placeOf(will.topic)?.topic;
     if (topic === undefined) return;
     const note = (allowed: readonly boolean[] | null): void => {
       if (allowed !== null && session.client === client)
@@ -57,15 +57,15 @@ export class ConnectedRights {
     note(user.allows("WRITE", [topic], note));
   }
 
-  private checkReading(client: Client, session: Session, user: ClientUser): void {
-    const { subscribing } = this.gateway;
+  #checkReading(client: Client, session: Session, user: ClientUser): void {
+    const { subscribing } = this.#gateway;
     const resources = session.subscriptions.size === 0 ? [] : subscribing.resourcesOf(session);
     const allowed = user.allows("READ", resources, (later, isLoginRefused) => {
       // Without a valid login the permissions can never be checked again, so the client could go on reading after they were withdrawn.
-      if (isLoginRefused === true) return this.end(client);
+      if (isLoginRefused === true) return this.#end(client);
       // The cluster has answered. Check the client's subscriptions once more, because they may have changed meanwhile. The answer is remembered, so the cluster
       // is not asked for it again. If the cluster could not answer (`later` is null), the next round asks again.
-      if (later !== null && !client.isClosed) this.checkReading(client, session, user);
+      if (later !== null && !client.isClosed) this.#checkReading(client, session, user);
     });
     // If the user's ACLs have changed and the answer is late, the messages wait for it. So none is lost, and none goes to a
     // client that may not have it.

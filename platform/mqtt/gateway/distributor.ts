@@ -44,43 +44,43 @@ export class Distributor {
    */
   head: Float64Array;
   readonly counts = { records: 0, unnamed: 0, skipped: 0, lost: 0 };
-  private readonly parts: DistributorParts;
-  private readonly recent: RecentBatches;
-  private readonly attributes = new AttributesReader();
+  readonly #parts: DistributorParts;
+  readonly #recent: RecentBatches;
+  readonly #attributes = new AttributesReader();
   /** MQTT topic names, by Kafka topic and record key. */
-  private readonly names = new Map<string, Map<string, string | null>>();
+  readonly #names = new Map<string, Map<string, string | null>>();
   /**
    * Sessions with messages in their `backlog`: these were read from Kafka for clients that are far behind, and still wait in memory. The session that has had
    * such messages for longest comes first.
    */
-  private readonly withBacklog = new Set<Session>();
-  private backlogBytes = 0;
+  readonly #withBacklog = new Set<Session>();
+  #backlogBytes = 0;
 
   constructor(parts: DistributorParts) {
-    this.parts = parts;
+    this.#parts = parts;
     this.head = copyOf(parts.start);
-    this.recent = new RecentBatches(limits.recentBytesMax, parts.start);
+    this.#recent = new RecentBatches(limits.recentBytesMax, parts.start);
   }
 
   get recentBytes(): number {
-    return this.recent.keptBytes;
+    return this.#recent.keptBytes;
   }
 
   /** Gives the records of a partition's next batch to the sessions. */
   onBatch(batch: RecordBatch): void {
     const { place } = batch;
     if (place >= this.head.length) {
-      this.head = copyOf(this.head, this.parts.places.all.length);
-      this.recent.grow(this.head.length);
+      this.head = copyOf(this.head, this.#parts.places.all.length);
+      this.#recent.grow(this.head.length);
     }
-    if (batch.nextOffset <= this.head[place]!) this.rewind(batch);
+    if (batch.nextOffset <= this.head[place]!) this.#rewind(batch);
     // No client has a subscription, so the records need neither be decoded nor kept.
-    if (this.parts.index.size === 0) {
-      this.recent.skip(batch);
+    if (this.#parts.index.size === 0) {
+      this.#recent.skip(batch);
       this.head[place] = Math.max(this.head[place]!, batch.nextOffset);
       return;
     }
-    this.recent.add(batch);
+    this.#recent.add(batch);
     const cursor = batch.cursor();
     while (cursor.next()) {
       const { offset } = cursor;
@@ -92,17 +92,17 @@ export class Distributor {
         this.counts.unnamed++;
         continue;
       }
-      const targets = this.parts.index.targetsOf(name);
+      const targets = this.#parts.index.targetsOf(name);
       if (targets.length === 0) continue;
       const message = this.messageOf(name, place, cursor);
       for (const { session, subscriptions } of targets) {
         if (!session.isLive || (session.ahead !== null && offset < (session.ahead[place] ?? 0))) continue;
-        if (!this.parts.sending.offer(session, message, subscriptions)) this.fallBehind(session, message);
+        if (!this.#parts.sending.offer(session, message, subscriptions)) this.#fallBehind(session, message);
       }
     }
     if (cursor.problem !== null)
-      this.parts.logger.warn(
-        { ...this.parts.places.all[place], problem: cursor.problem.toString() },
+      this.#parts.logger.warn(
+        { ...this.#parts.places.all[place], problem: cursor.problem.toString() },
         "skipped damaged records",
       );
     this.head[place] = Math.max(this.head[place]!, batch.nextOffset);
@@ -111,11 +111,11 @@ export class Distributor {
   /** Sends the client what its session has not read yet. Call this when the client can take more. */
   pump(session: Session): void {
     if (session.client === null || session.isReading) return;
-    if (!this.sendRetained(session) || !this.sendBacklog(session)) return;
+    if (!this.#sendRetained(session) || !this.#sendBacklog(session)) return;
     if (session.positions === null) return;
     // Partitions may have been added since the session's positions were noted.
     if (session.positions.length < this.head.length) session.positions = copyOf(session.positions, this.head.length);
-    this.catchUp(session, session.positions);
+    this.#catchUp(session, session.positions);
   }
 
   /** For each partition, the offset below which the session has taken every record. */
@@ -130,32 +130,32 @@ export class Distributor {
   /** Called when the session has no connection any more. Notes how far the session has read, and frees the memory of its messages. */
   detach(session: Session): void {
     session.positions = copyOf(this.positionsOf(session));
-    this.dropBacklog(session);
+    this.#dropBacklog(session);
     session.unrepeated = [];
     for (const delivery of session.outbox.all()) session.outbox.forget(delivery);
   }
 
   messageOf(topic: string, place: number, cursor: RecordCursor): Message {
     const payload = cursor.value ?? noBytes;
-    return { topic, payload, attributes: this.attributes.read(cursor), place, offset: cursor.offset };
+    return { topic, payload, attributes: this.#attributes.read(cursor), place, offset: cursor.offset };
   }
 
   /** Returns the MQTT topic name of a record. Null if none of the gateway's rules gives the record a name. */
   nameOf(place: number, cursor: RecordCursor): string | null {
-    const { topic } = this.parts.places.all[place]!;
+    const { topic } = this.#parts.places.all[place]!;
     const { buffer, keyLength, keyPosition } = cursor;
-    const stated = this.parts.rules.ambiguousTopics.has(topic) ? this.attributes.read(cursor).statedName : undefined;
+    const stated = this.#parts.rules.ambiguousTopics.has(topic) ? this.#attributes.read(cursor).statedName : undefined;
     if (keyLength < 0 || keyLength > nameBytesMax || stated !== undefined)
-      return this.parts.rules.nameOf(topic, cursor.key?.toString("utf8") ?? null, stated);
-    let names = this.names.get(topic);
+      return this.#parts.rules.nameOf(topic, cursor.key?.toString("utf8") ?? null, stated);
+    let names = this.#names.get(topic);
     if (names === undefined) {
       names = new Map();
-      this.names.set(topic, names);
+      this.#names.set(topic, names);
     }
     const raw = buffer.toString("latin1", keyPosition, keyPosition + keyLength);
     let name = names.get(raw);
     if (name === undefined) {
-      name = this.parts.rules.nameOf(topic, buffer.toString("utf8", keyPosition, keyPosition + keyLength));
+      name = this.#parts.rules.nameOf(topic, buffer.toString("utf8", keyPosition, keyPosition + keyLength));
       if (names.size >= namesMax) names.clear();
       names.set(raw, name);
     }
@@ -163,75 +163,75 @@ export class Distributor {
   }
 
   /** Called with a batch whose offsets this gateway has read before: the topic was created again, or the partition was truncated. Its records are new ones. */
-  private rewind(batch: RecordBatch): void {
+  #rewind(batch: RecordBatch): void {
     const { place } = batch;
     const cursor = batch.cursor();
     const offset = cursor.next() ? cursor.offset : batch.nextOffset;
-    this.parts.logger.warn({ ...this.parts.places.all[place], offset }, "a partition continues at an earlier offset");
+    this.#parts.logger.warn({ ...this.#parts.places.all[place], offset }, "a partition continues at an earlier offset");
     this.head[place] = offset;
-    this.recent.rewind(place, offset);
-    this.parts.onRewound(place, offset);
+    this.#recent.rewind(place, offset);
+    this.#parts.onRewound(place, offset);
   }
 
-  private fallBehind(session: Session, { offset, place }: Message): void {
+  #fallBehind(session: Session, { offset, place }: Message): void {
     const positions = copyOf(this.positionsOf(session));
     positions[place] = offset;
     session.positions = positions;
-    session.batchNumber = this.recent.last;
+    session.batchNumber = this.#recent.last;
     session.isChanged = true;
   }
 
   /** Sends the retained messages that new subscriptions still have to get. Returns false if the client can take no more for now. */
-  private sendRetained(session: Session): boolean {
+  #sendRetained(session: Session): boolean {
     while (session.retained.length > 0) {
-      if (!this.parts.sending.canTake(session)) return false;
+      if (!this.#parts.sending.canTake(session)) return false;
       const [{ messages, subscription }] = session.retained as [Session["retained"][number]];
       const next = messages.next();
       if (next.done === true) {
         session.retained.shift();
         // The stored session says for which subscriptions retained messages are still to be sent. That has changed, so the session has to be stored again.
         session.isChanged = true;
-      } else this.parts.sending.sendRetained(session, next.value, subscription);
+      } else this.#parts.sending.sendRetained(session, next.value, subscription);
     }
     return true;
   }
 
-  private sendBacklog(session: Session): boolean {
+  #sendBacklog(session: Session): boolean {
     let count = 0;
     for (const { message, subscriptions } of session.backlog) {
-      if (!this.parts.sending.offer(session, message, subscriptions)) break;
-      this.addBacklogBytes(session, -bytesOf(message));
+      if (!this.#parts.sending.offer(session, message, subscriptions)) break;
+      this.#addBacklogBytes(session, -bytesOf(message));
       count++;
     }
     session.backlog.splice(0, count);
     if (session.backlog.length > 0) return false;
-    this.dropBacklog(session);
+    this.#dropBacklog(session);
     return true;
   }
 
-  private catchUp(session: Session, positions: Float64Array): void {
-    if (!this.recent.covers(positions)) {
-      if ([...session.subscriptions.values()].some(({ qos }) => qos > 0)) return this.readHistory(session, positions);
+  #catchUp(session: Session, positions: Float64Array): void {
+    if (!this.#recent.covers(positions)) {
+      if ([...session.subscriptions.values()].some(({ qos }) => qos > 0)) return this.#readHistory(session, positions);
       // Messages of QoS 0 are not kept for clients that are too slow.
       this.counts.skipped++;
       session.positions = null;
       return;
     }
     let left = limits.scannedRecordsMax;
-    let number = Math.max(session.batchNumber, this.recent.first);
-    for (; number <= this.recent.last; number++) {
+    let number = Math.max(session.batchNumber, this.#recent.first);
+    for (; number <= this.#recent.last; number++) {
       session.batchNumber = number;
-      const batch = this.recent.get(number);
+      const batch = this.#recent.get(number);
       const { place } = batch;
       if (batch.nextOffset <= positions[place]!) continue;
-      if (left < 0) return this.parts.later(() => this.pump(session));
+      if (left < 0) return this.#parts.later(() => this.pump(session));
       const cursor = batch.cursor();
       while (cursor.next()) {
         const { offset } = cursor;
         if (offset < positions[place]!) continue;
         left--;
-        const waiting = this.wanted(session, place, cursor);
-        if (waiting !== null && !this.parts.sending.offer(session, waiting.message, waiting.subscriptions)) return;
+        const waiting = this.#wanted(session, place, cursor);
+        if (waiting !== null && !this.#parts.sending.offer(session, waiting.message, waiting.subscriptions)) return;
         positions[place] = offset + 1;
       }
       positions[place] = batch.nextOffset;
@@ -241,29 +241,29 @@ export class Distributor {
     session.isChanged = true;
   }
 
-  private wanted(
+  #wanted(
     session: Session,
     place: number,
     cursor: RecordCursor,
   ): { message: Message; subscriptions: readonly Subscription[] } | null {
     const name = this.nameOf(place, cursor);
     if (name === null) return null;
-    const subscriptions = this.parts.index.subscriptionsOf(session, name);
+    const subscriptions = this.#parts.index.subscriptionsOf(session, name);
     return subscriptions.length === 0 ? null : { message: this.messageOf(name, place, cursor), subscriptions };
   }
 
-  private readHistory(session: Session, positions: Float64Array): void {
+  #readHistory(session: Session, positions: Float64Array): void {
     session.isReading = true;
     const { client } = session;
-    this.makeRoom(session);
+    this.#makeRoom(session);
     const until = copyOf(this.head);
     let isStopped = false;
-    this.parts.history.read({
+    this.#parts.history.read({
       from: copyOf(positions, this.head.length),
       until,
       take: (batch) => {
         if (session.client !== client) return false;
-        this.takeHistory(session, positions, batch);
+        this.#takeHistory(session, positions, batch);
         isStopped = session.backlogBytes >= limits.backlogBytesMax || session.backlog.length >= limits.backlogCountMax;
         return !isStopped;
       },
@@ -275,8 +275,8 @@ export class Distributor {
         // last connection, and they do not count.
         if (earlier === 0) return;
         this.counts.lost += offset - earlier;
-        const fields = { clientId: session.clientId, ...this.parts.places.all[place], count: offset - earlier };
-        this.parts.logger.warn(fields, "records were deleted before this client could read them");
+        const fields = { clientId: session.clientId, ...this.#parts.places.all[place], count: offset - earlier };
+        this.#parts.logger.warn(fields, "records were deleted before this client could read them");
       },
       done: (error) => {
         if (session.client !== client) return;
@@ -286,48 +286,48 @@ export class Distributor {
           if (!isStopped) session.positions = laterOf(positions, until);
           return this.pump(session);
         }
-        this.parts.logger.warn({ clientId: session.clientId, err: error }, "older messages could not be read");
+        this.#parts.logger.warn({ clientId: session.clientId, err: error }, "older messages could not be read");
         client?.disconnectForError("older messages cannot be read from Kafka now");
       },
     });
   }
 
-  private takeHistory(session: Session, positions: Float64Array, batch: RecordBatch): void {
+  #takeHistory(session: Session, positions: Float64Array, batch: RecordBatch): void {
     const { place } = batch;
     const cursor = batch.cursor();
     while (cursor.next()) {
       const { offset } = cursor;
       if (offset < positions[place]!) continue;
-      const waiting = this.wanted(session, place, cursor);
+      const waiting = this.#wanted(session, place, cursor);
       positions[place] = offset + 1;
       if (waiting === null || waiting.message.attributes.qos === 0) continue;
       if (!waiting.subscriptions.some(({ qos }) => qos > 0)) continue;
       // The payload is copied, because a view of it would keep the whole batch in memory.
       const message = { ...waiting.message, payload: Buffer.from(waiting.message.payload) };
       session.backlog.push({ message, subscriptions: waiting.subscriptions });
-      this.addBacklogBytes(session, bytesOf(message));
+      this.#addBacklogBytes(session, bytesOf(message));
     }
     positions[place] = Math.max(positions[place]!, batch.nextOffset);
-    if (session.backlog.length > 0) this.withBacklog.add(session);
+    if (session.backlog.length > 0) this.#withBacklog.add(session);
   }
 
-  private addBacklogBytes(session: Session, bytes: number): void {
+  #addBacklogBytes(session: Session, bytes: number): void {
     session.backlogBytes += bytes;
-    this.backlogBytes += bytes;
+    this.#backlogBytes += bytes;
   }
 
-  private dropBacklog(session: Session): void {
-    this.addBacklogBytes(session, -session.backlogBytes);
+  #dropBacklog(session: Session): void {
+    this.#addBacklogBytes(session, -session.backlogBytes);
     session.backlog = [];
-    this.withBacklog.delete(session);
+    this.#withBacklog.delete(session);
   }
 
-  private makeRoom(reader: Session): void {
-    for (const session of this.withBacklog) {
-      if (this.backlogBytes < limits.backlogBytesAllMax) return;
+  #makeRoom(reader: Session): void {
+    for (const session of this.#withBacklog) {
+      if (this.#backlogBytes < limits.backlogBytesAllMax) return;
       if (session === reader || session.isReading) continue;
       session.positions = this.positionsOf(session);
-      this.dropBacklog(session);
+      this.#dropBacklog(session);
     }
   }
 }

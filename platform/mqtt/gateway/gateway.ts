@@ -72,11 +72,11 @@ export class Gateway {
   readonly subscribing: Subscribing;
   readonly ownership: Ownership;
   readonly progress: Progress;
-  private readonly wills = new Wills(this);
-  private readonly rights: ConnectedRights;
+  readonly #wills = new Wills(this);
+  readonly #rights: ConnectedRights;
   readonly counts = { received: [0, 0, 0], sent: [0, 0, 0], tooLarge: 0, refused: 0 };
   /** Sessions without a connection that have to end at a known later time, or whose will has to be published then. */
-  private readonly due = new Set<Session>();
+  readonly #due = new Set<Session>();
 
   constructor(
     settings: GatewaySettings,
@@ -91,7 +91,7 @@ export class Gateway {
     this.progress = new Progress(this, start);
     this.retained = new Retained(settings.retained, rules);
     this.ownership = new Ownership(this);
-    this.rights = new ConnectedRights(this);
+    this.#rights = new ConnectedRights(this);
     this.table = new SessionTable(this.ownership);
     const { clock, groups, history, ledger, logger, timers } = ports;
     const atTurnEnd = (callback: () => void): void => timers.atTurnEnd(callback);
@@ -151,7 +151,7 @@ export class Gateway {
           return refuse(reason.serverUnavailable, "the cluster cannot be asked for permissions now");
         const lacking = will === null ? null : this.publishing.lackingRight(client, will.topic, topic!, allowed[0]!);
         if (lacking !== null) return refuse(reason.notAuthorized, this.denied(client, lacking));
-        this.open(client, packet, done);
+        this.#open(client, packet, done);
       };
       const allowed = user.allows("WRITE", topic === null ? [] : [topic], proceed);
       if (allowed !== null) proceed(allowed);
@@ -166,18 +166,18 @@ export class Gateway {
     });
   }
 
-  private open(client: Client, packet: ConnectPacket, done: (outcome: ConnectOutcome) => void): void {
+  #open(client: Client, packet: ConnectPacket, done: (outcome: ConnectOutcome) => void): void {
     const { clientId } = client;
     const user = client.user!;
     // Taking the session from another gateway ends its connection there, so the claim is checked before that too.
-    if (this.claim(client, packet, done) === null) return;
+    if (this.#claim(client, packet, done) === null) return;
     this.ownership.take(clientId, client, (code) => {
       if (client.isClosed) return;
       if (code !== null) return done({ code, message: "another gateway has the session and does not give it up" });
-      const claim = this.claim(client, packet, done);
+      const claim = this.#claim(client, packet, done);
       if (claim === null) return;
       const resumed = packet.isClean ? undefined : this.sessions.get(clientId);
-      if (resumed !== undefined && !this.authorize(client, resumed, packet, done)) return;
+      if (resumed !== undefined && !this.#authorize(client, resumed, packet, done)) return;
       const expirySeconds = Math.min(Client.expiryOf(packet), this.settings.expirySecondsMax);
       const bytes = packet.will === null ? 0 : willBytes(packet.will);
       const problem = expirySeconds === 0 ? null : this.room.problemWithConnect(clientId, bytes);
@@ -185,11 +185,11 @@ export class Gateway {
       // Disconnect the client's earlier connection. This also ends the client's session, if the session is to last only as long as the connection.
       this.sessions.get(clientId)?.client?.disconnect(reason.sessionTakenOver);
       const earlier = this.sessions.get(clientId);
-      if (earlier !== undefined && packet.isClean) this.end(earlier);
+      if (earlier !== undefined && packet.isClean) this.#end(earlier);
       const known = packet.isClean ? undefined : earlier;
       const session = known ?? new Session(clientId, this.settings.sessionLimits);
       this.sessions.set(clientId, session);
-      this.due.delete(session);
+      this.#due.delete(session);
       session.expirySeconds = expirySeconds;
       this.room.onOpened(session, bytes);
       const willTopic = packet.will === null ? null : this.publishing.placeOf(packet.will.topic)!.topic;
@@ -204,17 +204,17 @@ export class Gateway {
       client.session = session;
       const opened = (): void => done({ session, isSessionPresent: known !== undefined });
       // Many clients publish "online" to the topic of their will as soon as they are connected. Kafka must have the will of the earlier connection before that.
-      if (session.isPersistent || this.wills.isUnderWay(clientId)) return this.state.save(session, opened);
+      if (session.isPersistent || this.#wills.isUnderWay(clientId)) return this.state.save(session, opened);
       this.state.save(session);
       opened();
     });
   }
 
   /** Returns null if the client was refused, or if the cluster has to be asked first. `open` is then called again. */
-  private claim(client: Client, packet: ConnectPacket, done: (outcome: ConnectOutcome) => void) {
+  #claim(client: Client, packet: ConnectPacket, done: (outcome: ConnectOutcome) => void) {
     const claim = claimOf(this, client, packet.isClean, (isAnswered) => {
       if (client.isClosed) return;
-      if (isAnswered) this.open(client, packet, done);
+      if (isAnswered) this.#open(client, packet, done);
       else done({ code: reason.serverUnavailable, message: "the cluster cannot be asked for permissions now" });
     });
     if (claim === "refused") {
@@ -228,7 +228,7 @@ export class Gateway {
    * Hides from the session the topics that its client's user may not read. Returns false if the cluster has to be asked first. The session is then opened when
    * the answer has come.
    */
-  private authorize(
+  #authorize(
     client: Client,
     session: Session,
     packet: ConnectPacket,
@@ -241,7 +241,7 @@ export class Gateway {
         return done({ code: reason.serverUnavailable, message: "the cluster cannot be asked for permissions now" });
       // Calls `open` again instead of continuing here, because the session may have moved to another gateway meanwhile. The cluster's answers are remembered,
       // so the cluster is not asked again.
-      this.open(client, packet, done);
+      this.#open(client, packet, done);
     });
     if (allowed === null) return false;
     const hidden = new Set(topics.filter((_, index) => !allowed[index]));
@@ -323,15 +323,15 @@ export class Gateway {
       session.willAtMs = will === null ? Number.POSITIVE_INFINITY : nowMs + delaySeconds * 1_000;
       session.endsAtMs = expirySeconds === neverExpires ? Number.POSITIVE_INFINITY : nowMs + expirySeconds * 1_000;
     }
-    if (session.willAtMs <= nowMs) this.wills.publish(session);
-    if (session.endsAtMs <= nowMs) return this.end(session);
-    if (Number.isFinite(Math.min(session.willAtMs, session.endsAtMs))) this.due.add(session);
+    if (session.willAtMs <= nowMs) this.#wills.publish(session);
+    if (session.endsAtMs <= nowMs) return this.#end(session);
+    if (Number.isFinite(Math.min(session.willAtMs, session.endsAtMs))) this.#due.add(session);
     this.state.save(session);
   }
 
   /** Ends a session, and deletes what is stored of it. */
-  private end(session: Session): void {
-    if (session.will !== null) this.wills.publish(session);
+  #end(session: Session): void {
+    if (session.will !== null) this.#wills.publish(session);
     this.forget(session, true);
     this.ownership.onRemoved(session.clientId);
     this.state.remove(session, this.table.receiptsOf(session.clientId));
@@ -343,7 +343,7 @@ export class Gateway {
       this.sessions.delete(session.clientId);
       this.room.release(session.clientId);
     }
-    this.due.delete(session);
+    this.#due.delete(session);
     for (const subscription of [...session.subscriptions.values()]) this.subscribing.remove(subscription, isEnded);
   }
 
@@ -352,17 +352,17 @@ export class Gateway {
     const nowMs = this.nowMs();
     for (const client of this.clients) client.checkProgress(nowMs);
     const wallMs = this.ports.clock.wallMs();
-    for (const session of this.due) {
+    for (const session of this.#due) {
       // Another gateway is taking over this session. That gateway publishes the session's will and ends the session.
       if (session.nextOwner !== null) continue;
       if (session.willAtMs <= wallMs) {
-        this.wills.publish(session);
+        this.#wills.publish(session);
         this.state.save(session);
       }
-      if (session.endsAtMs <= wallMs) this.end(session);
+      if (session.endsAtMs <= wallMs) this.#end(session);
     }
     this.ownership.tick(nowMs);
-    this.rights.tick();
+    this.#rights.tick();
     this.shares.tick();
     this.progress.store();
   }

@@ -82,18 +82,18 @@ const rememberedMax = 4_096;
 const rememberedBytesMax = 200;
 
 export class AttributesReader {
-  private readonly remembered = new Map<string, Attributes>();
+  readonly #remembered = new Map<string, Attributes>();
 
   read(cursor: RecordCursor): Attributes {
     if (cursor.headerCount === 0) return foreign;
     const { buffer, headersPosition, recordEnd } = cursor;
     if (recordEnd - headersPosition > rememberedBytesMax) return attributesOf(cursorHeaders(cursor));
     const raw = buffer.toString("latin1", headersPosition, recordEnd);
-    let attributes = this.remembered.get(raw);
+    let attributes = this.#remembered.get(raw);
     if (attributes === undefined) {
       attributes = attributesOf(cursorHeaders(cursor));
-      if (this.remembered.size >= rememberedMax) this.remembered.clear();
-      this.remembered.set(raw, attributes);
+      if (this.#remembered.size >= rememberedMax) this.#remembered.clear();
+      this.#remembered.set(raw, attributes);
     }
     return attributes;
   }

@@ -34,39 +34,39 @@ interface Arrival {
 const joiningMsMax = 60_000;
 
 export class Ownership {
-  private readonly gateway: Gateway;
-  private readonly arrivals = new Map<string, Arrival>();
+  readonly #gateway: Gateway;
+  readonly #arrivals = new Map<string, Arrival>();
   /** For each gateway that is not in the group, since when it has been missing. `seen` has the gateways that were in the group before. */
-  private readonly missing = new Map<string, number>();
-  private readonly seen = new Set<string>();
+  readonly #missing = new Map<string, number>();
+  readonly #seen = new Set<string>();
   /** The gateways whose sessions this gateway adopts. A gateway stays here until the deletion of its record has been read back. */
-  private readonly adopting = new Set<string>();
+  readonly #adopting = new Set<string>();
   /**
    * Client identifiers whose sessions have ended and whose records are being deleted. Until that is done, this gateway may still read older records of these
    * sessions, which must not bring the sessions back.
    */
-  private readonly removed = new Set<string>();
+  readonly #removed = new Set<string>();
   /** Client identifiers whose sessions name an owner that has no record. This happens if a session is handed over to a gateway that is already gone. */
-  private readonly orphans = new Set<string>();
+  readonly #orphans = new Set<string>();
 
   constructor(gateway: Gateway) {
-    this.gateway = gateway;
+    this.#gateway = gateway;
   }
 
   /** Gets the session of a client identifier from the gateway that has it. Calls back when no other gateway has it any more. */
   take(clientId: string, client: Client, done: Taken): void {
-    const { ports, sessions, table } = this.gateway;
-    const earlier = this.arrivals.get(clientId);
-    this.arrivals.delete(clientId);
+    const { ports, sessions, table } = this.#gateway;
+    const earlier = this.#arrivals.get(clientId);
+    this.#arrivals.delete(clientId);
     earlier?.done(reason.serverBusy);
     const session = sessions.get(clientId);
     const owner = session === undefined ? table.ownerOf(clientId) : session.nextOwner;
     if (owner === null || owner === ports.members.self) return done(null);
     const isLeaving = session !== undefined;
-    this.arrivals.set(clientId, { client, done, sinceMs: this.gateway.nowMs(), owner: isLeaving ? null : owner });
+    this.#arrivals.set(clientId, { client, done, sinceMs: this.#gateway.nowMs(), owner: isLeaving ? null : owner });
     // If this gateway is still handing the session over to another gateway, do not claim it back yet: the claim would reach the other gateway before the
     // session does. `onSession` sends the claim once the other gateway has the session.
-    if (!isLeaving) this.claim(clientId);
+    if (!isLeaving) this.#claim(clientId);
   }
 
   /**
@@ -74,101 +74,101 @@ export class Ownership {
    * claims the session from its owner, or lets the client go on if no other gateway has the session any more.
    */
   onSession(clientId: string): void {
-    const { ports, sessions, table } = this.gateway;
+    const { ports, sessions, table } = this.#gateway;
     const owner = table.ownerOf(clientId);
-    if (table.isPersistent(clientId)) this.gateway.room.release(clientId);
-    if (owner !== ports.members.self) this.removed.delete(clientId);
-    if (this.isUnknown(owner)) this.orphans.add(clientId);
+    if (table.isPersistent(clientId)) this.#gateway.room.release(clientId);
+    if (owner !== ports.members.self) this.#removed.delete(clientId);
+    if (this.#isUnknown(owner)) this.#orphans.add(clientId);
     const own = sessions.get(clientId);
     // The new owner has the session now. This gateway has kept the session until now, and forgets it here.
-    if (own !== undefined && own.nextOwner !== null && own.nextOwner === owner) this.gateway.forget(own);
-    const arrival = this.arrivals.get(clientId);
+    if (own !== undefined && own.nextOwner !== null && own.nextOwner === owner) this.#gateway.forget(own);
+    const arrival = this.#arrivals.get(clientId);
     if (arrival !== undefined && owner !== null && owner !== ports.members.self) {
       // If this gateway has already asked `owner` for the session, `owner` will hand it over. Otherwise, `owner` has got the session only now, so ask it for
       // the session.
       if (owner === arrival.owner) return;
       arrival.owner = owner;
-      return this.claim(clientId);
+      return this.#claim(clientId);
     }
-    this.reconcile(clientId, owner);
+    this.#reconcile(clientId, owner);
     // If `nextOwner` is set, this gateway is handing the session over to another one. The record that it has just read is older than that decision. So the
     // client that has connected here must wait until the other gateway gives the session back.
     if (arrival === undefined || typeof sessions.get(clientId)?.nextOwner === "string") return;
-    this.arrivals.delete(clientId);
+    this.#arrivals.delete(clientId);
     arrival.done(arrival.client.isClosed ? reason.serverBusy : null);
   }
 
   /** Makes this gateway's sessions agree with the topic of sessions. `owner`: the gateway that has the session according to its latest record. */
-  private reconcile(clientId: string, owner: string | null): void {
-    const { ports, sessions, state } = this.gateway;
+  #reconcile(clientId: string, owner: string | null): void {
+    const { ports, sessions, state } = this.#gateway;
     const session = sessions.get(clientId);
     if (owner === null) return;
     if (owner === ports.members.self) {
       if (session !== undefined) session.isRegistered = true;
-      else if (!this.removed.has(clientId)) this.restore(clientId, null);
+      else if (!this.#removed.has(clientId)) this.#restore(clientId, null);
       return;
     }
     // According to the latest record that this gateway has read, another gateway owns the session. But if `isRegistered` is false, this gateway has written a
     // newer record itself and not read it back yet. Then it keeps the session.
     if (session?.isRegistered !== true || session.nextOwner !== null) return;
     state.cancel(session);
-    this.gateway.forget(session);
+    this.#gateway.forget(session);
     session.client?.disconnect(reason.sessionTakenOver);
   }
 
   /** Called when this gateway has ended the session and its record is being deleted. */
   onRemoved(clientId: string): void {
-    this.removed.add(clientId);
+    this.#removed.add(clientId);
   }
 
   /** Called when another gateway has a connection for this client identifier, and wants the session. */
   onClaim(clientId: string, run: string): void {
-    const session = this.gateway.sessions.get(clientId);
-    if (run !== this.gateway.ports.members.self && session !== undefined && session.nextOwner === null)
-      this.release(session, run);
+    const session = this.#gateway.sessions.get(clientId);
+    if (run !== this.#gateway.ports.members.self && session !== undefined && session.nextOwner === null)
+      this.#release(session, run);
   }
 
   /** Refuses clients whose sessions do not arrive from another gateway in time, and looks for gateways that are gone. Called every second. */
   tick(nowMs: number): void {
-    for (const [clientId, { client, done, sinceMs }] of this.arrivals) {
+    for (const [clientId, { client, done, sinceMs }] of this.#arrivals) {
       if (!client.isClosed && nowMs - sinceMs < limits.handoverMsMax) continue;
-      this.arrivals.delete(clientId);
+      this.#arrivals.delete(clientId);
       done(reason.serverUnavailable);
     }
-    const lost = this.lostRuns(nowMs);
-    if (this.gateway.ports.members.isLeader)
+    const lost = this.#lostRuns(nowMs);
+    if (this.#gateway.ports.members.isLeader)
       for (const run of lost) {
-        const isOverdue = nowMs - this.missing.get(run)! > joiningMsMax;
-        const isLeftToSuccessor = (): boolean => !isOverdue && this.hasSuccessor(run, lost);
+        const isOverdue = nowMs - this.#missing.get(run)! > joiningMsMax;
+        const isLeftToSuccessor = (): boolean => !isOverdue && this.#hasSuccessor(run, lost);
         if (!isLeftToSuccessor()) this.adopt(run, isLeftToSuccessor);
       }
-    this.adoptOrphans();
+    this.#adoptOrphans();
   }
 
   /** The gateways that count as gone. */
-  private lostRuns(nowMs: number): ReadonlySet<string> {
-    const { members } = this.gateway.ports;
-    const { gateways } = this.gateway.table;
-    for (const run of [...this.seen, ...this.missing.keys(), ...this.adopting]) {
+  #lostRuns(nowMs: number): ReadonlySet<string> {
+    const { members } = this.#gateway.ports;
+    const { gateways } = this.#gateway.table;
+    for (const run of [...this.#seen, ...this.#missing.keys(), ...this.#adopting]) {
       if (gateways.has(run)) continue;
-      this.seen.delete(run);
-      this.missing.delete(run);
-      this.adopting.delete(run);
+      this.#seen.delete(run);
+      this.#missing.delete(run);
+      this.#adopting.delete(run);
       // A session may have been handed over to that gateway while its other sessions were being adopted.
-      for (const clientId of this.gateway.table.ownedBy(run)) this.orphans.add(clientId);
+      for (const clientId of this.#gateway.table.ownedBy(run)) this.#orphans.add(clientId);
     }
     const lost = new Set<string>();
     for (const [run, { isStopped }] of gateways) {
       const isAlive = run === members.self ? true : members.isAlive(run);
       if (isAlive === null) continue;
       if (isAlive) {
-        this.seen.add(run);
-        this.missing.delete(run);
+        this.#seen.add(run);
+        this.#missing.delete(run);
         continue;
       }
-      const sinceMs = this.missing.get(run) ?? nowMs;
-      this.missing.set(run, sinceMs);
-      if (isStopped || this.seen.has(run) || nowMs - sinceMs > joiningMsMax) lost.add(run);
+      const sinceMs = this.#missing.get(run) ?? nowMs;
+      this.#missing.set(run, sinceMs);
+      if (isStopped || this.#seen.has(run) || nowMs - sinceMs > joiningMsMax) lost.add(run);
     }
     return lost;
   }
@@ -177,51 +177,51 @@ export class Ownership {
    * Whether a lost gateway has started again. The new process continues the sessions itself. It has the same transactional id as the old one, so fencing that
    * id would stop it.
    */
-  private hasSuccessor(run: string, lost: ReadonlySet<string>): boolean {
-    const { ports, table } = this.gateway;
+  #hasSuccessor(run: string, lost: ReadonlySet<string>): boolean {
+    const { ports, table } = this.#gateway;
     const name = table.gateways.get(run)?.name;
     return [...table.gateways].some(
       ([other, row]) => row.name === name && other !== ports.members.self && !lost.has(other),
     );
   }
 
-  private isUnknown(owner: string | null): boolean {
-    return owner !== null && owner !== this.gateway.ports.members.self && !this.gateway.table.gateways.has(owner);
+  #isUnknown(owner: string | null): boolean {
+    return owner !== null && owner !== this.#gateway.ports.members.self && !this.#gateway.table.gateways.has(owner);
   }
 
   /** The leader continues the sessions whose owner has no record. That owner had shut down or was fenced before its record was deleted. */
-  private adoptOrphans(): void {
-    const { ports, sessions, table } = this.gateway;
-    for (const clientId of this.orphans) {
-      if (!this.isUnknown(table.ownerOf(clientId))) this.orphans.delete(clientId);
-      else if (ports.members.isLeader && !sessions.has(clientId) && !this.removed.has(clientId))
-        this.restore(clientId, null);
+  #adoptOrphans(): void {
+    const { ports, sessions, table } = this.#gateway;
+    for (const clientId of this.#orphans) {
+      if (!this.#isUnknown(table.ownerOf(clientId))) this.#orphans.delete(clientId);
+      else if (ports.members.isLeader && !sessions.has(clientId) && !this.#removed.has(clientId))
+        this.#restore(clientId, null);
     }
   }
 
   /** Continues the sessions of a gateway that is gone. `isLeftToSuccessor`: whether a new process of that gateway will continue them instead. */
   adopt(run: string, isLeftToSuccessor: () => boolean = () => false): void {
-    const { ports, table } = this.gateway;
+    const { ports, table } = this.#gateway;
     const row = table.gateways.get(run);
-    if (row === undefined || this.adopting.has(run)) return;
-    this.adopting.add(run);
+    if (row === undefined || this.#adopting.has(run)) return;
+    this.#adopting.add(run);
     const onRead = (error: unknown): void => {
       if (error !== null) {
-        this.adopting.delete(run);
+        this.#adopting.delete(run);
         ports.logger.warn({ gateway: row.name, err: error }, "the sessions of a lost gateway cannot be adopted yet");
         return;
       }
       // After fencing, the sessions are adopted in any case, because the new process may have been fenced too.
-      if (row.isStopped && isLeftToSuccessor()) return void this.adopting.delete(run);
+      if (row.isStopped && isLeftToSuccessor()) return void this.#adopting.delete(run);
       const clientIds = table.ownedBy(run);
-      const positions = this.gateway.places.positionsOf(table.gateways.get(run)?.positions ?? row.positions);
+      const positions = this.#gateway.places.positionsOf(table.gateways.get(run)?.positions ?? row.positions);
       // An earlier process of this gateway was fenced before this one began to read. If its positions are later all the same, a topic was created again.
       // Another gateway may simply have read further than this one.
-      const isPredecessor = row.name === this.gateway.settings.name && !this.seen.has(run);
-      const latest = isPredecessor ? this.gateway.distributor.head : null;
+      const isPredecessor = row.name === this.#gateway.settings.name && !this.#seen.has(run);
+      const latest = isPredecessor ? this.#gateway.distributor.head : null;
       for (const clientId of clientIds)
-        if (!this.gateway.sessions.has(clientId)) this.restore(clientId, positions, latest);
-      this.gateway.progress.deleteRow(run);
+        if (!this.#gateway.sessions.has(clientId)) this.#restore(clientId, positions, latest);
+      this.#gateway.progress.deleteRow(run);
       ports.logger.info(
         { gateway: row.name, sessions: clientIds.length },
         "continues the sessions of a gateway that is gone",
@@ -236,8 +236,8 @@ export class Ownership {
    * offsets up to which the lost gateway had passed records on to its live sessions, that is, those that get each record as soon as it arrives. A live session
    * goes on from there. `latest`: the session's positions and the starts of its subscriptions are moved back to these, where they are later.
    */
-  private restore(clientId: string, livePositions: Float64Array | null, latest: Float64Array | null = null): void {
-    const { places, sessions, settings, subscribing, table } = this.gateway;
+  #restore(clientId: string, livePositions: Float64Array | null, latest: Float64Array | null = null): void {
+    const { places, sessions, settings, subscribing, table } = this.#gateway;
     const stored = table.get(clientId)!;
     const receipts = table.receiptsOf(clientId);
     const { session, subscriptions, withRetained } = restoreSession(clientId, stored, {
@@ -254,19 +254,19 @@ export class Ownership {
     for (const subscription of subscriptions) subscribing.restore(subscription);
     // It is not stored which retained messages the client has already got, so all of them are sent.
     for (const subscription of withRetained) subscribing.sendRetained(subscription);
-    this.gateway.leave(session, stored.isConnected);
+    this.#gateway.leave(session, stored.isConnected);
   }
 
-  private claim(clientId: string): void {
-    const { ports, settings } = this.gateway;
+  #claim(clientId: string): void {
+    const { ports, settings } = this.#gateway;
     const record = { topic: settings.sessionsTopic, key: `claim:${clientId}`, value: ports.members.self };
     ports.ledger.commit([record, { ...record, value: null }], (failure) => {
       if (failure !== null) ports.logger.warn({ clientId, error: failure.message }, "a session could not be claimed");
     });
   }
 
-  private release(session: Session, run: string): void {
-    const { sessions, state } = this.gateway;
+  #release(session: Session, run: string): void {
+    const { sessions, state } = this.#gateway;
     session.nextOwner = run;
     session.client?.disconnect(reason.sessionTakenOver);
     // If the session was to last only as long as its connection, it has just ended.

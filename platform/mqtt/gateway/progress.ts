@@ -8,27 +8,27 @@ import type { Gateway } from "./gateway.ts";
 import type { Written } from "./ports.ts";
 
 export class Progress {
-  private readonly gateway: Gateway;
+  readonly #gateway: Gateway;
   /**
    * For each partition, the offset after the last message that this gateway has written. The index is the partition's number in `Places`, which numbers the
    * partitions of all topics.
    */
-  private written: Float64Array;
-  private storedHead: Float64Array;
+  #written: Float64Array;
+  #storedHead: Float64Array;
 
   constructor(gateway: Gateway, start: Float64Array) {
-    this.gateway = gateway;
-    this.written = copyOf(start);
-    this.storedHead = copyOf(start);
+    this.#gateway = gateway;
+    this.#written = copyOf(start);
+    this.#storedHead = copyOf(start);
   }
 
   noteWritten(placed: readonly RecordMetadata[]): void {
-    const { places, settings } = this.gateway;
+    const { places, settings } = this.#gateway;
     for (const { offset, partition, topic } of placed) {
       if (offset < 0 || topic === settings.sessionsTopic || topic === settings.retainedTopic) continue;
       const place = places.numberOf(topic, partition);
-      if (place >= this.written.length) this.written = copyOf(this.written, places.all.length);
-      this.written[place] = Math.max(this.written[place]!, offset + 1);
+      if (place >= this.#written.length) this.#written = copyOf(this.#written, places.all.length);
+      this.#written[place] = Math.max(this.#written[place]!, offset + 1);
     }
   }
 
@@ -37,17 +37,17 @@ export class Progress {
    * the subscription gets none of them. Null: the subscription begins with the next record that the session gets.
    */
   startFor(session: Session): Float64Array | null {
-    const { head } = this.gateway.distributor;
-    return session.isLive && !isBehind(head, this.written) ? null : laterOf(head, this.written);
+    const { head } = this.#gateway.distributor;
+    return session.isLive && !isBehind(head, this.#written) ? null : laterOf(head, this.#written);
   }
 
   /** Called when a partition continues at an earlier offset, for example because its topic was created again. Moves all later positions back to that offset. */
   rewind(place: number, offset: number): void {
-    const { sessions, state } = this.gateway;
+    const { sessions, state } = this.#gateway;
     const lower = (positions: Float64Array | null): void => {
       if (positions !== null && (positions[place] ?? 0) > offset) positions[place] = offset;
     };
-    lower(this.written);
+    lower(this.#written);
     for (const session of sessions.values()) {
       lower(session.positions);
       lower(session.ahead);
@@ -62,28 +62,28 @@ export class Progress {
    * as it arrives. After a crash the sessions continue from there.
    */
   store(): void {
-    const { clients, distributor } = this.gateway;
+    const { clients, distributor } = this.#gateway;
     const connected = (): Session[] =>
       [...clients].flatMap(({ session }) => (session?.isPersistent === true ? [session] : []));
     const isDue = (session: Session): boolean => session.isChanged || !session.isLive;
     const sessions = connected();
-    if (sessions.length === 0 || !(sessions.some(isDue) || isBehind(this.storedHead, distributor.head))) return;
+    if (sessions.length === 0 || !(sessions.some(isDue) || isBehind(this.#storedHead, distributor.head))) return;
     this.writeRow(() => connected().filter(isDue));
   }
 
   /** Writes the gateway's record, together with the sessions that `changed` returns. With `onStopped`, the record says that the gateway has shut down. */
   writeRow(changed: () => readonly Session[] = () => [], onStopped?: () => void): void {
-    const { distributor, places, ports, settings, state } = this.gateway;
+    const { distributor, places, ports, settings, state } = this.#gateway;
     const { name, sessionsTopic: topic, transactionalId } = settings;
     const isStopped = onStopped !== undefined;
     let sessions: readonly Session[] = [];
     const records = () => {
-      this.storedHead = copyOf(distributor.head);
-      const value = JSON.stringify({ name, transactionalId, positions: places.stored(this.storedHead), isStopped });
+      this.#storedHead = copyOf(distributor.head);
+      const value = JSON.stringify({ name, transactionalId, positions: places.stored(this.#storedHead), isStopped });
       sessions = changed();
       const rows = sessions.map((session) => {
         session.isChanged = false;
-        return { topic, key: sessionKey(session.clientId), value: this.gateway.rowOf(session) };
+        return { topic, key: sessionKey(session.clientId), value: this.#gateway.rowOf(session) };
       });
       return [{ topic, key: `gateway:${ports.members.self}`, value }, ...rows];
     };
@@ -97,7 +97,7 @@ export class Progress {
   }
 
   deleteRow(run: string): void {
-    const record = { topic: this.gateway.settings.sessionsTopic, key: `gateway:${run}`, value: null };
-    this.gateway.state.write(`gateway ${run}`, undefined, () => [record]);
+    const record = { topic: this.#gateway.settings.sessionsTopic, key: `gateway:${run}`, value: null };
+    this.#gateway.state.write(`gateway ${run}`, undefined, () => [record]);
   }
 }

@@ -48,28 +48,28 @@ class MessageRecord implements ProducerRecord {
 }
 
 export class Publishing {
-  private readonly gateway: Gateway;
-  private readonly places = new Map<string, KafkaPlace | null>();
+  readonly #gateway: Gateway;
+  readonly #places = new Map<string, KafkaPlace | null>();
   /** The record headers for messages without properties, by client and QoS. */
-  private readonly plainHeaders = new WeakMap<Client, Headers[]>();
-  private warnedMs = Number.NEGATIVE_INFINITY;
+  readonly #plainHeaders = new WeakMap<Client, Headers[]>();
+  #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(gateway: Gateway) {
-    this.gateway = gateway;
+    this.#gateway = gateway;
   }
 
   onPublish(client: Client, session: Session, packet: PublishPacket): void {
     const topic = topicOf(client, packet);
     const { packetId, qos } = packet;
-    const { counts, ports } = this.gateway;
+    const { counts, ports } = this.#gateway;
     counts.received[qos]! += 1;
     // If Kafka already has this message, it is already counted among the client's unacknowledged messages. So it is not checked against the limit again.
     if (qos === 2 && session.inbox.receipts.has(packetId))
       return client.sendAck(packetType.pubrec, packetId, reason.success);
-    if (qos > 0) this.checkWindow(client, session);
-    if (qos === 2 && this.isBeingStored(session, packetId)) return;
+    if (qos > 0) this.#checkWindow(client, session);
+    if (qos === 2 && this.#isBeingStored(session, packetId)) return;
     const place = this.placeOf(topic);
-    if (place === null) return this.refuse(client, session, packet, reason.topicNameInvalid, `no rule maps ${topic}`);
+    if (place === null) return this.#refuse(client, session, packet, reason.topicNameInvalid, `no rule maps ${topic}`);
     const user = client.user!;
     const store = (allowed: readonly boolean[] | null): void => {
       if (allowed === null)
@@ -78,12 +78,12 @@ export class Publishing {
       if (user.isEnded === true) return client.disconnect(reason.notAuthorized, "the login is no longer valid");
       const lacking = this.lackingRight(client, topic, place.topic, allowed[0] === true);
       if (lacking !== null)
-        return this.refuse(client, session, packet, reason.notAuthorized, this.gateway.denied(client, lacking));
-      this.store(client, session, packet, topic, place);
+        return this.#refuse(client, session, packet, reason.notAuthorized, this.#gateway.denied(client, lacking));
+      this.#store(client, session, packet, topic, place);
     };
     const bytes = topic.length + packet.payload.length + propertyBytes(packet.properties);
     const waitMs = user.use("WRITE", session.clientId, bytes);
-    if (waitMs > 0) this.gateway.after(Math.min(waitMs, limits.throttleMsMax), client.block());
+    if (waitMs > 0) this.#gateway.after(Math.min(waitMs, limits.throttleMsMax), client.block());
     if (ports.log.isFull) ports.log.whenRoom(client.block());
     if (qos === 2 && session.isPersistent) ports.ledger.whenWritable(client.block());
     const allowed = user.allows("WRITE", [place.topic], (later) => {
@@ -116,11 +116,14 @@ export class Publishing {
     inbox.releasing.set(packetId, client);
     if (isUnderWay) return;
     const key = receiptKey(session.clientId, packetId);
-    this.gateway.ports.ledger.commit([{ topic: this.gateway.settings.sessionsTopic, key, value: null }], (failure) => {
-      if (failure === null) return complete();
-      inbox.releasing.delete(packetId);
-      client.disconnect(reason.serverBusy, failure.message);
-    });
+    this.#gateway.ports.ledger.commit(
+      [{ topic: this.#gateway.settings.sessionsTopic, key, value: null }],
+      (failure) => {
+        if (failure === null) return complete();
+        inbox.releasing.delete(packetId);
+        client.disconnect(reason.serverBusy, failure.message);
+      },
+    );
   }
 
   /** The records that are written for a message: the message itself and, if it is to be retained, a second record in the topic of retained messages. */
@@ -130,7 +133,7 @@ export class Publishing {
     if (!retain) return records;
     const value = payload.length === 0 ? null : payload;
     records.push({
-      topic: this.gateway.settings.retainedTopic,
+      topic: this.#gateway.settings.retainedTopic,
       key: topic,
       value,
       headers: value === null ? [] : headers,
@@ -139,22 +142,22 @@ export class Publishing {
   }
 
   placeOf(topic: string): KafkaPlace | null {
-    let place = this.places.get(topic);
+    let place = this.#places.get(topic);
     if (place === undefined) {
-      place = this.gateway.rules.placeOf(topic);
+      place = this.#gateway.rules.placeOf(topic);
       if (topic.length > rememberedCharsMax) return place;
-      if (this.places.size >= rememberedMax) this.places.clear();
-      this.places.set(topic, place);
+      if (this.#places.size >= rememberedMax) this.#places.clear();
+      this.#places.set(topic, place);
     }
     return place;
   }
 
-  private store(client: Client, session: Session, packet: PublishPacket, topic: string, place: KafkaPlace): void {
+  #store(client: Client, session: Session, packet: PublishPacket, topic: string, place: KafkaPlace): void {
     const { packetId, payload, qos, retain } = packet;
-    const { gateway } = this;
+    const gateway = this.#gateway;
     if (retain && payload.length > 0 && !gateway.retained.hasRoom(topic, payload, packet.properties))
-      return this.refuse(client, session, packet, reason.quotaExceeded, "there are too many retained messages");
-    const headers = this.headersOf(client, session, packet);
+      return this.#refuse(client, session, packet, reason.quotaExceeded, "there are too many retained messages");
+    const headers = this.#headersOf(client, session, packet);
     const records = this.recordsOf(topic, place, payload, headers, retain);
     if (qos === 0) {
       for (const record of records) gateway.ports.log.writeUnacknowledged(record);
@@ -172,11 +175,11 @@ export class Publishing {
     const retained = retain ? records[1]! : null;
     writer(records, (failure, placed) => {
       if (failure === null && retained !== null) gateway.retained.note(retained, placed[1]!.offset);
-      this.onWritten(session, pending, failure, placed);
+      this.#onWritten(session, pending, failure, placed);
     });
   }
 
-  private onWritten(
+  #onWritten(
     session: Session,
     pending: PendingAck,
     failure: WriteFailure | null,
@@ -188,18 +191,18 @@ export class Publishing {
       session.inbox.storing.delete(packetId);
       if (failure === null) session.inbox.receipts.add(packetId);
     }
-    this.gateway.progress.noteWritten(placed);
+    this.#gateway.progress.noteWritten(placed);
     const { client } = session;
     if (failure !== null && !failure.isFinal) {
       // The message is not acknowledged, so the client connects again and repeats it.
       client?.disconnect(reason.serverBusy, failure.message);
       return;
     }
-    if (failure !== null && client !== null) this.noteRefusal(client, failure.code, failure.message, true);
-    for (const one of waiting) this.acknowledge(session, one, failure?.code ?? reason.success);
+    if (failure !== null && client !== null) this.#noteRefusal(client, failure.code, failure.message, true);
+    for (const one of waiting) this.#acknowledge(session, one, failure?.code ?? reason.success);
   }
 
-  private acknowledge(session: Session, pending: PendingAck, code: number): void {
+  #acknowledge(session: Session, pending: PendingAck, code: number): void {
     const { client, inbox } = session;
     for (const one of inbox.settle(pending, code)) client?.sendAck(one.type, one.packetId, one.code!);
     const readOn = client?.onAcknowledged;
@@ -209,28 +212,22 @@ export class Publishing {
   }
 
   /** Refuses one message. MQTT 3.1.1 has no reason code for that: the message is acknowledged and dropped, and only the log says so. */
-  private refuse(
-    client: Client,
-    session: Session,
-    { packetId, qos }: PublishPacket,
-    code: number,
-    message: string,
-  ): void {
-    this.noteRefusal(client, code, message, qos > 0);
+  #refuse(client: Client, session: Session, { packetId, qos }: PublishPacket, code: number, message: string): void {
+    this.#noteRefusal(client, code, message, qos > 0);
     if (qos === 0) return;
-    this.acknowledge(session, session.inbox.expect(ackOf(qos), packetId), code);
+    this.#acknowledge(session, session.inbox.expect(ackOf(qos), packetId), code);
   }
 
   /** Counts a refused message. Warns in the log if no reason code tells the client, because nobody else would then learn that the message is lost. */
-  private noteRefusal(client: Client, code: number, message: string, isAnswered: boolean): void {
-    const { gateway } = this;
+  #noteRefusal(client: Client, code: number, message: string, isAnswered: boolean): void {
+    const gateway = this.#gateway;
     gateway.noteRefusal(client, code, message);
-    if ((isAnswered && client.version === 5) || gateway.nowMs() - this.warnedMs < warningMs) return;
-    this.warnedMs = gateway.nowMs();
+    if ((isAnswered && client.version === 5) || gateway.nowMs() - this.#warnedMs < warningMs) return;
+    this.#warnedMs = gateway.nowMs();
     gateway.ports.logger.warn({ clientId: client.session?.clientId }, `a message was dropped: ${message}`);
   }
 
-  private checkWindow(client: Client, { inbox }: Session): void {
+  #checkWindow(client: Client, { inbox }: Session): void {
     if (client.version === 5) {
       if (inbox.hasUnacknowledged(limits.receiveMaximum))
         throw new MqttProblem(
@@ -251,21 +248,21 @@ export class Publishing {
    * Whether the message is already being written to Kafka, because the client has sent it before on an earlier connection. The repetition is then acknowledged
    * together with the first one.
    */
-  private isBeingStored({ inbox }: Session, packetId: number): boolean {
+  #isBeingStored({ inbox }: Session, packetId: number): boolean {
     const storing = inbox.storing.get(packetId);
     storing?.push(inbox.expect(packetType.pubrec, packetId));
     return storing !== undefined;
   }
 
-  private headersOf(client: Client, { clientId }: Session, packet: PublishPacket): Headers {
+  #headersOf(client: Client, { clientId }: Session, packet: PublishPacket): Headers {
     const { properties, qos, retain } = packet;
     const message: PublishedMessage = { qos, retain, properties: withoutAlias(properties) };
     if (retain || message.properties !== noProperties)
-      return headersOf(message, clientId, this.gateway.ports.clock.wallMs());
-    let known = this.plainHeaders.get(client);
+      return headersOf(message, clientId, this.#gateway.ports.clock.wallMs());
+    let known = this.#plainHeaders.get(client);
     if (known === undefined) {
       known = [];
-      this.plainHeaders.set(client, known);
+      this.#plainHeaders.set(client, known);
     }
     known[qos] ??= headersOf(message, clientId, 0).map(([key, value]) => ({ key, value: Buffer.from(value) }));
     return known[qos];

@@ -25,53 +25,53 @@ const overheadOf = (topic: string): number =>
   overheadBytes + levelBytes * Math.max(0, levelCount(topic) - sharedLevels);
 
 export class Retained {
-  private readonly limits: RetainedLimits;
-  private readonly rules: TopicRules;
-  private readonly messages = new NameTree<Message>();
-  private bytes = 0;
+  readonly #limits: RetainedLimits;
+  readonly #rules: TopicRules;
+  readonly #messages = new NameTree<Message>();
+  #bytes = 0;
   /** The offset of the last record that was read from the topic of retained messages. */
-  private readOffset = -1;
+  #readOffset = -1;
   /** For each message that this gateway has written and not read back yet, the offset of its record. */
-  private readonly noted = new Map<string, number>();
+  readonly #noted = new Map<string, number>();
 
   constructor(limits: RetainedLimits, rules: TopicRules) {
-    this.limits = limits;
-    this.rules = rules;
+    this.#limits = limits;
+    this.#rules = rules;
   }
 
   get count(): number {
-    return this.messages.size;
+    return this.#messages.size;
   }
 
   /** The memory that the messages take, roughly. */
   get usedBytes(): number {
-    return this.bytes;
+    return this.#bytes;
   }
 
   hasRoom(topic: string, payload: Buffer, properties: Properties): boolean {
-    const earlier = this.messages.get(topic);
-    if (earlier === undefined && this.messages.size >= this.limits.countMax) return false;
+    const earlier = this.#messages.get(topic);
+    if (earlier === undefined && this.#messages.size >= this.#limits.countMax) return false;
     const bytes = payload.length + topic.length + propertyBytes(properties) + overheadOf(topic);
-    return this.bytes - sizeOf(earlier) + bytes <= this.limits.bytesMax;
+    return this.#bytes - sizeOf(earlier) + bytes <= this.#limits.bytesMax;
   }
 
   get(topic: string): Message | null {
-    return this.messages.get(topic) ?? null;
+    return this.#messages.get(topic) ?? null;
   }
 
   /** Applies a record that was read from the topic. Throws if its key is not a topic name. */
   apply(key: string, value: Buffer | null, headers: readonly RecordHeader[], offset: number): void {
-    this.readOffset = offset;
+    this.#readOffset = offset;
     const problem = nameProblem(key);
     if (problem !== null) throw new Error(problem);
-    if (offset < (this.noted.get(key) ?? 0)) return;
-    this.noted.delete(key);
-    this.set(key, value, headers);
+    if (offset < (this.#noted.get(key) ?? 0)) return;
+    this.#noted.delete(key);
+    this.#set(key, value, headers);
   }
 
-  private set(key: string, value: Buffer | null, headers: readonly RecordHeader[]): void {
-    this.bytes -= sizeOf(this.messages.get(key));
-    if (value === null || value.length === 0) return this.messages.delete(key);
+  #set(key: string, value: Buffer | null, headers: readonly RecordHeader[]): void {
+    this.#bytes -= sizeOf(this.#messages.get(key));
+    if (value === null || value.length === 0) return this.#messages.delete(key);
     const message = {
       topic: key,
       payload: Buffer.from(value),
@@ -79,8 +79,8 @@ export class Retained {
       place: -1,
       offset: -1,
     };
-    this.messages.set(key, message);
-    this.bytes += sizeOf(message);
+    this.#messages.set(key, message);
+    this.#bytes += sizeOf(message);
   }
 
   /**
@@ -88,12 +88,12 @@ export class Retained {
    * one since then.
    */
   note({ headers, key, value }: ProducerRecord, offset: number): void {
-    if (offset <= this.readOffset) return;
-    this.noted.set(key as string, offset);
+    if (offset <= this.#readOffset) return;
+    this.#noted.set(key as string, offset);
     const list = (headers as readonly (readonly [string, string | Buffer])[]).map(
       ([name, text]): RecordHeader => ({ key: name, value: Buffer.from(text) }),
     );
-    this.set(key as string, (value ?? null) as Buffer | null, list);
+    this.#set(key as string, (value ?? null) as Buffer | null, list);
   }
 
   /**
@@ -101,9 +101,9 @@ export class Retained {
    * caller takes it.
    */
   *matching(subscription: Pick<Subscription, "filter" | "hiddenTopics">): Generator<Message> {
-    for (const message of this.messages.matching(subscription.filter)) {
+    for (const message of this.#messages.matching(subscription.filter)) {
       if (subscription.hiddenTopics !== null) {
-        const place = this.rules.placeOf(message.topic);
+        const place = this.#rules.placeOf(message.topic);
         if (place === null || subscription.hiddenTopics.has(place.topic)) continue;
       }
       yield message;

@@ -30,10 +30,10 @@ const noIds: readonly number[] = [];
 
 export class Sending {
   readonly counts = { expired: 0 };
-  private readonly parts: SendingParts;
+  readonly #parts: SendingParts;
 
   constructor(parts: SendingParts) {
-    this.parts = parts;
+    this.#parts = parts;
   }
 
   /** Whether the client can take a message of any QoS now. */
@@ -43,19 +43,19 @@ export class Sending {
 
   /** Sends the session's client a message that matches these subscriptions. Returns false if the client cannot take it now. */
   offer(session: Session, message: Message, subscriptions: readonly Subscription[]): boolean {
-    const choice = this.choose(session, message, subscriptions);
-    return choice === null || this.send(session, message, choice, null);
+    const choice = this.#choose(session, message, subscriptions);
+    return choice === null || this.#send(session, message, choice, null);
   }
 
   /** Sends a message of a shared subscription. Returns false if the client cannot take it now. */
   offerShared(subscription: Subscription, message: Message, settle: (isTaken: boolean) => void): boolean {
     const { session } = subscription;
-    const choice = this.choose(session, message, [subscription]);
+    const choice = this.#choose(session, message, [subscription]);
     if (choice === null) {
       settle(true);
       return true;
     }
-    if (!this.send(session, message, choice, settle)) return false;
+    if (!this.#send(session, message, choice, settle)) return false;
     if (choice.qos === 0) settle(true);
     return true;
   }
@@ -64,24 +64,24 @@ export class Sending {
   sendRetained(session: Session, message: Message, { id, qos }: Subscription): void {
     const subscriptionIds = id === 0 ? noIds : [id];
     const choice = { qos: Math.min(qos, message.attributes.qos) as Qos, retain: true, subscriptionIds };
-    this.send(session, message, choice, null);
+    this.#send(session, message, choice, null);
   }
 
   /** Repeats the last packet of a delivery that began on an earlier connection. */
   repeat(session: Session, delivery: Delivery): void {
     if (delivery.phase === "released") session.client?.sendRelease(delivery.packetId);
-    else if (delivery.phase === "sent") this.sendDelivery(session, delivery, true);
+    else if (delivery.phase === "sent") this.#sendDelivery(session, delivery, true);
   }
 
   /** Combines what the matching subscriptions ask for: the QoS, the retain flag and the subscription identifiers. Null if none of them wants the message. */
-  private choose(session: Session, message: Message, subscriptions: readonly Subscription[]): Choice | null {
+  #choose(session: Session, message: Message, subscriptions: readonly Subscription[]): Choice | null {
     const { attributes, offset, place } = message;
     let qos = -1;
     let retain = false;
     let ids: number[] | null = null;
     for (const one of subscriptions) {
       if (one.noLocal && attributes.publisher === session.clientId) continue;
-      if (one.hiddenTopics?.has(this.parts.places.all[place]!.topic) === true) continue;
+      if (one.hiddenTopics?.has(this.#parts.places.all[place]!.topic) === true) continue;
       if (one.start !== null && offset < (one.start[place] ?? 0)) continue;
       qos = Math.max(qos, Math.min(one.qos, attributes.qos));
       if (one.retainAsPublished) retain = attributes.retain;
@@ -93,7 +93,7 @@ export class Sending {
     return qos < 0 ? null : { qos: qos as Qos, retain, subscriptionIds: ids ?? noIds };
   }
 
-  private send(session: Session, message: Message, choice: Choice, settle: Delivery["settle"]): boolean {
+  #send(session: Session, message: Message, choice: Choice, settle: Delivery["settle"]): boolean {
     const client = session.client!;
     const { qos, retain, subscriptionIds } = choice;
     if (client.names?.readable.has(message.topic) === false) {
@@ -102,13 +102,13 @@ export class Sending {
     }
     if (!client.isReady || (qos > 0 && !session.outbox.hasRoom)) return false;
     const { attributes, payload, topic } = message;
-    if (attributes.expiresAtMs !== never && attributes.expiresAtMs <= this.parts.clock.wallMs()) {
+    if (attributes.expiresAtMs !== never && attributes.expiresAtMs <= this.#parts.clock.wallMs()) {
       this.counts.expired++;
       settle?.(true);
       return true;
     }
     if (qos === 0) {
-      const properties = this.propertiesOf(message, subscriptionIds);
+      const properties = this.#propertiesOf(message, subscriptionIds);
       client.sendPublish({ topic, payload, qos, retain, packetId: 0, isDuplicate: false, properties });
       return true;
     }
@@ -127,24 +127,24 @@ export class Sending {
     });
     session.isChanged = true;
     if (!isStored) {
-      this.sendDelivery(session, delivery, false);
+      this.#sendDelivery(session, delivery, false);
       return true;
     }
-    this.parts.state.save(session, () => {
+    this.#parts.state.save(session, () => {
       if (delivery.phase !== "storing") return;
       delivery.phase = "sent";
       // The session has the message now, even if its connection is lost. So the shared subscription must not give it to another member.
       settle?.(true);
-      if (delivery.message !== null) this.sendDelivery(session, delivery, false);
+      if (delivery.message !== null) this.#sendDelivery(session, delivery, false);
     });
     return true;
   }
 
-  private sendDelivery(session: Session, delivery: Delivery, isDuplicate: boolean): void {
+  #sendDelivery(session: Session, delivery: Delivery, isDuplicate: boolean): void {
     const { message, packetId, qos, retain, subscriptionIds } = delivery;
     const { client } = session;
     if (client === null || message === null) return;
-    const properties = this.propertiesOf(message, subscriptionIds);
+    const properties = this.#propertiesOf(message, subscriptionIds);
     const { payload, topic } = message;
     const isSent =
       (!isDuplicate || client.names?.readable.has(topic) !== false) &&
@@ -154,18 +154,18 @@ export class Sending {
       session.outbox.remove(delivery);
       session.isChanged = true;
       delivery.settle?.(true);
-      this.parts.onSkipped(session, client);
+      this.#parts.onSkipped(session, client);
     }
   }
 
-  private propertiesOf({ attributes }: Message, subscriptionIds: readonly number[]): Properties {
+  #propertiesOf({ attributes }: Message, subscriptionIds: readonly number[]): Properties {
     const { expiresAtMs, properties } = attributes;
     if (expiresAtMs === never && subscriptionIds.length === 0) return properties;
     const own: Properties = { ...properties };
     if (expiresAtMs !== never)
       own.messageExpirySeconds = Math.min(
         expirySecondsMax,
-        Math.max(1, Math.ceil((expiresAtMs - this.parts.clock.wallMs()) / 1_000)),
+        Math.max(1, Math.ceil((expiresAtMs - this.#parts.clock.wallMs()) / 1_000)),
       );
     if (subscriptionIds.length > 0) own.subscriptionIds = [...subscriptionIds];
     return own;

@@ -15,54 +15,56 @@ const smallWillBytes = 1_024;
 const warningMs = 10_000;
 
 export class SessionRoom {
-  private readonly gateway: Gateway;
+  readonly #gateway: Gateway;
   /** New sessions of this gateway that it has not read back from Kafka yet, each with the bytes of its will. */
-  private readonly unread = new Map<string, number>();
-  private unreadBytes = 0;
-  private warnedMs = Number.NEGATIVE_INFINITY;
+  readonly #unread = new Map<string, number>();
+  #unreadBytes = 0;
+  #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(gateway: Gateway) {
-    this.gateway = gateway;
+    this.#gateway = gateway;
   }
 
   /** Called for a CONNECT that asks for a session that outlives the connection. Returns null if there is room for it, and otherwise the reason. */
   problemWithConnect(clientId: string, willBytes: number): string | null {
-    const { sessions, settings, table } = this.gateway;
+    const { sessions, settings, table } = this.#gateway;
     if (sessions.get(clientId)?.isPersistent === true)
       return willBytes <= smallWillBytes ? null : this.problemWith(willBytes);
     const { countMax } = settings.storedSessions;
-    if (table.persistentCount + this.unread.size >= countMax)
-      return this.warn(`there are ${countMax} stored sessions, which is blumfeld.session.count.max`);
+    if (table.persistentCount + this.#unread.size >= countMax)
+      return this.#warn(`there are ${countMax} stored sessions, which is blumfeld.session.count.max`);
     return this.problemWith(willBytes);
   }
 
   /** Called when a client has got its session. A new session takes its room at once, however long Kafka takes to store it. */
   onOpened({ clientId, isPersistent }: Session, willBytes: number): void {
     this.release(clientId);
-    if (!isPersistent || this.gateway.table.isPersistent(clientId)) return;
-    this.unread.set(clientId, willBytes);
-    this.unreadBytes += willBytes;
+    if (!isPersistent || this.#gateway.table.isPersistent(clientId)) return;
+    this.#unread.set(clientId, willBytes);
+    this.#unreadBytes += willBytes;
   }
 
   /** Returns null if the stored sessions may grow by so many bytes, and otherwise the reason. */
   problemWith(bytes: number): string | null {
-    const { settings, table } = this.gateway;
+    const { settings, table } = this.#gateway;
     const { bytesMax } = settings.storedSessions;
-    if (table.persistentBytes + this.unreadBytes + bytes < bytesMax) return null;
-    return this.warn(`the stored sessions would take more than ${bytesMax} bytes, which is blumfeld.session.bytes.max`);
+    if (table.persistentBytes + this.#unreadBytes + bytes < bytesMax) return null;
+    return this.#warn(
+      `the stored sessions would take more than ${bytesMax} bytes, which is blumfeld.session.bytes.max`,
+    );
   }
 
   /** Called when the table of sessions counts this session, or when this gateway no longer has it. */
   release(clientId: string): void {
-    this.unreadBytes -= this.unread.get(clientId) ?? 0;
-    this.unread.delete(clientId);
+    this.#unreadBytes -= this.#unread.get(clientId) ?? 0;
+    this.#unread.delete(clientId);
   }
 
-  private warn(problem: string): string {
-    const nowMs = this.gateway.nowMs();
-    if (nowMs - this.warnedMs < warningMs) return problem;
-    this.warnedMs = nowMs;
-    this.gateway.ports.logger.warn({}, `a client was refused: ${problem}; raise it, or let sessions expire sooner`);
+  #warn(problem: string): string {
+    const nowMs = this.#gateway.nowMs();
+    if (nowMs - this.#warnedMs < warningMs) return problem;
+    this.#warnedMs = nowMs;
+    this.#gateway.ports.logger.warn({}, `a client was refused: ${problem}; raise it, or let sessions expire sooner`);
     return problem;
   }
 }

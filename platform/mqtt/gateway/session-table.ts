@@ -43,88 +43,88 @@ export class SessionTable {
   /** How many sessions outlive their connections, and roughly how many bytes their records have. */
   persistentCount = 0;
   persistentBytes = 0;
-  private readonly listener: SessionTableListener;
-  private readonly rows = new Map<string, SessionRow>();
-  private readonly receipts = new Map<string, Set<number>>();
+  readonly #listener: SessionTableListener;
+  readonly #rows = new Map<string, SessionRow>();
+  readonly #receipts = new Map<string, Set<number>>();
 
   constructor(listener: SessionTableListener) {
-    this.listener = listener;
+    this.#listener = listener;
   }
 
   get size(): number {
-    return this.rows.size;
+    return this.#rows.size;
   }
 
   /** Returns which gateway has the client's session: the id that this gateway got when it started. Null if there is no session. */
   ownerOf(clientId: string): string | null {
-    return this.rows.get(clientId)?.owner ?? null;
+    return this.#rows.get(clientId)?.owner ?? null;
   }
 
   isPersistent(clientId: string): boolean {
-    return this.rows.get(clientId)?.isPersistent === true;
+    return this.#rows.get(clientId)?.isPersistent === true;
   }
 
   get(clientId: string): StoredSession | null {
-    const row = this.rows.get(clientId);
+    const row = this.#rows.get(clientId);
     return row === undefined ? null : (JSON.parse(row.text) as StoredSession);
   }
 
   receiptsOf(clientId: string): ReadonlySet<number> {
-    return this.receipts.get(clientId) ?? none;
+    return this.#receipts.get(clientId) ?? none;
   }
 
   /** Whether a session of another gateway has this subscription. */
   hasSubscription(text: string, exceptOwner: string): boolean {
     const filter = `"filter":${JSON.stringify(text)}`;
-    for (const row of this.rows.values()) if (row.owner !== exceptOwner && row.text.includes(filter)) return true;
+    for (const row of this.#rows.values()) if (row.owner !== exceptOwner && row.text.includes(filter)) return true;
     return false;
   }
 
   ownedBy(run: string): string[] {
-    return [...this.rows].filter(([, { owner }]) => owner === run).map(([clientId]) => clientId);
+    return [...this.#rows].filter(([, { owner }]) => owner === run).map(([clientId]) => clientId);
   }
 
   /** Applies a record of the topic of sessions. Throws if the topic cannot have a record with this key. */
   apply(key: string, value: string | null): void {
     const kind = key.slice(0, key.indexOf(":"));
     const name = key.slice(kind.length + 1);
-    if (kind === "session") this.applySession(name, value);
-    else if (kind === "received") this.applyReceipt(name, value);
+    if (kind === "session") this.#applySession(name, value);
+    else if (kind === "received") this.#applyReceipt(name, value);
     else if (kind === "claim") {
-      if (value !== null) this.listener.onClaim(name, value);
+      if (value !== null) this.#listener.onClaim(name, value);
     } else if (kind === "gateway") {
       if (value === null) this.gateways.delete(name);
       else this.gateways.set(name, JSON.parse(value) as GatewayRow);
     } else throw new Error(`a record with the key ${kind}:…`);
   }
 
-  private applySession(clientId: string, text: string | null): void {
+  #applySession(clientId: string, text: string | null): void {
     const row = text === null ? undefined : rowOf(text);
-    this.count(clientId, this.rows.get(clientId), -1);
-    this.count(clientId, row, 1);
-    if (row === undefined) this.rows.delete(clientId);
-    else this.rows.set(clientId, row);
-    this.listener.onSession(clientId);
+    this.#count(clientId, this.#rows.get(clientId), -1);
+    this.#count(clientId, row, 1);
+    if (row === undefined) this.#rows.delete(clientId);
+    else this.#rows.set(clientId, row);
+    this.#listener.onSession(clientId);
   }
 
-  private count(clientId: string, row: SessionRow | undefined, sign: 1 | -1): void {
+  #count(clientId: string, row: SessionRow | undefined, sign: 1 | -1): void {
     if (row?.isPersistent !== true) return;
     this.persistentCount += sign;
     this.persistentBytes += sign * (clientId.length + row.text.length);
   }
 
-  private applyReceipt(name: string, value: string | null): void {
+  #applyReceipt(name: string, value: string | null): void {
     const middle = name.indexOf(":");
     const packetId = Number(name.slice(0, middle));
     const clientId = name.slice(middle + 1);
     if (!Number.isInteger(packetId) || packetId < 1) throw new Error(`a record with the packet identifier ${packetId}`);
-    let receipts = this.receipts.get(clientId);
+    let receipts = this.#receipts.get(clientId);
     if (value !== null) {
       if (receipts === undefined) {
         receipts = new Set();
-        this.receipts.set(clientId, receipts);
+        this.#receipts.set(clientId, receipts);
       }
       receipts.add(packetId);
-    } else if (receipts?.delete(packetId) === true && receipts.size === 0) this.receipts.delete(clientId);
+    } else if (receipts?.delete(packetId) === true && receipts.size === 0) this.#receipts.delete(clientId);
   }
 }

@@ -45,30 +45,30 @@ const mayTake = (member: Subscription, name: string): boolean =>
 
 class Group {
   readonly members: Subscription[] = [];
-  private readonly text: string;
-  private readonly filter: string;
-  private readonly topics: readonly string[];
-  private readonly parts: SharesParts;
+  readonly #text: string;
+  readonly #filter: string;
+  readonly #topics: readonly string[];
+  readonly #parts: SharesParts;
   /** Messages that no member can take now. There are never many, because only a limited number is read ahead. */
-  private waiting: Waiting[] = [];
+  #waiting: Waiting[] = [];
   /** The unacknowledged messages, the oldest first. */
-  private readonly held = new Set<Held>();
+  readonly #held = new Set<Held>();
   /** The sessions that are late with an acknowledgement. They get messages only if no other member is connected. */
-  private readonly late = new Set<Session>();
-  private nextMember = 0;
+  readonly #late = new Set<Session>();
+  #nextMember = 0;
   /** When to read again after the consumer has failed. Infinity if it has not. */
-  private retryAtMs = Number.POSITIVE_INFINITY;
-  private stopReading: (() => void) | null = null;
+  #retryAtMs = Number.POSITIVE_INFINITY;
+  #stopReading: (() => void) | null = null;
 
   constructor({ filter, text }: Subscription, parts: SharesParts) {
-    this.text = text;
-    this.filter = filter;
-    this.topics = parts.rules.topicsFor(filter);
-    this.parts = parts;
+    this.#text = text;
+    this.#filter = filter;
+    this.#topics = parts.rules.topicsFor(filter);
+    this.#parts = parts;
   }
 
   prepare(done: (isReady: boolean) => void): void {
-    this.parts.groups.prepare(this.text, this.topics, done);
+    this.#parts.groups.prepare(this.#text, this.#topics, done);
   }
 
   /**
@@ -77,38 +77,38 @@ class Group {
    */
   refresh(): void {
     const isWanted = this.members.some(isPresent);
-    if (isWanted === (this.stopReading !== null)) return;
-    if (!isWanted) return this.stop();
-    const { clock, groups } = this.parts;
-    const onRecord = (record: SharedRecord, settle: () => void): void => this.onRecord(record, settle);
-    this.stopReading = groups.read(this.text, this.topics, onRecord, () => {
-      this.stop();
-      this.retryAtMs = clock.monotonicMs() + limits.sharedRetryMs;
+    if (isWanted === (this.#stopReading !== null)) return;
+    if (!isWanted) return this.#stop();
+    const { clock, groups } = this.#parts;
+    const onRecord = (record: SharedRecord, settle: () => void): void => this.#onRecord(record, settle);
+    this.#stopReading = groups.read(this.#text, this.#topics, onRecord, () => {
+      this.#stop();
+      this.#retryAtMs = clock.monotonicMs() + limits.sharedRetryMs;
     });
   }
 
-  private stop(): void {
-    this.stopReading?.();
-    this.stopReading = null;
+  #stop(): void {
+    this.#stopReading?.();
+    this.#stopReading = null;
     // No client has acknowledged these messages, so Kafka delivers them again.
-    this.waiting = [];
-    this.held.clear();
+    this.#waiting = [];
+    this.#held.clear();
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.retryAtMs) {
-      this.retryAtMs = Number.POSITIVE_INFINITY;
+    if (nowMs >= this.#retryAtMs) {
+      this.#retryAtMs = Number.POSITIVE_INFINITY;
       this.refresh();
     }
-    const overdue = [...this.held].filter(({ sinceMs }) => nowMs - sinceMs >= limits.sharedAckMsMax);
-    this.late.clear();
-    for (const { member } of overdue) this.late.add(member.session);
-    for (const held of overdue) held.isPassed ||= this.pass(held);
+    const overdue = [...this.#held].filter(({ sinceMs }) => nowMs - sinceMs >= limits.sharedAckMsMax);
+    this.#late.clear();
+    for (const { member } of overdue) this.#late.add(member.session);
+    for (const held of overdue) held.isPassed ||= this.#pass(held);
     this.pump();
   }
 
   /** Lets the group go on without a late acknowledgement. Returns false if it cannot do that now. */
-  private pass({ member, waiting }: Held): boolean {
+  #pass({ member, waiting }: Held): boolean {
     // A message of QoS 2 must not go to a second client.
     if (Math.min(member.qos, waiting.message.attributes.qos) === 2) {
       // A session that outlives its connection settles the message when Kafka has stored the session.
@@ -116,65 +116,65 @@ class Group {
       waiting.settle();
       return true;
     }
-    const punctual = this.readersOf(waiting.message).filter(({ session }) => !this.late.has(session));
-    return this.offer(waiting, punctual);
+    const punctual = this.#readersOf(waiting.message).filter(({ session }) => !this.#late.has(session));
+    return this.#offer(waiting, punctual);
   }
 
   pump(): void {
     let count = 0;
-    while (count < this.waiting.length && this.dispatch(this.waiting[count]!)) count++;
-    this.waiting.splice(0, count);
+    while (count < this.#waiting.length && this.#dispatch(this.#waiting[count]!)) count++;
+    this.#waiting.splice(0, count);
   }
 
-  private onRecord({ headers, key, offset, partition, topic, value }: SharedRecord, settle: () => void): void {
+  #onRecord({ headers, key, offset, partition, topic, value }: SharedRecord, settle: () => void): void {
     const attributes = attributesOf(headers);
-    const name = this.parts.rules.nameOf(topic, key, attributes.statedName);
-    if (name === null || !matches(this.filter, name)) return settle();
-    const place = this.parts.places.numberOf(topic, partition);
+    const name = this.#parts.rules.nameOf(topic, key, attributes.statedName);
+    if (name === null || !matches(this.#filter, name)) return settle();
+    const place = this.#parts.places.numberOf(topic, partition);
     const message = { topic: name, payload: value ?? noBytes, attributes, place, offset };
-    this.give({ message, settle });
+    this.#give({ message, settle });
   }
 
-  private give(waiting: Waiting): void {
-    if (this.waiting.length > 0 || !this.dispatch(waiting)) this.waiting.push(waiting);
+  #give(waiting: Waiting): void {
+    if (this.#waiting.length > 0 || !this.#dispatch(waiting)) this.#waiting.push(waiting);
   }
 
   /** Gives the message to a member of the shared subscription that can take it. Returns false if the message has to wait for one. */
-  private dispatch(waiting: Waiting): boolean {
-    const readers = this.readersOf(waiting.message);
+  #dispatch(waiting: Waiting): boolean {
+    const readers = this.#readersOf(waiting.message);
     if (readers.length === 0 && this.members.some((member) => mayTake(member, waiting.message.topic))) {
       waiting.settle();
       return true;
     }
-    const punctual = this.late.size === 0 ? readers : readers.filter(({ session }) => !this.late.has(session));
-    return this.offer(waiting, punctual.length > 0 ? punctual : readers);
+    const punctual = this.#late.size === 0 ? readers : readers.filter(({ session }) => !this.#late.has(session));
+    return this.#offer(waiting, punctual.length > 0 ? punctual : readers);
   }
 
   /** The connected members that may read the message. */
-  private readersOf({ place, topic: name }: Message): readonly Subscription[] {
-    const { topic } = this.parts.places.all[place]!;
+  #readersOf({ place, topic: name }: Message): readonly Subscription[] {
+    const { topic } = this.#parts.places.all[place]!;
     return this.members.filter((member) => mayTake(member, name) && !member.hiddenTopics?.has(topic));
   }
 
   /** Sends the message to the member with the fewest unacknowledged messages. Returns false if none of the members can take it now. */
-  private offer(waiting: Waiting, members: readonly Subscription[]): boolean {
-    const { clock, sending } = this.parts;
+  #offer(waiting: Waiting, members: readonly Subscription[]): boolean {
+    const { clock, sending } = this.#parts;
     let member: Subscription | null = null;
     for (let tries = 0; tries < members.length; tries++) {
-      const one = members[(this.nextMember + tries) % members.length]!;
+      const one = members[(this.#nextMember + tries) % members.length]!;
       if (sending.canTake(one.session) && (member === null || one.session.outbox.size < member.session.outbox.size))
         member = one;
     }
     if (member === null) return false;
-    this.nextMember = members.indexOf(member) + 1;
+    this.#nextMember = members.indexOf(member) + 1;
     const held: Held = { waiting, member, sinceMs: clock.monotonicMs(), isPassed: false };
-    this.held.add(held);
+    this.#held.add(held);
     const isSent = sending.offerShared(member, waiting.message, (isTaken) => {
-      if (!this.held.delete(held)) return;
+      if (!this.#held.delete(held)) return;
       if (isTaken) waiting.settle();
-      else if (!held.isPassed) this.give(waiting);
+      else if (!held.isPassed) this.#give(waiting);
     });
-    if (!isSent) this.held.delete(held);
+    if (!isSent) this.#held.delete(held);
     return isSent;
   }
 }
@@ -182,48 +182,48 @@ class Group {
 const noBytes = Buffer.alloc(0);
 
 export class Shares {
-  private readonly parts: SharesParts;
-  private readonly groups = new Map<string, Group>();
+  readonly #parts: SharesParts;
+  readonly #groups = new Map<string, Group>();
 
   constructor(parts: SharesParts) {
-    this.parts = parts;
+    this.#parts = parts;
   }
 
   get count(): number {
-    return this.groups.size;
+    return this.#groups.size;
   }
 
   /** Whether the session may have one more shared subscription with this text. */
   hasRoom(session: Session, text: string): boolean {
-    if (!this.groups.has(text) && this.groups.size >= limits.sharesMax) return false;
-    return [...this.of(session)].length < limits.clientSharesMax;
+    if (!this.#groups.has(text) && this.#groups.size >= limits.sharesMax) return false;
+    return [...this.#of(session)].length < limits.clientSharesMax;
   }
 
   /** Looks for late acknowledgements, and reads again for groups whose consumers have failed. Called every second. */
   tick(): void {
-    const nowMs = this.parts.clock.monotonicMs();
-    for (const group of this.groups.values()) group.tick(nowMs);
+    const nowMs = this.#parts.clock.monotonicMs();
+    for (const group of this.#groups.values()) group.tick(nowMs);
   }
 
   add(subscription: Subscription): void {
     if (subscription.share === null) return;
-    let group = this.groups.get(subscription.text);
+    let group = this.#groups.get(subscription.text);
     if (group === undefined) {
-      group = new Group(subscription, this.parts);
-      this.groups.set(subscription.text, group);
+      group = new Group(subscription, this.#parts);
+      this.#groups.set(subscription.text, group);
     }
     group.members.push(subscription);
   }
 
   /** Removes a subscription from its group. `isEnded`: the subscription has ended, and has not moved to another gateway. */
   remove(subscription: Subscription, isEnded: boolean): void {
-    const group = subscription.share === null ? undefined : this.groups.get(subscription.text);
+    const group = subscription.share === null ? undefined : this.#groups.get(subscription.text);
     if (group === undefined) return;
     group.members.splice(group.members.indexOf(subscription), 1);
     if (group.members.length > 0) return group.refresh();
-    this.groups.delete(subscription.text);
+    this.#groups.delete(subscription.text);
     group.refresh();
-    if (isEnded && !this.parts.isUsedElsewhere(subscription.text)) this.parts.groups.forget(subscription.text);
+    if (isEnded && !this.#parts.isUsedElsewhere(subscription.text)) this.#parts.groups.forget(subscription.text);
   }
 
   /** Makes sure that the groups of these subscriptions have committed offsets in Kafka, and begins to read for them. Calls back when that is done. */
@@ -231,7 +231,7 @@ export class Shares {
     let left = subscriptions.length;
     let isReady = true;
     for (const { text } of subscriptions) {
-      const group = this.groups.get(text)!;
+      const group = this.#groups.get(text)!;
       group.prepare((isPrepared) => {
         isReady &&= isPrepared;
         if (isPrepared) group.refresh();
@@ -242,18 +242,18 @@ export class Shares {
 
   /** Updates the shared subscriptions of the session. Called when the session's client has connected or disconnected. */
   refresh(session: Session): void {
-    for (const group of this.of(session)) group.refresh();
+    for (const group of this.#of(session)) group.refresh();
   }
 
   /** Called when the session's client can take more messages. */
   pump(session: Session): void {
-    for (const group of this.of(session)) group.pump();
+    for (const group of this.#of(session)) group.pump();
   }
 
-  private *of({ subscriptions }: Session): Generator<Group> {
-    if (this.groups.size === 0) return;
+  *#of({ subscriptions }: Session): Generator<Group> {
+    if (this.#groups.size === 0) return;
     for (const { share, text } of subscriptions.values()) {
-      const group = share === null ? undefined : this.groups.get(text);
+      const group = share === null ? undefined : this.#groups.get(text);
       if (group !== undefined) yield group;
     }
   }

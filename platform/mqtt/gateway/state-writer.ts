@@ -33,21 +33,21 @@ interface Flushed {
 }
 
 export class StateWriter {
-  private readonly parts: StateWriterParts;
-  private pending = new Map<string, Pending>();
-  private isWriting = false;
-  private isScheduled = false;
+  readonly #parts: StateWriterParts;
+  #pending = new Map<string, Pending>();
+  #isWriting = false;
+  #isScheduled = false;
   /** The name of the records after which nothing more is written. Null while the gateway runs. */
-  private lastName: string | null = null;
-  private isEnded = false;
+  #lastName: string | null = null;
+  #isEnded = false;
 
   constructor(parts: StateWriterParts) {
-    this.parts = parts;
+    this.#parts = parts;
   }
 
   /** Stores the session. Calls `done` when Kafka has the state that the session has at the end of this turn of the event loop, or a newer state of it. */
   save(session: Session, done?: () => void): void {
-    const { onRefused, rowOf, topic } = this.parts;
+    const { onRefused, rowOf, topic } = this.#parts;
     const records = (): ProducerRecord[] => {
       session.isChanged = false;
       return [{ topic, key: sessionKey(session.clientId), value: rowOf(session) }];
@@ -62,7 +62,7 @@ export class StateWriter {
    * identifiers of such messages in the topic.
    */
   remove({ clientId, inbox }: Session, stored: ReadonlySet<number>): void {
-    const { topic } = this.parts;
+    const { topic } = this.#parts;
     const receipts = new Set([...inbox.receipts, ...inbox.storing.keys(), ...stored]);
     if (receipts.size > 0)
       this.write(`received ${clientId}`, undefined, () =>
@@ -73,7 +73,7 @@ export class StateWriter {
 
   /** Called when another gateway has taken over the session. This gateway then no longer writes the session's state. */
   cancel({ clientId }: Session): void {
-    this.pending.delete(`session ${clientId}`);
+    this.#pending.delete(`session ${clientId}`);
   }
 
   /**
@@ -81,51 +81,51 @@ export class StateWriter {
    * called only if Kafka has taken the records, and `written` in any case.
    */
   write(name: string, done: (() => void) | undefined, records: Pending["records"], written?: Written): void {
-    const earlier = this.pending.get(name);
+    const earlier = this.#pending.get(name);
     const callbacks = earlier?.done ?? [];
     if (done !== undefined) callbacks.push(done);
     // Delete the earlier entry first, so that the new one comes last in the map. Otherwise the new records would take the earlier entry's place, and be written
     // before the records of other calls that were made before this one.
-    this.pending.delete(name);
-    this.pending.set(name, { records, done: callbacks, written });
-    this.schedule();
+    this.#pending.delete(name);
+    this.#pending.set(name, { records, done: callbacks, written });
+    this.#schedule();
   }
 
   /** Makes the waiting records with this name the last ones that are written. Later changes are dropped, as if the gateway had been killed. */
   endWith(name: string): void {
-    this.lastName = name;
+    this.#lastName = name;
   }
 
-  private schedule(): void {
-    if (this.isEnded || this.isWriting || this.isScheduled || this.pending.size === 0) return;
-    this.isScheduled = true;
-    this.parts.atTurnEnd(() => {
-      this.isScheduled = false;
-      this.flush();
+  #schedule(): void {
+    if (this.#isEnded || this.#isWriting || this.#isScheduled || this.#pending.size === 0) return;
+    this.#isScheduled = true;
+    this.#parts.atTurnEnd(() => {
+      this.#isScheduled = false;
+      this.#flush();
     });
   }
 
-  private flush(): void {
-    const waiting = [...this.pending.values()];
-    const last = this.lastName === null ? undefined : this.pending.get(this.lastName);
+  #flush(): void {
+    const waiting = [...this.#pending.values()];
+    const last = this.#lastName === null ? undefined : this.#pending.get(this.#lastName);
     const ordered = last === undefined ? waiting : [...waiting.filter((one) => one !== last), last];
     const all = ordered.map((pending) => ({ pending, records: pending.records() }));
-    this.isEnded = last !== undefined;
-    this.pending = new Map();
-    this.isWriting = true;
-    this.commit(all, () => {
-      this.isWriting = false;
-      this.schedule();
+    this.#isEnded = last !== undefined;
+    this.#pending = new Map();
+    this.#isWriting = true;
+    this.#commit(all, () => {
+      this.#isWriting = false;
+      this.#schedule();
     });
   }
 
   /** Writes all records in one transaction. If Kafka refuses that, writes those of each name by themselves, so that one client cannot harm the others. */
-  private commit(all: readonly Flushed[], onEnd: () => void): void {
-    const { ledger, logger } = this.parts;
+  #commit(all: readonly Flushed[], onEnd: () => void): void {
+    const { ledger, logger } = this.#parts;
     const together = all.flatMap(({ records }) => records);
     ledger.commit(together, (failure, placed) => {
       if (failure !== null && all.length > 1) {
-        for (const one of all) this.commit([one], one === all.at(-1) ? onEnd : () => {});
+        for (const one of all) this.#commit([one], one === all.at(-1) ? onEnd : () => {});
         return;
       }
       onEnd();

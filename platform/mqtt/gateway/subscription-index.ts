@@ -20,40 +20,40 @@ const entryBytes = 200;
 const searchedMax = 16;
 
 export class SubscriptionIndex {
-  private readonly tree = new FilterTree<Subscription>();
-  private remembered = new Map<string, readonly Target[]>();
-  private rememberedBytes = 0;
-  private rememberedRevision = 0;
-  private count = 0;
+  readonly #tree = new FilterTree<Subscription>();
+  #remembered = new Map<string, readonly Target[]>();
+  #rememberedBytes = 0;
+  #rememberedRevision = 0;
+  #count = 0;
 
   get size(): number {
-    return this.count;
+    return this.#count;
   }
 
   add(subscription: Subscription): void {
     if (subscription.share !== null) return;
-    this.tree.add(subscription.filter, subscription);
-    this.count++;
+    this.#tree.add(subscription.filter, subscription);
+    this.#count++;
   }
 
   remove(subscription: Subscription): void {
     if (subscription.share !== null) return;
-    this.tree.remove(subscription.filter, subscription);
-    this.count--;
+    this.#tree.remove(subscription.filter, subscription);
+    this.#count--;
   }
 
   targetsOf(name: string): readonly Target[] {
-    if (this.rememberedRevision !== this.tree.revision || this.rememberedBytes >= rememberedBytesMax) {
-      this.remembered.clear();
-      this.rememberedBytes = 0;
-      this.rememberedRevision = this.tree.revision;
+    if (this.#rememberedRevision !== this.#tree.revision || this.#rememberedBytes >= rememberedBytesMax) {
+      this.#remembered.clear();
+      this.#rememberedBytes = 0;
+      this.#rememberedRevision = this.#tree.revision;
     }
-    let targets = this.remembered.get(name);
+    let targets = this.#remembered.get(name);
     if (targets === undefined) {
-      targets = this.find(name);
-      this.remembered.set(name, targets);
-      this.rememberedBytes += name.length + entryBytes;
-      for (const { subscriptions } of targets) this.rememberedBytes += subscriptions.length * entryBytes;
+      targets = this.#find(name);
+      this.#remembered.set(name, targets);
+      this.#rememberedBytes += name.length + entryBytes;
+      for (const { subscriptions } of targets) this.#rememberedBytes += subscriptions.length * entryBytes;
     }
     return targets;
   }
@@ -65,9 +65,9 @@ export class SubscriptionIndex {
     return [...session.subscriptions.values()].filter(({ filter, share }) => share === null && matches(filter, name));
   }
 
-  private find(name: string): readonly Target[] {
+  #find(name: string): readonly Target[] {
     const bySession = new Map<Session, Target>();
-    this.tree.match(name, (subscription) => {
+    this.#tree.match(name, (subscription) => {
       const target = bySession.get(subscription.session);
       if (target === undefined)
         bySession.set(subscription.session, { session: subscription.session, subscriptions: [subscription] });

@@ -7,21 +7,21 @@ import { headersOf } from "./message.ts";
 import type { Written } from "./ports.ts";
 
 export class Wills {
-  private readonly gateway: Gateway;
+  readonly #gateway: Gateway;
   /** For each client identifier whose will Kafka does not have yet, the number of its latest will. */
-  private readonly underWay = new Map<string, number>();
-  private count = 0;
+  readonly #underWay = new Map<string, number>();
+  #count = 0;
 
   constructor(gateway: Gateway) {
-    this.gateway = gateway;
+    this.#gateway = gateway;
   }
 
   isUnderWay(clientId: string): boolean {
-    return this.underWay.has(clientId);
+    return this.#underWay.has(clientId);
   }
 
   publish(session: Session): void {
-    const { ports, progress, publishing, retained, settings, state } = this.gateway;
+    const { ports, progress, publishing, retained, settings, state } = this.#gateway;
     const { clientId } = session;
     const will = session.will as Will;
     session.will = null;
@@ -39,11 +39,11 @@ export class Wills {
       ports.logger.warn({ clientId }, "a will is not retained, because there are too many retained messages");
     const headers = headersOf(will, clientId, ports.clock.wallMs());
     const records = publishing.recordsOf(topic, place, payload, headers, isRetained);
-    records.push({ topic: settings.sessionsTopic, key: sessionKey(clientId), value: this.gateway.rowOf(session) });
-    const number = ++this.count;
-    this.underWay.set(clientId, number);
+    records.push({ topic: settings.sessionsTopic, key: sessionKey(clientId), value: this.#gateway.rowOf(session) });
+    const number = ++this.#count;
+    this.#underWay.set(clientId, number);
     const written: Written = (failure, placed) => {
-      if (this.underWay.get(clientId) === number) this.underWay.delete(clientId);
+      if (this.#underWay.get(clientId) === number) this.#underWay.delete(clientId);
       progress.noteWritten(placed);
       if (failure !== null) ports.logger.warn({ clientId, error: failure.message }, "a will could not be published");
       else if (isRetained) retained.note(records[1]!, placed[1]!.offset);

@@ -47,52 +47,52 @@ export class ClusterAccess {
   readMs = Number.NEGATIVE_INFINITY;
   /** Changes whenever an entry has changed. */
   revision = 0;
-  private readonly parts: ClusterAccessParts;
-  private readonly reading: RecentAnswer<void>;
-  private readonly byPrincipal = new Map<string, Entries>();
-  private platform = new PlatformAcls([]);
-  private isAllowNeeded = false;
-  private isAclListKnown = false;
-  private scramUsers: ReadonlySet<string> | null = null;
-  private rowCount = 0;
-  private timer: TimerHandle | null = null;
-  private isWarned = false;
-  private isClosed = false;
+  readonly #parts: ClusterAccessParts;
+  readonly #reading: RecentAnswer<void>;
+  readonly #byPrincipal = new Map<string, Entries>();
+  #platform = new PlatformAcls([]);
+  #isAllowNeeded = false;
+  #isAclListKnown = false;
+  #scramUsers: ReadonlySet<string> | null = null;
+  #rowCount = 0;
+  #timer: TimerHandle | null = null;
+  #isWarned = false;
+  #isClosed = false;
 
   constructor(parts: ClusterAccessParts) {
-    this.parts = parts;
-    this.reading = new RecentAnswer(parts.clock, () => this.read());
+    this.#parts = parts;
+    this.#reading = new RecentAnswer(parts.clock, () => this.#read());
   }
 
   /** Reads the cluster now, and from then on regularly. Rejects only if it has never been read. */
   async refresh(): Promise<void> {
-    if (this.isClosed) return;
-    this.timer ??= this.parts.timers.after(readEveryMs, () => {
-      this.timer = null;
-      this.refresh().catch((err: unknown) => this.parts.logger.warn({ err }, "the cluster's ACLs cannot be read yet"));
+    if (this.#isClosed) return;
+    this.#timer ??= this.#parts.timers.after(readEveryMs, () => {
+      this.#timer = null;
+      this.refresh().catch((err: unknown) => this.#parts.logger.warn({ err }, "the cluster's ACLs cannot be read yet"));
     });
     try {
-      await this.reading.get(Math.min(this.rowCount / rowsPerMs, readEveryMs / 2));
+      await this.#reading.get(Math.min(this.#rowCount / rowsPerMs, readEveryMs / 2));
     } catch (error) {
       if (!Number.isFinite(this.readMs)) throw error;
-      this.parts.logger.debug({ err: error }, "the cluster's ACLs cannot be read, so those known until now hold");
+      this.#parts.logger.debug({ err: error }, "the cluster's ACLs cannot be read, so those known until now hold");
     }
   }
 
   /** Whether the cluster has this SCRAM user. Null if it does not say. */
   hasUser(name: string): boolean | null {
-    return this.scramUsers?.has(name) ?? null;
+    return this.#scramUsers?.has(name) ?? null;
   }
 
   /** Since when the entries that apply to a user are as they are now. Null if the cluster does not show them. */
   unchangedSinceMs(name: string): number | null {
-    if (!this.isAclListKnown) return null;
-    return Math.max(...this.entriesOf(name).map(({ sinceMs }) => sinceMs));
+    if (!this.#isAclListKnown) return null;
+    return Math.max(...this.#entriesOf(name).map(({ sinceMs }) => sinceMs));
   }
 
   /** Whether the entries alone allow an operation, or any if it is null. Super users need none, so false is no refusal. */
   grants(name: string, type: "topic" | "group", resource: string, operation: "read" | "write" | null): boolean {
-    const found = this.entriesOf(name)
+    const found = this.#entriesOf(name)
       .flatMap(({ acls }) => acls)
       .filter((acl) => acl.resourceType === type && coversName(acl as Parameters<typeof coversName>[0], resource))
       .filter((acl) => operation === null || acl.operation === operation || acl.operation === "all");
@@ -102,38 +102,38 @@ export class ClusterAccess {
 
   /** The user's entries for topic names. Null: every name is allowed. */
   rulesFor(name: string): NameRules | null {
-    const READ = this.platform.entriesFor(`User:${name}`, "mqtt-topic", "read");
-    const WRITE = this.platform.entriesFor(`User:${name}`, "mqtt-topic", "write");
-    const { isAllowNeeded } = this;
+    const READ = this.#platform.entriesFor(`User:${name}`, "mqtt-topic", "read");
+    const WRITE = this.#platform.entriesFor(`User:${name}`, "mqtt-topic", "write");
+    const isAllowNeeded = this.#isAllowNeeded;
     return isAllowNeeded || READ.length + WRITE.length > 0 ? { READ, WRITE, isAllowNeeded } : null;
   }
 
   close(): void {
-    this.isClosed = true;
-    this.timer?.cancel();
+    this.#isClosed = true;
+    this.#timer?.cancel();
   }
 
-  private entriesOf(name: string): Entries[] {
-    return [this.byPrincipal.get(`User:${name}`), this.byPrincipal.get(everybody)].filter((one) => one !== undefined);
+  #entriesOf(name: string): Entries[] {
+    return [this.#byPrincipal.get(`User:${name}`), this.#byPrincipal.get(everybody)].filter((one) => one !== undefined);
   }
 
-  private async read(): Promise<void> {
-    const { admin, clock } = this.parts;
+  async #read(): Promise<void> {
+    const { admin, clock } = this.#parts;
     const readMs = clock.monotonicMs();
     const [acls, users] = await Promise.all([
-      this.listed(admin.describeAcls({}, call)),
-      this.listed(admin.describeUsers(null, call)),
+      this.#listed(admin.describeAcls({}, call)),
+      this.#listed(admin.describeUsers(null, call)),
     ]);
     this.readMs = readMs;
-    this.scramUsers = users === null ? null : new Set(users.map(({ name }) => name));
-    this.isAclListKnown = acls !== null;
-    this.rowCount = (acls?.length ?? 0) + (users?.length ?? 0);
+    this.#scramUsers = users === null ? null : new Set(users.map(({ name }) => name));
+    this.#isAclListKnown = acls !== null;
+    this.#rowCount = (acls?.length ?? 0) + (users?.length ?? 0);
     // If the gateway loses the right to read the entries, those that it knows go on limiting its clients.
-    if (acls !== null) this.follow(acls, this.revision === 0 ? readMs : clock.monotonicMs() + brokerLagMs);
+    if (acls !== null) this.#follow(acls, this.revision === 0 ? readMs : clock.monotonicMs() + brokerLagMs);
   }
 
-  private follow(all: readonly Acl[], sinceMs: number): void {
-    const grouped = new Map<string, Acl[]>([everybody, ...this.byPrincipal.keys()].map((one) => [one, []]));
+  #follow(all: readonly Acl[], sinceMs: number): void {
+    const grouped = new Map<string, Acl[]>([everybody, ...this.#byPrincipal.keys()].map((one) => [one, []]));
     for (const acl of all) {
       if (!grouped.has(acl.principal)) grouped.set(acl.principal, []);
       grouped.get(acl.principal)!.push(acl);
@@ -141,26 +141,26 @@ export class ClusterAccess {
     let isChanged = false;
     for (const [principal, acls] of grouped) {
       const text = formatAcls(acls);
-      if (this.byPrincipal.get(principal)?.text === text) continue;
-      this.byPrincipal.set(principal, { acls, text, sinceMs });
+      if (this.#byPrincipal.get(principal)?.text === text) continue;
+      this.#byPrincipal.set(principal, { acls, text, sinceMs });
       isChanged = true;
     }
     if (!isChanged) return;
     this.revision++;
-    this.platform = new PlatformAcls(all);
-    this.isAllowNeeded = all.some(
+    this.#platform = new PlatformAcls(all);
+    this.#isAllowNeeded = all.some(
       (acl) => acl.permission === "allow" && platformPattern(acl)?.resourceType === "mqtt-topic",
     );
   }
 
-  private async listed<Row>(rows: Promise<Row[]>): Promise<Row[] | null> {
+  async #listed<Row>(rows: Promise<Row[]>): Promise<Row[] | null> {
     try {
       return await rows;
     } catch (error) {
       if (!(error instanceof KafkaError && withoutList.has(error.code))) throw error;
-      if (error.code === "CLUSTER_AUTHORIZATION_FAILED" && !this.isWarned) {
-        this.isWarned = true;
-        this.parts.logger.warn(
+      if (error.code === "CLUSTER_AUTHORIZATION_FAILED" && !this.#isWarned) {
+        this.#isWarned = true;
+        this.#parts.logger.warn(
           {},
           "permissions by MQTT topic name have no effect: allow the gateway's user to describe the cluster",
         );

@@ -18,41 +18,41 @@ export interface FeedPaceParts {
 }
 
 export class FeedPace {
-  private readonly parts: FeedPaceParts;
+  readonly #parts: FeedPaceParts;
   /** The batches that have come since `sinceMs`. */
-  private recent = { sinceMs: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
-  private isPauseDue = false;
-  private isClosed = false;
+  #recent = { sinceMs: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
+  #isPauseDue = false;
+  #isClosed = false;
 
   constructor(parts: FeedPaceParts) {
-    this.parts = parts;
+    this.#parts = parts;
   }
 
   /** Call this for each batch that the consumer has read. */
   onBatch(bytes: number): void {
-    const { clock, hasSubscribers, timers } = this.parts;
+    const { clock, hasSubscribers, timers } = this.#parts;
     if (hasSubscribers()) return;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.recent.sinceMs >= pauseMs) this.recent = { sinceMs: nowMs, count: 0, bytes: 0 };
-    this.recent.count++;
-    this.recent.bytes += bytes;
-    if (this.isPauseDue || this.recent.count < batchCountMin) return;
-    this.isPauseDue = true;
+    if (nowMs - this.#recent.sinceMs >= pauseMs) this.#recent = { sinceMs: nowMs, count: 0, bytes: 0 };
+    this.#recent.count++;
+    this.#recent.bytes += bytes;
+    if (this.#isPauseDue || this.#recent.count < batchCountMin) return;
+    this.#isPauseDue = true;
     // A paused consumer also holds back the batches that it has fetched already. So let it hand them out first.
-    timers.atTurnEnd(() => this.pause());
+    timers.atTurnEnd(() => this.#pause());
   }
 
   close(): void {
-    this.isClosed = true;
+    this.#isClosed = true;
   }
 
-  private pause(): void {
-    const { consumer, timers } = this.parts;
-    this.isPauseDue = false;
-    if (this.isClosed || this.recent.bytes > batchBytesMax) return;
+  #pause(): void {
+    const { consumer, timers } = this.#parts;
+    this.#isPauseDue = false;
+    if (this.#isClosed || this.#recent.bytes > batchBytesMax) return;
     consumer.pause();
     timers.after(pauseMs, () => {
-      if (!this.isClosed) consumer.resume();
+      if (!this.#isClosed) consumer.resume();
     });
   }
 }

@@ -24,25 +24,25 @@ const sessionTimeoutMs = 10_000;
 export class GatewayGroup implements Members {
   readonly self: string;
   isLeader = false;
-  private readonly options: GatewayGroupOptions;
-  private readonly member: ClassicGroupMember;
-  private runs: ReadonlySet<string> | null = null;
+  readonly #options: GatewayGroupOptions;
+  readonly #member: ClassicGroupMember;
+  #runs: ReadonlySet<string> | null = null;
 
   constructor(options: GatewayGroupOptions) {
     const { client, groupId, self } = options;
     this.self = self;
-    this.options = options;
-    this.member = new ClassicGroupMember({ ...client, groupId, protocolType: "mqtt-gateway", sessionTimeoutMs });
+    this.#options = options;
+    this.#member = new ClassicGroupMember({ ...client, groupId, protocolType: "mqtt-gateway", sessionTimeoutMs });
   }
 
   get count(): number {
-    return this.runs?.size ?? 0;
+    return this.#runs?.size ?? 0;
   }
 
   /** Joins in the background. The first member of a group waits a few seconds for others, and clients need not wait for that. */
   join(): void {
-    const { fail, self } = this.options;
-    this.member
+    const { fail, self } = this.#options;
+    this.#member
       .start({
         protocols: () => [{ name: protocol, metadata: Buffer.from(self), isCooperative: true }],
         assign: ({ members }) => {
@@ -50,7 +50,7 @@ export class GatewayGroup implements Members {
           return new Map(members.map(({ memberId }) => [memberId, all]));
         },
         onAssigned: ({ assignment, leaderId, memberId }) => {
-          this.runs = new Set(JSON.parse(assignment.toString("utf8")) as string[]);
+          this.#runs = new Set(JSON.parse(assignment.toString("utf8")) as string[]);
           this.isLeader = leaderId === memberId;
         },
         onError: fail,
@@ -61,13 +61,13 @@ export class GatewayGroup implements Members {
   }
 
   isAlive(run: string): boolean | null {
-    return this.runs === null ? null : this.runs.has(run);
+    return this.#runs === null ? null : this.#runs.has(run);
   }
 
   seal(transactionalId: string, done: (error: unknown) => void): void {
-    const { admin, readToEnd } = this.options;
+    const { admin, readToEnd } = this.#options;
     // If the id is this gateway's own, nothing is left to do: when this gateway's producer started, it fenced the earlier producer with the same id.
-    const isOwn = transactionalId === this.options.transactionalId;
+    const isOwn = transactionalId === this.#options.transactionalId;
     const sealed = isOwn ? Promise.resolve() : admin.fenceProducer(transactionalId);
     sealed.then(readToEnd).then(
       () => done(null),
@@ -76,13 +76,13 @@ export class GatewayGroup implements Members {
   }
 
   readToEnd(done: (error: unknown) => void): void {
-    this.options.readToEnd().then(
+    this.#options.readToEnd().then(
       () => done(null),
       (error: unknown) => done(error),
     );
   }
 
   close(): Promise<void> {
-    return this.member.close();
+    return this.#member.close();
   }
 }

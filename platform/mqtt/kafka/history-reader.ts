@@ -13,61 +13,61 @@ const consumersMax = 4;
 const partitionBytesMax = 256 * 1024;
 
 export class HistoryReader implements History {
-  private readonly client: ClientOptions;
-  private readonly places: Places;
-  private readonly idle: Consumer[] = [];
-  private readonly all: Consumer[] = [];
-  private readonly waiting: HistoryRead[] = [];
-  private isClosed = false;
+  readonly #client: ClientOptions;
+  readonly #places: Places;
+  readonly #idle: Consumer[] = [];
+  readonly #all: Consumer[] = [];
+  readonly #waiting: HistoryRead[] = [];
+  #isClosed = false;
 
   constructor(client: ClientOptions, places: Places) {
-    this.client = client;
-    this.places = places;
+    this.#client = client;
+    this.#places = places;
   }
 
   get waitingCount(): number {
-    return this.waiting.length;
+    return this.#waiting.length;
   }
 
   read(request: HistoryRead): void {
-    this.waiting.push(request);
-    this.next();
+    this.#waiting.push(request);
+    this.#next();
   }
 
   async close(): Promise<void> {
-    this.isClosed = true;
-    await Promise.all(this.all.map((consumer) => consumer.close()));
+    this.#isClosed = true;
+    await Promise.all(this.#all.map((consumer) => consumer.close()));
   }
 
-  private next(): void {
-    if (this.isClosed || this.waiting.length === 0) return;
-    const consumer = this.idle.pop() ?? (this.all.length < consumersMax ? this.create() : undefined);
+  #next(): void {
+    if (this.#isClosed || this.#waiting.length === 0) return;
+    const consumer = this.#idle.pop() ?? (this.#all.length < consumersMax ? this.#create() : undefined);
     if (consumer === undefined) return;
-    const request = this.waiting.shift()!;
+    const request = this.#waiting.shift()!;
     const finish = (error: unknown): void => {
-      if (this.isClosed) return;
+      if (this.#isClosed) return;
       consumer.assign([]);
-      this.idle.push(consumer);
+      this.#idle.push(consumer);
       request.done(error);
-      this.next();
+      this.#next();
     };
-    this.run(consumer, request).then(() => finish(null), finish);
+    this.#run(consumer, request).then(() => finish(null), finish);
   }
 
-  private create(): Consumer {
+  #create(): Consumer {
     const consumer = new Consumer({
-      ...this.client,
+      ...this.#client,
       autoOffsetReset: "earliest",
       isolationLevel: "read_committed",
       partitionBytesMax,
       bufferBytes: 8 * partitionBytesMax,
     });
-    this.all.push(consumer);
+    this.#all.push(consumer);
     return consumer;
   }
 
-  private async run(consumer: Consumer, { from, lost, take, until }: HistoryRead): Promise<void> {
-    const wanted = this.places.all.flatMap(({ partition, topic }, place) => {
+  async #run(consumer: Consumer, { from, lost, take, until }: HistoryRead): Promise<void> {
+    const wanted = this.#places.all.flatMap(({ partition, topic }, place) => {
       const [start, end] = [from[place] ?? 0, until[place] ?? 0];
       return start < end ? [{ topic, partition, place, start, end }] : [];
     });
@@ -81,6 +81,6 @@ export class HistoryReader implements History {
     if (readable.length === 0) return;
     consumer.assign(readable.map(({ partition, start, topic }) => ({ topic, partition, startAt: { offset: start } })));
     const ends = readable.map(({ end, partition, topic }) => ({ topic, partition, offset: end }));
-    for await (const batch of consumer.batches({ until: ends })) if (!take(recordBatch(batch, this.places))) return;
+    for await (const batch of consumer.batches({ until: ends })) if (!take(recordBatch(batch, this.#places))) return;
   }
 }

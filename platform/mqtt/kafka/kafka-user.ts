@@ -56,37 +56,37 @@ export class KafkaUser implements ClientUser {
   isEnded = false;
   /** When a client of this user was last known to be connected. */
   usedMs: number;
-  private readonly parts: UserParts;
+  readonly #parts: UserParts;
   /** The login with which a client of this user has connected last. */
-  private login: Login;
-  private loginMs: number;
+  #login: Login;
+  #loginMs: number;
   /** Whether the cluster's list of SCRAM users had the user. Only then does the list show a deletion. */
-  private readonly isListed: boolean;
-  private readonly permissions = new Map<string, Permission>();
+  readonly #isListed: boolean;
+  readonly #permissions = new Map<string, Permission>();
   /** Requests that are in flight, by their resources. While the cluster does not answer, further messages wait for the same request. */
-  private readonly asking = new Map<string, Promise<void>>();
-  private rules: { readonly revision: number; readonly value: NameRules | null } = { revision: 0, value: null };
+  readonly #asking = new Map<string, Promise<void>>();
+  #rules: { readonly revision: number; readonly value: NameRules | null } = { revision: 0, value: null };
 
   constructor(who: { name: string; isAnonymous?: boolean; isScramUser?: boolean }, login: Login, parts: UserParts) {
     this.name = who.name;
     this.isAnonymous = who.isAnonymous === true;
-    this.isListed = who.isScramUser === true && parts.access.hasUser(who.name) === true;
-    this.parts = parts;
-    this.login = login;
-    this.loginMs = this.usedMs = parts.nowMs();
+    this.#isListed = who.isScramUser === true && parts.access.hasUser(who.name) === true;
+    this.#parts = parts;
+    this.#login = login;
+    this.#loginMs = this.usedMs = parts.nowMs();
   }
 
   get nameRules(): NameRules | null {
     if (this.isAnonymous || this.isAdministrator) return null;
-    const { access } = this.parts;
-    if (this.rules.revision !== access.revision)
-      this.rules = { revision: access.revision, value: access.rulesFor(this.name) };
-    return this.rules.value;
+    const { access } = this.#parts;
+    if (this.#rules.revision !== access.revision)
+      this.#rules = { revision: access.revision, value: access.rulesFor(this.name) };
+    return this.#rules.value;
   }
 
   onLogin(login: Login): void {
-    this.login = login;
-    this.loginMs = this.usedMs = this.parts.nowMs();
+    this.#login = login;
+    this.#loginMs = this.usedMs = this.#parts.nowMs();
   }
 
   allows(
@@ -94,13 +94,13 @@ export class KafkaUser implements ClientUser {
     resources: readonly string[],
     done: (allowed: readonly boolean[] | null, isLoginRefused?: boolean) => void,
   ): readonly boolean[] | null {
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.#parts.nowMs();
     const isAllowed = (resource: string): boolean =>
-      !this.isEnded && ((this.permissions.get(resource)?.operations ?? 0) & operationBits[operation]) !== 0;
-    const old = resources.filter((resource) => this.isDue(resource, nowMs));
+      !this.isEnded && ((this.#permissions.get(resource)?.operations ?? 0) & operationBits[operation]) !== 0;
+    const old = resources.filter((resource) => this.#isDue(resource, nowMs));
     if (old.length === 0) return resources.map(isAllowed);
-    const asked = this.ask(old);
-    if (old.every((resource) => nowMs - this.confirmedMsOf(resource) <= permissionMsMax)) {
+    const asked = this.#ask(old);
+    if (old.every((resource) => nowMs - this.#confirmedMsOf(resource) <= permissionMsMax)) {
       asked.catch(() => {
         // If the broker cannot be asked for the user's permissions now, the last known ones count for a few more seconds. After that the client waits for a new
         // answer, and an error is reported.
@@ -110,7 +110,7 @@ export class KafkaUser implements ClientUser {
     asked.then(
       () => done(resources.map(isAllowed)),
       (error: unknown) => {
-        this.parts.noteFailure(error);
+        this.#parts.noteFailure(error);
         done(null, isRefusedLogin(error));
       },
     );
@@ -118,87 +118,89 @@ export class KafkaUser implements ClientUser {
   }
 
   isInDoubt(resources: readonly string[]): boolean {
-    const sinceMs = this.isAnonymous ? null : this.parts.access.unchangedSinceMs(this.name);
-    return sinceMs !== null && resources.some((one) => (this.permissions.get(one)?.askedMs ?? 0) < sinceMs);
+    const sinceMs = this.isAnonymous ? null : this.#parts.access.unchangedSinceMs(this.name);
+    return sinceMs !== null && resources.some((one) => (this.#permissions.get(one)?.askedMs ?? 0) < sinceMs);
   }
 
   confirm(): void {
-    const { access, isBusy, isCrowded } = this.parts;
-    const nowMs = this.parts.nowMs();
+    const { access, isBusy, isCrowded } = this.#parts;
+    const nowMs = this.#parts.nowMs();
     this.usedMs = nowMs;
     if (this.isAnonymous || this.isEnded) return;
-    if (this.isListed && access.hasUser(this.name) === false) this.isEnded = true;
-    else if (isCrowded ? !isBusy && nowMs - this.loginMs > crowdedMs : nowMs - this.loginMs > 1_000) {
-      this.loginMs = nowMs;
-      this.asUser(async () => {}).catch(() => {
+    if (this.#isListed && access.hasUser(this.name) === false) this.isEnded = true;
+    else if (isCrowded ? !isBusy && nowMs - this.#loginMs > crowdedMs : nowMs - this.#loginMs > 1_000) {
+      this.#loginMs = nowMs;
+      this.#asUser(async () => {}).catch(() => {
         // A refused login has ended the user. After any other error, the next check tries again.
       });
     }
   }
 
   stored(willTopic: string | null): SessionUser {
-    const { isAdministrator, isListed, name } = this;
+    const isAdministrator = this.isAdministrator;
+    const isListed = this.#isListed;
+    const name = this.name;
     if (willTopic === null) return { name };
     return {
       name,
       isListed,
       isAdministrator,
-      isWillGranted: this.parts.access.grants(name, "topic", willTopic, "write"),
+      isWillGranted: this.#parts.access.grants(name, "topic", willTopic, "write"),
     };
   }
 
   use(operation: Operation, clientId: string, bytes: number): number {
-    return this.parts.use(operation, this.name, clientId, bytes);
+    return this.#parts.use(operation, this.name, clientId, bytes);
   }
 
-  private confirmedMsOf(resource: string): number {
-    return this.permissions.get(resource)?.confirmedMs ?? Number.NEGATIVE_INFINITY;
+  #confirmedMsOf(resource: string): number {
+    return this.#permissions.get(resource)?.confirmedMs ?? Number.NEGATIVE_INFINITY;
   }
 
   /** Whether the brokers have to be asked about a topic or a group. */
-  private isDue(resource: string, nowMs: number): boolean {
-    const known = this.permissions.get(resource);
+  #isDue(resource: string, nowMs: number): boolean {
+    const known = this.#permissions.get(resource);
     if (known === undefined) return true;
     if (nowMs - known.confirmedMs <= permissionMsFresh) return false;
-    const { access, isBusy, isCrowded } = this.parts;
+    const { access, isBusy, isCrowded } = this.#parts;
     const sinceMs = isCrowded && !this.isAnonymous ? access.unchangedSinceMs(this.name) : null;
     if (sinceMs === null || sinceMs > known.askedMs) return true;
     known.confirmedMs = Math.max(known.confirmedMs, access.readMs);
     return nowMs - known.confirmedMs > permissionMsFresh || (!isBusy && nowMs - known.askedMs > crowdedMs);
   }
 
-  private ask(resources: readonly string[]): Promise<void> {
+  #ask(resources: readonly string[]): Promise<void> {
     const key = resources.join(" ");
-    let asked = this.asking.get(key);
+    let asked = this.#asking.get(key);
     if (asked === undefined) {
-      const describe = async (user: Pick<User, "admin">) => this.describe(await user.admin(), resources);
-      asked = this.asUser(describe).finally(() => this.asking.delete(key));
-      this.asking.set(key, asked);
+      const describe = async (user: Pick<User, "admin">) => this.#describe(await user.admin(), resources);
+      asked = this.#asUser(describe).finally(() => this.#asking.delete(key));
+      this.#asking.set(key, asked);
     }
     return asked;
   }
 
-  private asUser(work: (user: Pick<User, "admin">) => Promise<void>): Promise<void> {
-    return this.parts.inTurn(async () => {
-      const { login } = this;
+  #asUser(work: (user: Pick<User, "admin">) => Promise<void>): Promise<void> {
+    return this.#parts.inTurn(async () => {
+      const login = this.#login;
       try {
         await work(await login());
       } catch (error) {
-        if (isRefusedLogin(error) && login === this.login && !this.isAnonymous) this.isEnded = true;
+        if (isRefusedLogin(error) && login === this.#login && !this.isAnonymous) this.isEnded = true;
         throw error;
       }
     });
   }
 
-  private async describe(admin: Admin, resources: readonly string[]): Promise<void> {
-    const askedMs = this.parts.nowMs();
+  async #describe(admin: Admin, resources: readonly string[]): Promise<void> {
+    const askedMs = this.#parts.nowMs();
     const note = (resource: string, operations: number): void =>
-      void this.permissions.set(resource, { operations, askedMs, confirmedMs: askedMs });
+      void this.#permissions.set(resource, { operations, askedMs, confirmedMs: askedMs });
     const [groups, topics] = [resources.filter(isGroup), resources.filter((one) => !isGroup(one))];
     // Clients choose the names of groups, so old ones must not pile up.
     if (groups.length > 0)
-      for (const [resource, { confirmedMs }] of this.permissions)
-        if (isGroup(resource) && askedMs - confirmedMs > crowdedMs) this.permissions.delete(resource);
+      for (const [resource, { confirmedMs }] of this.#permissions)
+        if (isGroup(resource) && askedMs - confirmedMs > crowdedMs) this.#permissions.delete(resource);
     const withOperations = { includeAuthorizedOperations: true };
     const [cluster, described, describedGroups] = await Promise.all([
       this.isAnonymous ? null : admin.describeCluster(withOperations),
@@ -216,14 +218,14 @@ export class KafkaUser implements ClientUser {
     for (const { authorizedOperations, error, groupId } of describedGroups)
       if (error === null) note(groupId, authorizedOperations ?? -1);
       else if (error.code === "GROUP_AUTHORIZATION_FAILED") note(groupId, 0);
-      else if (error.code === "GROUP_ID_NOT_FOUND") note(groupId, this.mayJoinNew(groupId) ? -1 : 0);
+      else if (error.code === "GROUP_ID_NOT_FOUND") note(groupId, this.#mayJoinNew(groupId) ? -1 : 0);
       else failure = error;
     if (failure !== null) throw failure;
   }
 
   /** Of a group that does not exist, the brokers say only that the user may describe it. The entries tell the rest. */
-  private mayJoinNew(group: string): boolean {
-    const { access } = this.parts;
+  #mayJoinNew(group: string): boolean {
+    const { access } = this.#parts;
     const isByEntry = access.grants(this.name, "group", group, null);
     return this.isAdministrator || !isByEntry || access.grants(this.name, "group", group, "read");
   }

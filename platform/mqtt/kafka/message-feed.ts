@@ -22,15 +22,15 @@ export const partitionCheckMsOf = ({ metadataAgeMsMax = 15_000 }: ClientOptions)
 const fetchBytesMax = 8 * 1024 * 1024;
 
 export class MessageFeed {
-  private readonly options: MessageFeedOptions;
-  private readonly consumer: Consumer;
-  private pace: FeedPace | null = null;
-  private isClosed = false;
-  private timer: TimerHandle | null = null;
+  readonly #options: MessageFeedOptions;
+  readonly #consumer: Consumer;
+  #pace: FeedPace | null = null;
+  #isClosed = false;
+  #timer: TimerHandle | null = null;
 
   constructor(options: MessageFeedOptions) {
-    this.options = options;
-    this.consumer = new Consumer({
+    this.#options = options;
+    this.#consumer = new Consumer({
       ...options.client,
       metadataAgeMsMax: partitionCheckMsOf(options.client),
       autoOffsetReset: "earliest",
@@ -42,66 +42,66 @@ export class MessageFeed {
 
   /** Finds the partitions and their ends, from which `read` will begin. */
   async open(): Promise<Float64Array> {
-    const partitions = await this.partitions();
-    const ends = await this.consumer.endOffsets(partitions);
-    const { places } = this.options;
+    const partitions = await this.#partitions();
+    const ends = await this.#consumer.endOffsets(partitions);
+    const { places } = this.#options;
     for (const { partition, topic } of partitions) places.numberOf(topic, partition);
     const start = new Float64Array(places.all.length);
     for (const { offset, partition, topic } of ends) start[places.numberOf(topic, partition)] = offset;
-    this.consumer.assign(ends.map(({ offset, partition, topic }) => ({ topic, partition, startAt: { offset } })));
+    this.#consumer.assign(ends.map(({ offset, partition, topic }) => ({ topic, partition, startAt: { offset } })));
     return start;
   }
 
   /** Calls back with each batch until the feed is closed. While `hasSubscribers` returns false, batches may come a little later. */
   read(onBatch: (batch: RecordBatch) => void, hasSubscribers: () => boolean): void {
-    const { clock, timers } = this.options;
-    this.pace = new FeedPace({ clock, timers, consumer: this.consumer, hasSubscribers });
-    this.watchPartitions();
-    this.run(onBatch).catch((error: unknown) => {
-      if (!this.isClosed) this.options.fail(error);
+    const { clock, timers } = this.#options;
+    this.#pace = new FeedPace({ clock, timers, consumer: this.#consumer, hasSubscribers });
+    this.#watchPartitions();
+    this.#run(onBatch).catch((error: unknown) => {
+      if (!this.#isClosed) this.#options.fail(error);
     });
   }
 
   async close(): Promise<void> {
-    this.isClosed = true;
-    this.timer?.cancel();
-    this.pace?.close();
-    await this.consumer.close();
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#pace?.close();
+    await this.#consumer.close();
   }
 
-  private async run(onBatch: (batch: RecordBatch) => void): Promise<void> {
-    const { places } = this.options;
-    for await (const batch of this.consumer.batches()) {
+  async #run(onBatch: (batch: RecordBatch) => void): Promise<void> {
+    const { places } = this.#options;
+    for await (const batch of this.#consumer.batches()) {
       onBatch(recordBatch(batch, places));
-      this.pace?.onBatch(batch.records.length);
+      this.#pace?.onBatch(batch.records.length);
     }
   }
 
-  private async partitions(): Promise<{ topic: string; partition: number }[]> {
-    const found = this.options.topics.map(async (topic) =>
-      (await this.consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition })),
+  async #partitions(): Promise<{ topic: string; partition: number }[]> {
+    const found = this.#options.topics.map(async (topic) =>
+      (await this.#consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition })),
     );
     return (await Promise.all(found)).flat();
   }
 
-  private watchPartitions(): void {
-    this.timer = this.options.timers.after(partitionCheckMsOf(this.options.client), () => {
-      this.addPartitions()
-        .catch((error: unknown) => this.options.logger.warn({ err: error }, "could not look for new partitions"))
+  #watchPartitions(): void {
+    this.#timer = this.#options.timers.after(partitionCheckMsOf(this.#options.client), () => {
+      this.#addPartitions()
+        .catch((error: unknown) => this.#options.logger.warn({ err: error }, "could not look for new partitions"))
         .finally(() => {
-          if (!this.isClosed) this.watchPartitions();
+          if (!this.#isClosed) this.#watchPartitions();
         });
     });
   }
 
-  private async addPartitions(): Promise<void> {
-    const partitions = await this.partitions();
-    const known = this.consumer.assignment();
-    if (this.isClosed || partitions.length <= known.length) return;
+  async #addPartitions(): Promise<void> {
+    const partitions = await this.#partitions();
+    const known = this.#consumer.assignment();
+    if (this.#isClosed || partitions.length <= known.length) return;
     const isNew = (one: { topic: string; partition: number }): boolean =>
       !known.some(({ partition, topic }) => topic === one.topic && partition === one.partition);
     // Partitions that were known before keep their positions. New ones are read from their beginning, so that none of their records is missed.
-    this.consumer.assign(partitions.map((one) => (isNew(one) ? { ...one, startAt: "beginning" as const } : one)));
+    this.#consumer.assign(partitions.map((one) => (isNew(one) ? { ...one, startAt: "beginning" as const } : one)));
   }
 }
 

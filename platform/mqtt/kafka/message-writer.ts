@@ -18,74 +18,74 @@ const lossLoggedMs = 10_000;
 export class MessageWriter implements MessageLog {
   /** How many messages of QoS 0 Kafka did not take. */
   lostCount = 0;
-  private readonly producer: Producer;
-  private readonly timers: Timers;
-  private readonly logger: Logger;
-  private unacknowledged: ProducerRecord[] = [];
-  private forRoom: (() => void)[] = [];
-  private isLossLogged = false;
+  readonly #producer: Producer;
+  readonly #timers: Timers;
+  readonly #logger: Logger;
+  #unacknowledged: ProducerRecord[] = [];
+  #forRoom: (() => void)[] = [];
+  #isLossLogged = false;
 
   constructor(client: ClientOptions, ports: { readonly timers: Timers; readonly logger: Logger }) {
     const options = { ...client, allowAutoTopicCreation: false, bufferBytes, deliveryTimeoutMs, requestTimeoutMs };
-    this.producer = new Producer(options);
-    this.timers = ports.timers;
-    this.logger = ports.logger;
+    this.#producer = new Producer(options);
+    this.#timers = ports.timers;
+    this.#logger = ports.logger;
   }
 
   get isFull(): boolean {
-    return this.producer.bufferedBytes > fullBytes;
+    return this.#producer.bufferedBytes > fullBytes;
   }
 
   get bufferedBytes(): number {
-    return this.producer.bufferedBytes;
+    return this.#producer.bufferedBytes;
   }
 
   write(records: readonly ProducerRecord[], done: Written): void {
     // Send the waiting messages of QoS 0 first, so that the messages of each client keep their order.
-    this.sendUnacknowledged();
+    this.#sendUnacknowledged();
     const failed = (error: unknown): void => done(writeFailureOf(error), []);
-    if (records.length === 1) this.producer.send(records[0]!).then((placed) => done(null, [placed]), failed);
-    else this.producer.send(records).then((placed) => done(null, placed), failed);
+    if (records.length === 1) this.#producer.send(records[0]!).then((placed) => done(null, [placed]), failed);
+    else this.#producer.send(records).then((placed) => done(null, placed), failed);
   }
 
   writeUnacknowledged(record: ProducerRecord): void {
-    this.unacknowledged.push(record);
-    if (this.unacknowledged.length === 1) this.timers.atTurnEnd(() => this.sendUnacknowledged());
+    this.#unacknowledged.push(record);
+    if (this.#unacknowledged.length === 1) this.#timers.atTurnEnd(() => this.#sendUnacknowledged());
   }
 
   whenRoom(callback: () => void): void {
-    this.forRoom.push(callback);
-    if (this.forRoom.length === 1) this.checkRoom();
+    this.#forRoom.push(callback);
+    if (this.#forRoom.length === 1) this.#checkRoom();
   }
 
   async close(): Promise<void> {
-    this.sendUnacknowledged();
-    await this.producer.close({ timeoutMs: deliveryTimeoutMs });
+    this.#sendUnacknowledged();
+    await this.#producer.close({ timeoutMs: deliveryTimeoutMs });
   }
 
-  private checkRoom(): void {
-    this.timers.after(roomCheckMs, () => {
-      if (this.isFull) return this.checkRoom();
-      const callbacks = this.forRoom;
-      this.forRoom = [];
+  #checkRoom(): void {
+    this.#timers.after(roomCheckMs, () => {
+      if (this.isFull) return this.#checkRoom();
+      const callbacks = this.#forRoom;
+      this.#forRoom = [];
       for (const callback of callbacks) callback();
     });
   }
 
-  private sendUnacknowledged(): void {
-    const records = this.unacknowledged;
+  #sendUnacknowledged(): void {
+    const records = this.#unacknowledged;
     if (records.length === 0) return;
-    this.unacknowledged = [];
-    this.producer.send(records).catch((error: unknown) => this.noteLoss(records.length, error));
+    this.#unacknowledged = [];
+    this.#producer.send(records).catch((error: unknown) => this.#noteLoss(records.length, error));
   }
 
-  private noteLoss(count: number, error: unknown): void {
+  #noteLoss(count: number, error: unknown): void {
     this.lostCount += count;
-    if (this.isLossLogged) return;
-    this.isLossLogged = true;
-    this.logger.warn({ error: writeFailureOf(error).message }, "Kafka did not take messages of QoS 0");
-    this.timers.after(lossLoggedMs, () => {
-      this.isLossLogged = false;
+    if (this.#isLossLogged) return;
+    this.#isLossLogged = true;
+    this.#logger.warn({ error: writeFailureOf(error).message }, "Kafka did not take messages of QoS 0");
+    this.#timers.after(lossLoggedMs, () => {
+      this.#isLossLogged = false;
     });
   }
 }

@@ -10,53 +10,53 @@ interface Source {
 }
 
 export class ReadAhead {
-  private readonly bytesMax: number;
-  private readonly source: Source;
+  readonly #bytesMax: number;
+  readonly #source: Source;
   /** The unacknowledged records, the oldest first. Each has the value that `deliveredBytes` had before it. */
-  private readonly open = new Set<{ readonly before: number }>();
-  private readonly parked: { readonly bytes: number; readonly deliver: Deliver }[] = [];
-  private deliveredBytes = 0;
-  private isDelivering = false;
-  private isPaused = false;
+  readonly #open = new Set<{ readonly before: number }>();
+  readonly #parked: { readonly bytes: number; readonly deliver: Deliver }[] = [];
+  #deliveredBytes = 0;
+  #isDelivering = false;
+  #isPaused = false;
 
   constructor(bytesMax: number, source: Source) {
-    this.bytesMax = bytesMax;
-    this.source = source;
+    this.#bytesMax = bytesMax;
+    this.#source = source;
   }
 
   /** Hands the record on, now or when there is room. Records keep their order. */
   add(bytes: number, deliver: Deliver): void {
-    this.parked.push({ bytes, deliver });
-    this.deliverParked();
-    if (this.parked.length === 0) return;
-    this.isPaused = true;
-    this.source.pause();
+    this.#parked.push({ bytes, deliver });
+    this.#deliverParked();
+    if (this.#parked.length === 0) return;
+    this.#isPaused = true;
+    this.#source.pause();
   }
 
-  private get hasRoom(): boolean {
-    for (const oldest of this.open) return this.deliveredBytes - oldest.before < this.bytesMax;
+  get #hasRoom(): boolean {
+    for (const oldest of this.#open) return this.#deliveredBytes - oldest.before < this.#bytesMax;
     return true;
   }
 
-  private deliverParked(): void {
+  #deliverParked(): void {
     // A record may be acknowledged while it is handed on. The loop below is then already running.
-    if (this.isDelivering) return;
-    this.isDelivering = true;
+    if (this.#isDelivering) return;
+    this.#isDelivering = true;
     try {
-      while (this.parked.length > 0 && this.hasRoom) {
-        const { bytes, deliver } = this.parked.shift()!;
-        const record = { before: this.deliveredBytes };
-        this.open.add(record);
-        this.deliveredBytes += bytes;
+      while (this.#parked.length > 0 && this.#hasRoom) {
+        const { bytes, deliver } = this.#parked.shift()!;
+        const record = { before: this.#deliveredBytes };
+        this.#open.add(record);
+        this.#deliveredBytes += bytes;
         deliver(() => {
-          if (this.open.delete(record)) this.deliverParked();
+          if (this.#open.delete(record)) this.#deliverParked();
         });
       }
     } finally {
-      this.isDelivering = false;
+      this.#isDelivering = false;
     }
-    if (!this.isPaused || this.parked.length > 0) return;
-    this.isPaused = false;
-    this.source.resume();
+    if (!this.#isPaused || this.#parked.length > 0) return;
+    this.#isPaused = false;
+    this.#source.resume();
   }
 }

@@ -23,23 +23,23 @@ const recordBytes = 300;
 const hasMembers: ReadonlySet<string> = new Set(["UNKNOWN_MEMBER_ID", "REBALANCE_IN_PROGRESS"]);
 
 export class ShareGroups implements Groups {
-  private readonly options: ShareGroupsOptions;
-  private readonly consumers = new Set<Consumer>();
+  readonly #options: ShareGroupsOptions;
+  readonly #consumers = new Set<Consumer>();
   /**
    * For each group, what this gateway is still ending in Kafka: consumers that close, or the deletion of the group. A group can be deleted only when its
    * consumers have left it.
    */
-  private readonly endings = new Map<string, Promise<void>>();
+  readonly #endings = new Map<string, Promise<void>>();
 
   constructor(options: ShareGroupsOptions) {
-    this.options = options;
+    this.#options = options;
   }
 
   prepare(group: string, topics: readonly string[], done: (isReady: boolean) => void): void {
-    this.anchor(group, topics).then(
+    this.#anchor(group, topics).then(
       () => done(true),
       (error: unknown) => {
-        this.options.logger.warn({ group, err: error }, "a shared subscription could not be prepared");
+        this.#options.logger.warn({ group, err: error }, "a shared subscription could not be prepared");
         done(false);
       },
     );
@@ -52,15 +52,15 @@ export class ShareGroups implements Groups {
     onFailure: () => void,
   ): () => void {
     const consumer = new Consumer({
-      ...this.options.client,
+      ...this.#options.client,
       groupId: group,
-      metadataAgeMsMax: partitionCheckMsOf(this.options.client),
+      metadataAgeMsMax: partitionCheckMsOf(this.#options.client),
       autoOffsetReset: "earliest",
       isolationLevel: "read_committed",
       autoCommitIntervalMs: 1_000,
       bufferBytes,
     });
-    this.consumers.add(consumer);
+    this.#consumers.add(consumer);
     consumer.subscribe([...topics]);
     /** For each message of which it is not known yet whether a client has taken it: the function that gives it back to Kafka. */
     const unsettled = new Set<() => void>();
@@ -93,56 +93,56 @@ export class ShareGroups implements Groups {
     });
     running.catch((error: unknown) => {
       if (isClosing) return;
-      this.options.logger.error({ group, err: error }, "a shared subscription cannot be read, and is tried again");
+      this.#options.logger.error({ group, err: error }, "a shared subscription cannot be read, and is tried again");
       onFailure();
     });
     return () => {
       isClosing = true;
       for (const giveBack of unsettled) giveBack();
-      this.close(consumer, group);
+      this.#close(consumer, group);
     };
   }
 
   forget(group: string): void {
-    this.follow(
+    this.#follow(
       group,
-      this.delete(group).catch((error: unknown) => {
-        this.options.logger.warn({ group, err: error }, "the group of a shared subscription could not be deleted");
+      this.#delete(group).catch((error: unknown) => {
+        this.#options.logger.warn({ group, err: error }, "the group of a shared subscription could not be deleted");
       }),
     );
   }
 
   async closeAll(): Promise<void> {
-    await Promise.all([...this.consumers].map((consumer) => consumer.close()));
+    await Promise.all([...this.#consumers].map((consumer) => consumer.close()));
   }
 
-  private close(consumer: Consumer, group: string): void {
+  #close(consumer: Consumer, group: string): void {
     const closed = consumer
       .close()
-      .catch((error: unknown) => this.options.logger.warn({ group, err: error }, "a consumer did not close cleanly"))
-      .finally(() => this.consumers.delete(consumer));
-    this.follow(group, closed);
+      .catch((error: unknown) => this.#options.logger.warn({ group, err: error }, "a consumer did not close cleanly"))
+      .finally(() => this.#consumers.delete(consumer));
+    this.#follow(group, closed);
   }
 
-  private follow(group: string, ending: Promise<void>): void {
-    const all = Promise.all([this.endings.get(group), ending]).then(() => {
-      if (this.endings.get(group) === all) this.endings.delete(group);
+  #follow(group: string, ending: Promise<void>): void {
+    const all = Promise.all([this.#endings.get(group), ending]).then(() => {
+      if (this.#endings.get(group) === all) this.#endings.delete(group);
     });
-    this.endings.set(group, all);
+    this.#endings.set(group, all);
   }
 
-  private async delete(group: string): Promise<void> {
-    await this.endings.get(group);
-    const [deleted] = await this.options.admin.deleteGroups([group]);
+  async #delete(group: string): Promise<void> {
+    await this.#endings.get(group);
+    const [deleted] = await this.#options.admin.deleteGroups([group]);
     const { error } = deleted!;
     // A group from which another gateway still reads is not deleted, because the shared subscription still exists there.
     if (error !== null && error.code !== "NON_EMPTY_GROUP" && error.code !== "GROUP_ID_NOT_FOUND") throw error;
   }
 
   /** Sets the group's committed offset to the current end of each partition for which the group has none. */
-  private async anchor(group: string, topics: readonly string[]): Promise<void> {
-    const { admin } = this.options;
-    await this.endings.get(group);
+  async #anchor(group: string, topics: readonly string[]): Promise<void> {
+    const { admin } = this.#options;
+    await this.#endings.get(group);
     const described = await admin.describeTopics([...topics]);
     const partitions = described.flatMap(({ name, partitions: all }) =>
       all.map(({ partition }) => ({ topic: name, partition })),

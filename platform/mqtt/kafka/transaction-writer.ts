@@ -46,84 +46,84 @@ function bytesOf(records: readonly ProducerRecord[]): number {
 }
 
 export class TransactionWriter implements Ledger {
-  private readonly options: TransactionWriterOptions;
-  private readonly producer: Producer;
-  private queue: Entry[] = [];
+  readonly #options: TransactionWriterOptions;
+  readonly #producer: Producer;
+  #queue: Entry[] = [];
   /** The bytes of the records that are not written yet. */
-  private waitingBytes = 0;
-  private forRoom: (() => void)[] = [];
-  private running: Promise<void> | null = null;
-  private isClosed = false;
+  #waitingBytes = 0;
+  #forRoom: (() => void)[] = [];
+  #running: Promise<void> | null = null;
+  #isClosed = false;
 
   constructor(options: TransactionWriterOptions) {
     const { client, transactionalId } = options;
-    this.options = options;
-    this.producer = new Producer({ ...client, allowAutoTopicCreation: false, transactionalId, transactionTimeoutMs });
+    this.#options = options;
+    this.#producer = new Producer({ ...client, allowAutoTopicCreation: false, transactionalId, transactionTimeoutMs });
   }
 
   /** Fences earlier producers with the same transactional id. */
   async open(): Promise<void> {
-    await this.producer.initTransactions();
+    await this.#producer.initTransactions();
   }
 
   /** False if the writer was closed, or can never write again. */
   get isOpen(): boolean {
-    return !this.isClosed;
+    return !this.#isClosed;
   }
 
   whenWritable(callback: () => void): void {
-    if (this.waitingBytes < waitingBytesMax) callback();
-    else this.forRoom.push(callback);
+    if (this.#waitingBytes < waitingBytesMax) callback();
+    else this.#forRoom.push(callback);
   }
 
   commit(records: readonly ProducerRecord[], done: Written): void {
-    if (this.isClosed) return;
-    this.queue.push({ records, done });
-    this.waitingBytes += bytesOf(records);
-    this.running ??= this.run().catch((error: unknown) => this.fail(error));
+    if (this.#isClosed) return;
+    this.#queue.push({ records, done });
+    this.#waitingBytes += bytesOf(records);
+    this.#running ??= this.#run().catch((error: unknown) => this.#fail(error));
   }
 
   /** Writes the records that still wait, and closes the producer. */
   async close(): Promise<void> {
-    while (this.running !== null && !this.isClosed) await this.running;
-    this.isClosed = true;
-    await this.producer.close({ timeoutMs: transactionTimeoutMs });
+    while (this.#running !== null && !this.#isClosed) await this.#running;
+    this.#isClosed = true;
+    await this.#producer.close({ timeoutMs: transactionTimeoutMs });
   }
 
-  private async run(): Promise<void> {
-    while (this.queue.length > 0 && !this.isClosed) {
+  async #run(): Promise<void> {
+    while (this.#queue.length > 0 && !this.#isClosed) {
       let count = 0;
       for (
         let size = 0;
-        count < this.queue.length && (count === 0 || size + this.queue[count]!.records.length <= recordsMax);
+        count < this.#queue.length && (count === 0 || size + this.#queue[count]!.records.length <= recordsMax);
         count++
       )
-        size += this.queue[count]!.records.length;
-      const entries = this.queue.splice(0, count);
-      await this.write(entries);
-      for (const { records } of entries) this.waitingBytes -= bytesOf(records);
-      if (this.waitingBytes < waitingBytesMax) for (const callback of this.forRoom.splice(0)) callback();
+        size += this.#queue[count]!.records.length;
+      const entries = this.#queue.splice(0, count);
+      await this.#write(entries);
+      for (const { records } of entries) this.#waitingBytes -= bytesOf(records);
+      if (this.#waitingBytes < waitingBytesMax) for (const callback of this.#forRoom.splice(0)) callback();
     }
-    this.running = null;
+    this.#running = null;
   }
 
   /** Writes the entries together. If Kafka refuses a record, writes each entry by itself to find out which one it is. */
-  private async write(entries: readonly Entry[]): Promise<void> {
+  async #write(entries: readonly Entry[]): Promise<void> {
     for (;;) {
       let placed: RecordMetadata[];
       try {
-        placed = await this.transaction(entries.flatMap(({ records }) => records));
+        placed = await this.#transaction(entries.flatMap(({ records }) => records));
       } catch (error) {
-        if (this.isClosed) return;
-        if (error instanceof KafkaError && (error as { fate?: string }).fate === "fatal") return this.fail(error);
+        if (this.#isClosed) return;
+        if (error instanceof KafkaError && (error as { fate?: string }).fate === "fatal") return this.#fail(error);
         const failure = writeFailureOf(error);
         if (entries.length > 1 && failure.isFinal) {
-          for (const entry of entries) await this.write([entry]);
+          for (const entry of entries) await this.#write([entry]);
           return;
         }
         if (failure.isFinal) return entries[0]!.done(failure, []);
-        this.options.logger.warn({ error: failure.message }, "a transaction failed and is tried again");
-        await sleep(this.options.timers, retryMs);
+        this.#options.logger.warn({ error: failure.message }, "a transaction failed and is tried again");
+        await sleep(this.#options.timers, retryMs);
         continue;
       }
       // The callbacks run outside the `try`: if one of them threw there, the committed records would be written a second time.
@@ -136,14 +136,14 @@ export class TransactionWriter implements Ledger {
     }
   }
 
-  private transaction(records: readonly ProducerRecord[]): Promise<RecordMetadata[]> {
+  #transaction(records: readonly ProducerRecord[]): Promise<RecordMetadata[]> {
     if (records.length === 0) return Promise.resolve([]);
-    return this.producer.transaction((transaction) => transaction.send(records));
+    return this.#producer.transaction((transaction) => transaction.send(records));
   }
 
-  private fail(error: unknown): void {
-    this.isClosed = true;
-    this.queue = [];
-    this.options.fail(error);
+  #fail(error: unknown): void {
+    this.#isClosed = true;
+    this.#queue = [];
+    this.#options.fail(error);
   }
 }

@@ -41,42 +41,42 @@ const requestCountMax = 32;
 
 export class Users implements UserParts {
   readonly access: ClusterAccess;
-  private readonly options: UsersOptions;
-  private readonly self: KafkaUser;
-  private readonly known = new Map<string, KafkaUser>();
-  private readonly quotas = {
+  readonly #options: UsersOptions;
+  readonly #self: KafkaUser;
+  readonly #known = new Map<string, KafkaUser>();
+  readonly #quotas = {
     READ: new RateQuotas("consumer_byte_rate", quotaWindow),
     WRITE: new RateQuotas("producer_byte_rate", quotaWindow),
   };
-  private readonly waiting: (() => void)[] = [];
-  private requestCount = 0;
-  private timer: TimerHandle | null = null;
-  private isQuotaFailureLogged = false;
-  private isClosed = false;
+  readonly #waiting: (() => void)[] = [];
+  #requestCount = 0;
+  #timer: TimerHandle | null = null;
+  #isQuotaFailureLogged = false;
+  #isClosed = false;
 
   constructor(options: UsersOptions) {
-    this.options = options;
+    this.#options = options;
     this.access = new ClusterAccess(options);
     const login: Login = async () => ({ admin: async () => options.admin });
-    this.self = new KafkaUser({ name: options.ownName, isAnonymous: true }, login, this);
+    this.#self = new KafkaUser({ name: options.ownName, isAnonymous: true }, login, this);
   }
 
   get isCrowded(): boolean {
-    return this.known.size > crowdCount;
+    return this.#known.size > crowdCount;
   }
 
   get isBusy(): boolean {
-    return this.requestCount >= requestCountMax;
+    return this.#requestCount >= requestCountMax;
   }
 
   async inTurn(request: () => Promise<void>): Promise<void> {
-    if (this.isBusy) await new Promise<void>((resolve) => this.waiting.push(resolve));
-    else this.requestCount++;
+    if (this.isBusy) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else this.#requestCount++;
     try {
       await request();
     } finally {
-      const next = this.waiting.shift();
-      if (next === undefined) this.requestCount--;
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#requestCount--;
       else next();
     }
   }
@@ -92,33 +92,33 @@ export class Users implements UserParts {
   }
 
   nowMs(): number {
-    return this.options.clock.monotonicMs();
+    return this.#options.clock.monotonicMs();
   }
 
   /** Reads the cluster's quotas, now and from time to time. Forgets unused users on that occasion. */
   async followQuotas(): Promise<void> {
     try {
       const image = new QuotasImage();
-      for (const { entity, values } of await this.options.admin.describeQuotas()) {
+      for (const { entity, values } of await this.#options.admin.describeQuotas()) {
         const parts = new Map<string, string | null>();
         if (entity.user !== undefined) parts.set("user", entity.user);
         if (entity.clientId !== undefined) parts.set("client-id", entity.clientId);
         if (entity.ip === undefined)
           image.byEntity.set(quotaEntityKey(parts), { entity: parts, values: new Map(Object.entries(values)) });
       }
-      for (const quotas of Object.values(this.quotas)) quotas.follow(image);
-      this.isQuotaFailureLogged = false;
+      for (const quotas of Object.values(this.#quotas)) quotas.follow(image);
+      this.#isQuotaFailureLogged = false;
     } catch (error) {
-      if (!this.isQuotaFailureLogged && !this.isClosed)
-        this.options.logger.warn({ err: error }, "the cluster's quotas cannot be read, so those known until now hold");
-      this.isQuotaFailureLogged = true;
+      if (!this.#isQuotaFailureLogged && !this.#isClosed)
+        this.#options.logger.warn({ err: error }, "the cluster's quotas cannot be read, so those known until now hold");
+      this.#isQuotaFailureLogged = true;
     }
-    for (const [key, { usedMs }] of this.known) if (this.nowMs() - usedMs > unusedMsMax) this.known.delete(key);
-    if (!this.isClosed) this.timer = this.options.timers.after(quotasReadMs, () => void this.followQuotas());
+    for (const [key, { usedMs }] of this.#known) if (this.nowMs() - usedMs > unusedMsMax) this.#known.delete(key);
+    if (!this.#isClosed) this.#timer = this.#options.timers.after(quotasReadMs, () => void this.followQuotas());
   }
 
   use(operation: Operation, user: string, clientId: string, bytes: number): number {
-    const quotas = this.quotas[operation];
+    const quotas = this.#quotas[operation];
     return quotas.isEmpty ? 0 : quotas.use(user, clientId, bytes, this.nowMs());
   }
 
@@ -126,66 +126,66 @@ export class Users implements UserParts {
     { certificate, password, username }: LoginRequest,
     done: (user: ClientUser | null, code: number) => void,
   ): void {
-    const authorization = this.authorizationOf(username, password);
-    this.find(authorization, certificate).then(
+    const authorization = this.#authorizationOf(username, password);
+    this.#find(authorization, certificate).then(
       (user) => done(user, reason.success),
-      (error: unknown) => done(null, this.codeOf(error)),
+      (error: unknown) => done(null, this.#codeOf(error)),
     );
   }
 
   /** Begins a login by SCRAM, whose messages the cluster checks. Null for all other methods, and if clients do not log in with passwords. */
   beginLogin(method: string): LoginExchange | null {
-    if (this.options.method !== "BASIC" || !scramMethods.has(method)) return null;
+    if (this.#options.method !== "BASIC" || !scramMethods.has(method)) return null;
     let exchange: ServiceExchange | null = null;
     return {
       next: (data, done) => {
         const answer = async (): Promise<LoginStep> => {
-          exchange ??= this.options.logInByExchange(method as ScramMechanism);
+          exchange ??= this.#options.logInByExchange(method as ScramMechanism);
           const { bytes, user } = await exchange.next(data);
-          return { data: bytes, user: user === null ? null : await this.userOf(user(), async () => user()) };
+          return { data: bytes, user: user === null ? null : await this.#userOf(user(), async () => user()) };
         };
-        answer().then(done, (error: unknown) => done({ code: this.codeOf(error) }));
+        answer().then(done, (error: unknown) => done({ code: this.#codeOf(error) }));
       },
       close: () => exchange?.close(),
     };
   }
 
   /** The reason code for a login that has failed. Logs the error if it is not the client's fault. */
-  private codeOf(error: unknown): number {
+  #codeOf(error: unknown): number {
     if (isRefusedLogin(error)) return reason.badLogin;
     this.noteFailure(error);
     return reason.serverUnavailable;
   }
 
   noteFailure(error: unknown): void {
-    this.options.logger.warn({ err: error }, "the cluster could not be asked about a user");
+    this.#options.logger.warn({ err: error }, "the cluster could not be asked about a user");
   }
 
   close(): void {
-    this.isClosed = true;
-    this.timer?.cancel();
+    this.#isClosed = true;
+    this.#timer?.cancel();
     this.access.close();
   }
 
-  private async find(authorization: string | undefined, certificate: Uint8Array | null): Promise<KafkaUser> {
+  async #find(authorization: string | undefined, certificate: Uint8Array | null): Promise<KafkaUser> {
     const credentials = { authorization, certificate };
-    const found = await this.options.logIn(credentials);
-    if (found.name === null) return this.self;
-    return this.userOf(found, async () => this.options.logIn(credentials));
+    const found = await this.#options.logIn(credentials);
+    if (found.name === null) return this.#self;
+    return this.#userOf(found, async () => this.#options.logIn(credentials));
   }
 
-  private async userOf({ isScramUser = false, name }: User, login: Login): Promise<KafkaUser> {
+  async #userOf({ isScramUser = false, name }: User, login: Login): Promise<KafkaUser> {
     await this.access.refresh();
     const key = `${isScramUser} ${name}`;
-    const known = this.known.get(key);
+    const known = this.#known.get(key);
     const user = known?.isEnded === false ? known : new KafkaUser({ name: name!, isScramUser }, login, this);
     user.onLogin(login);
-    this.known.set(key, user);
+    this.#known.set(key, user);
     return user;
   }
 
-  private authorizationOf(username: string | null, password: Buffer | null): string | undefined {
-    const { method } = this.options;
+  #authorizationOf(username: string | null, password: Buffer | null): string | undefined {
+    const { method } = this.#options;
     if (method === "NONE" || password === null) return undefined;
     if (method === "BEARER") return `Bearer ${password.toString("latin1")}`;
     const login = Buffer.concat([Buffer.from(`${username ?? ""}:`), password]);

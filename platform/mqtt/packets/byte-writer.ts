@@ -8,23 +8,23 @@ const bytesKeptMax = 65_536;
 const lengthBytesMax = 4;
 
 export class ByteWriter {
-  private buffer = Buffer.allocUnsafeSlow(bytesInitial);
-  private position = lengthBytesMax + 1;
+  #buffer = Buffer.allocUnsafeSlow(bytesInitial);
+  #position = lengthBytesMax + 1;
 
   uint8(value: number): void {
-    this.room(1);
-    this.buffer[this.position++] = value;
+    this.#room(1);
+    this.#buffer[this.#position++] = value;
   }
 
   uint16(value: number): void {
-    this.room(2);
-    this.buffer[this.position++] = value >> 8;
-    this.buffer[this.position++] = value & 0xff;
+    this.#room(2);
+    this.#buffer[this.#position++] = value >> 8;
+    this.#buffer[this.#position++] = value & 0xff;
   }
 
   uint32(value: number): void {
-    this.room(4);
-    this.position = this.buffer.writeUInt32BE(value, this.position);
+    this.#room(4);
+    this.#position = this.#buffer.writeUInt32BE(value, this.#position);
   }
 
   varint(value: number): void {
@@ -39,8 +39,8 @@ export class ByteWriter {
   string(value: string): void {
     const length = Buffer.byteLength(value);
     this.uint16(length);
-    this.room(length);
-    this.position += this.buffer.write(value, this.position, length, "utf8");
+    this.#room(length);
+    this.#position += this.#buffer.write(value, this.#position, length, "utf8");
   }
 
   bytes(value: Uint8Array): void {
@@ -49,45 +49,45 @@ export class ByteWriter {
   }
 
   raw(value: Uint8Array): void {
-    this.room(value.length);
-    this.buffer.set(value, this.position);
-    this.position += value.length;
+    this.#room(value.length);
+    this.#buffer.set(value, this.#position);
+    this.#position += value.length;
   }
 
   /** Begins a part of the packet that has its length in front. Pass the result to `endLength`, which writes the length. */
   beginLength(): number {
-    this.room(lengthBytesMax);
-    this.position += lengthBytesMax;
-    return this.position;
+    this.#room(lengthBytesMax);
+    this.#position += lengthBytesMax;
+    return this.#position;
   }
 
   endLength(start: number): void {
-    const length = this.position - start;
+    const length = this.#position - start;
     const lengthAt = start - lengthBytesMax;
-    const lengthEnd = writeVarint(this.buffer, lengthAt, length);
-    this.buffer.copyWithin(lengthEnd, start, this.position);
-    this.position -= start - lengthEnd;
+    const lengthEnd = writeVarint(this.#buffer, lengthAt, length);
+    this.#buffer.copyWithin(lengthEnd, start, this.#position);
+    this.#position -= start - lengthEnd;
   }
 
   /** Returns the finished packet: its first byte, its length and what was written. Makes the writer ready for the next packet. */
   finish(firstByte: number): Buffer {
     const start = lengthBytesMax + 1;
-    const length = this.position - start;
+    const length = this.#position - start;
     const headerAt = start - 1 - varintBytes(length);
-    this.buffer[headerAt] = firstByte;
-    writeVarint(this.buffer, headerAt + 1, length);
-    const packet = Buffer.from(this.buffer.subarray(headerAt, this.position));
-    this.position = start;
-    if (this.buffer.length > bytesKeptMax) this.buffer = Buffer.allocUnsafeSlow(bytesInitial);
+    this.#buffer[headerAt] = firstByte;
+    writeVarint(this.#buffer, headerAt + 1, length);
+    const packet = Buffer.from(this.#buffer.subarray(headerAt, this.#position));
+    this.#position = start;
+    if (this.#buffer.length > bytesKeptMax) this.#buffer = Buffer.allocUnsafeSlow(bytesInitial);
     return packet;
   }
 
-  private room(length: number): void {
-    const wanted = this.position + length;
-    if (wanted <= this.buffer.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(wanted, 2 * this.buffer.length));
-    this.buffer.copy(larger, 0, 0, this.position);
-    this.buffer = larger;
+  #room(length: number): void {
+    const wanted = this.#position + length;
+    if (wanted <= this.#buffer.length) return;
+    const larger = Buffer.allocUnsafeSlow(Math.max(wanted, 2 * this.#buffer.length));
+    this.#buffer.copy(larger, 0, 0, this.#position);
+    this.#buffer = larger;
   }
 }
 

@@ -27,26 +27,27 @@ const settledMax = 1_024;
 
 /** The acknowledgements of one type that are due on a connection, in the order of the messages. */
 class AckQueue {
-  private entries: PendingAck[] = [];
+  #entries: PendingAck[] = [];
   /** The index of the first entry that still waits. */
-  private first = 0;
+  #first = 0;
 
   push(pending: PendingAck): void {
-    this.entries.push(pending);
+    this.#entries.push(pending);
   }
 
   waiting(): readonly PendingAck[] {
-    return this.entries.slice(this.first);
+    return this.#entries.slice(this.#first);
   }
 
   /** Removes and returns the acknowledgements that can be sent now: those for which Kafka has answered, up to the first one for which it has not. */
   takeSettled(): readonly PendingAck[] {
-    const { entries, first } = this;
-    while (this.first < entries.length && entries[this.first]!.code !== null) this.first++;
-    const taken = entries.slice(first, this.first);
-    if (this.first === entries.length || this.first > settledMax) {
-      entries.splice(0, this.first);
-      this.first = 0;
+    const entries = this.#entries;
+    const first = this.#first;
+    while (this.#first < entries.length && entries[this.#first]!.code !== null) this.#first++;
+    const taken = entries.slice(first, this.#first);
+    if (this.#first === entries.length || this.#first > settledMax) {
+      entries.splice(0, this.#first);
+      this.#first = 0;
     }
     return taken;
   }
@@ -60,34 +61,34 @@ export class Inbox {
   /** Packet identifiers that are being released, each with the connection that gets the PUBCOMP. */
   readonly releasing = new Map<number, Client>();
   /** Acknowledgements that are due on the present connection: one queue for each type, in the order of the messages. */
-  private queues = new Map<AckType, AckQueue>();
-  private pendingCount = 0;
-  private connection = 0;
+  #queues = new Map<AckType, AckQueue>();
+  #pendingCount = 0;
+  #connection = 0;
 
   /** Whether the client has sent at least `count` messages that are not fully acknowledged. */
   hasUnacknowledged(count: number): boolean {
-    const most = this.pendingCount + this.receipts.size;
+    const most = this.#pendingCount + this.receipts.size;
     if (most < count) return false;
     // PUBRECs are sent in the order of the messages. A message that Kafka has already, but whose PUBREC waits for an earlier one, is in both `pendingCount` and
     // `receipts`. Count such a message only once.
-    const pending = this.queues.get(packetType.pubrec)?.waiting() ?? [];
+    const pending = this.#queues.get(packetType.pubrec)?.waiting() ?? [];
     return most - pending.filter(({ packetId }) => this.receipts.has(packetId)).length >= count;
   }
 
   /** How many messages of this connection wait for their acknowledgement. */
   get waitingCount(): number {
-    return this.pendingCount;
+    return this.#pendingCount;
   }
 
   expect(type: AckType, packetId: number): PendingAck {
-    const pending = new PendingAck(this.connection, type, packetId);
-    let queue = this.queues.get(type);
+    const pending = new PendingAck(this.#connection, type, packetId);
+    let queue = this.#queues.get(type);
     if (queue === undefined) {
       queue = new AckQueue();
-      this.queues.set(type, queue);
+      this.#queues.set(type, queue);
     }
     queue.push(pending);
-    this.pendingCount++;
+    this.#pendingCount++;
     return pending;
   }
 
@@ -96,17 +97,17 @@ export class Inbox {
     pending.code = code;
     // The message came on an earlier connection, so it cannot be acknowledged on this one. A client that still needs the acknowledgement sends the message
     // again.
-    if (pending.connection !== this.connection) return [];
-    const taken = this.queues.get(pending.type)!.takeSettled();
-    this.pendingCount -= taken.length;
+    if (pending.connection !== this.#connection) return [];
+    const taken = this.#queues.get(pending.type)!.takeSettled();
+    this.#pendingCount -= taken.length;
     return taken;
   }
 
   /** Called when the connection has ended. Nothing more is acknowledged on it. */
   disconnect(): void {
-    this.connection++;
-    this.queues = new Map();
-    this.pendingCount = 0;
+    this.#connection++;
+    this.#queues = new Map();
+    this.#pendingCount = 0;
   }
 }
 

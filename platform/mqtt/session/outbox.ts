@@ -33,65 +33,65 @@ export interface Delivery {
 const packetIdMax = 65_535;
 
 export class Outbox {
-  private readonly deliveries = new Map<number, Delivery>();
-  private readonly countMax: number;
-  private readonly bytesMax: number;
+  readonly #deliveries = new Map<number, Delivery>();
+  readonly #countMax: number;
+  readonly #bytesMax: number;
   /** How many unacknowledged messages the client accepts at the same time. */
   receiveMaximum = packetIdMax;
-  private bytes = 0;
-  private lastId = 0;
+  #bytes = 0;
+  #lastId = 0;
 
   constructor(limits: { readonly countMax: number; readonly bytesMax: number }) {
-    this.countMax = limits.countMax;
-    this.bytesMax = limits.bytesMax;
+    this.#countMax = limits.countMax;
+    this.#bytesMax = limits.bytesMax;
   }
 
   get size(): number {
-    return this.deliveries.size;
+    return this.#deliveries.size;
   }
 
   get hasRoom(): boolean {
-    return this.deliveries.size < Math.min(this.countMax, this.receiveMaximum) && this.bytes < this.bytesMax;
+    return this.#deliveries.size < Math.min(this.#countMax, this.receiveMaximum) && this.#bytes < this.#bytesMax;
   }
 
   /** All deliveries, in the order in which they began. */
   all(): IterableIterator<Delivery> {
-    return this.deliveries.values();
+    return this.#deliveries.values();
   }
 
   get(packetId: number): Delivery | undefined {
-    return this.deliveries.get(packetId);
+    return this.#deliveries.get(packetId);
   }
 
   /** Begins to deliver a message, with a packet identifier that is not in use. */
   begin(delivery: Omit<Delivery, "packetId">): Delivery {
-    do this.lastId = (this.lastId % packetIdMax) + 1;
-    while (this.deliveries.has(this.lastId));
-    return this.restore({ ...delivery, packetId: this.lastId });
+    do this.#lastId = (this.#lastId % packetIdMax) + 1;
+    while (this.#deliveries.has(this.#lastId));
+    return this.restore({ ...delivery, packetId: this.#lastId });
   }
 
   /** Adds a delivery that already has its packet identifier. */
   restore(delivery: Delivery): Delivery {
-    this.deliveries.set(delivery.packetId, delivery);
-    this.bytes += sizeOf(delivery);
-    this.lastId = Math.max(this.lastId, delivery.packetId);
+    this.#deliveries.set(delivery.packetId, delivery);
+    this.#bytes += sizeOf(delivery);
+    this.#lastId = Math.max(this.#lastId, delivery.packetId);
     return delivery;
   }
 
   remove(delivery: Delivery): void {
-    if (this.deliveries.delete(delivery.packetId)) this.forget(delivery);
+    if (this.#deliveries.delete(delivery.packetId)) this.forget(delivery);
   }
 
   /** Frees the memory of the message's content. If the message has to be sent again, its content is read from Kafka. */
   forget(delivery: Delivery): void {
-    this.bytes -= sizeOf(delivery);
+    this.#bytes -= sizeOf(delivery);
     delivery.message = null;
   }
 
   /** Sets the content of a message that was no longer in memory and has been read from Kafka again. */
   remember(delivery: Delivery, message: Message): void {
     delivery.message = message;
-    this.bytes += sizeOf(delivery);
+    this.#bytes += sizeOf(delivery);
   }
 }
 

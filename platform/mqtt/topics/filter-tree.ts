@@ -8,20 +8,20 @@ class Node<Value> {
 }
 
 export class FilterTree<Value> {
-  private readonly exact = new Map<string, Set<Value>>();
-  private readonly root = new Node<Value>();
+  readonly #exact = new Map<string, Set<Value>>();
+  readonly #root = new Node<Value>();
   /** A number that changes whenever a filter is added or removed. By this number, a caller can tell whether its cached results are still valid. */
   revision = 0;
 
   add(filter: string, value: Value): void {
     this.revision++;
     if (!hasWildcard(filter)) {
-      const known = this.exact.get(filter);
-      if (known === undefined) this.exact.set(filter, new Set([value]));
+      const known = this.#exact.get(filter);
+      if (known === undefined) this.#exact.set(filter, new Set([value]));
       else known.add(value);
       return;
     }
-    let node = this.root;
+    let node = this.#root;
     for (const level of filter.split("/")) {
       let next = node.children.get(level);
       if (next === undefined) {
@@ -36,13 +36,13 @@ export class FilterTree<Value> {
   remove(filter: string, value: Value): void {
     this.revision++;
     if (!hasWildcard(filter)) {
-      const known = this.exact.get(filter);
+      const known = this.#exact.get(filter);
       known?.delete(value);
-      if (known?.size === 0) this.exact.delete(filter);
+      if (known?.size === 0) this.#exact.delete(filter);
       return;
     }
     const path: [parent: Node<Value>, level: string][] = [];
-    let node = this.root;
+    let node = this.#root;
     for (const level of filter.split("/")) {
       const next = node.children.get(level);
       if (next === undefined) return;
@@ -59,9 +59,9 @@ export class FilterTree<Value> {
 
   /** Calls `found` with the value that is stored for each filter that matches the name. */
   match(name: string, found: (value: Value) => void): void {
-    const exact = this.exact.get(name);
+    const exact = this.#exact.get(name);
     if (exact !== undefined) for (const value of exact) found(value);
-    if (this.root.children.size === 0) return;
+    if (this.#root.children.size === 0) return;
     const levels = name.split("/");
     // Wildcards in the first level do not match names such as `$SYS/load`.
     const isSpecial = name.startsWith("$");
@@ -77,7 +77,7 @@ export class FilterTree<Value> {
       const any = isOpen ? node.children.get("+") : undefined;
       if (any !== undefined) visit(any, index + 1);
     };
-    visit(this.root, 0);
+    visit(this.#root, 0);
   }
 }
 

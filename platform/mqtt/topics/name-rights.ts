@@ -63,22 +63,22 @@ function has({ isPrefix, levels }: Pattern, filter: readonly string[], how: "all
 }
 
 class Names {
-  private readonly allowed: readonly Pattern[];
-  private readonly denied: readonly Pattern[];
-  private readonly verdicts = new Map<string, boolean>();
+  readonly #allowed: readonly Pattern[];
+  readonly #denied: readonly Pattern[];
+  readonly #verdicts = new Map<string, boolean>();
 
   constructor(rules: NameRules, operation: Operation, user: string, client: string) {
     const patternsOf = (kind: NameEntry["permission"]): Pattern[] =>
       rules[operation].flatMap((entry) => (entry.permission === kind ? (patternOf(entry, user, client) ?? []) : []));
-    this.allowed = rules.isAllowNeeded ? patternsOf("allow") : [everything];
-    this.denied = patternsOf("deny");
+    this.#allowed = rules.isAllowNeeded ? patternsOf("allow") : [everything];
+    this.#denied = patternsOf("deny");
   }
 
   has(name: string): boolean {
-    let verdict = this.verdicts.get(name);
+    let verdict = this.#verdicts.get(name);
     if (verdict === undefined) {
       verdict = this.hasOf(name, "all");
-      if (this.verdicts.size < rememberedMax && name.length <= rememberedCharsMax) this.verdicts.set(name, verdict);
+      if (this.#verdicts.size < rememberedMax && name.length <= rememberedCharsMax) this.#verdicts.set(name, verdict);
     }
     return verdict;
   }
@@ -87,8 +87,8 @@ class Names {
   hasOf(filter: string, how: "all" | "some"): boolean {
     const levels = filter.split("/");
     return (
-      this.allowed.some((pattern) => has(pattern, levels, how)) &&
-      !this.denied.some((pattern) => has(pattern, levels, how === "all" ? "some" : "all"))
+      this.#allowed.some((pattern) => has(pattern, levels, how)) &&
+      !this.#denied.some((pattern) => has(pattern, levels, how === "all" ? "some" : "all"))
     );
   }
 }

@@ -8,15 +8,15 @@ class Node<Value> {
 }
 
 export class NameTree<Value> {
-  private readonly root = new Node<Value>();
-  private count = 0;
+  readonly #root = new Node<Value>();
+  #count = 0;
 
   get size(): number {
-    return this.count;
+    return this.#count;
   }
 
   get(name: string): Value | undefined {
-    let node: Node<Value> | undefined = this.root;
+    let node: Node<Value> | undefined = this.#root;
     for (const level of name.split("/")) {
       node = node.children.get(level);
       if (node === undefined) return undefined;
@@ -25,7 +25,7 @@ export class NameTree<Value> {
   }
 
   set(name: string, value: Value): void {
-    let node = this.root;
+    let node = this.#root;
     for (const level of name.split("/")) {
       let next = node.children.get(level);
       if (next === undefined) {
@@ -34,13 +34,13 @@ export class NameTree<Value> {
       }
       node = next;
     }
-    if (node.value === undefined) this.count++;
+    if (node.value === undefined) this.#count++;
     node.value = value;
   }
 
   delete(name: string): void {
     const path: [parent: Node<Value>, level: string][] = [];
-    let node = this.root;
+    let node = this.#root;
     for (const level of name.split("/")) {
       const next = node.children.get(level);
       if (next === undefined) return;
@@ -49,7 +49,7 @@ export class NameTree<Value> {
     }
     if (node.value === undefined) return;
     node.value = undefined;
-    this.count--;
+    this.#count--;
     for (const [parent, level] of path.reverse()) {
       const child = parent.children.get(level)!;
       if (child.value !== undefined || child.children.size > 0) return;
@@ -64,7 +64,7 @@ export class NameTree<Value> {
       if (value !== undefined) yield value;
       return;
     }
-    yield* search(this.root, filter.split("/"), 0, true);
+    yield* search(this.#root, filter.split("/"), 0, true);
   }
 }
 

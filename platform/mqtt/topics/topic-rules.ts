@@ -43,13 +43,13 @@ const kafkaName = /^[A-Za-z0-9._-]{1,249}$/;
 const variable = /\{([A-Za-z_]\w*)(\.\.\.)?\}/g;
 
 export class TopicRules {
-  private readonly rules: readonly Rule[];
+  readonly #rules: readonly Rule[];
 
   /** The Kafka topics in which a key may stand for several topic names. */
   readonly ambiguousTopics: ReadonlySet<string>;
 
   private constructor(rules: readonly Rule[]) {
-    this.rules = rules;
+    this.#rules = rules;
     const isAmbiguous = (rule: Rule): boolean =>
       rule.keyKind === "other" ||
       (rule.keyKind === "levels" && rules.some((one) => one !== rule && one.topic === rule.topic));
@@ -87,12 +87,12 @@ export class TopicRules {
 
   /** All Kafka topics that the rules name. */
   get topics(): readonly string[] {
-    return [...new Set(this.rules.map(({ topic }) => topic))];
+    return [...new Set(this.#rules.map(({ topic }) => topic))];
   }
 
   /** The Kafka topic and the record key for messages with this topic name. Null if no rule matches it. */
   placeOf(name: string): KafkaPlace | null {
-    const rule = this.rules.find((one) => one.name.test(name));
+    const rule = this.#rules.find((one) => one.name.test(name));
     if (rule === undefined) return null;
     const { topic } = rule;
     const key = rule.keyOf(name);
@@ -106,21 +106,21 @@ export class TopicRules {
   nameOf(topic: string, key: string | null, stated: string | null = null): string | null {
     const place = stated !== null && isName(stated) ? this.placeOf(stated) : null;
     if (place?.topic === topic && place.key === key) return stated;
-    for (const rule of this.rules) {
+    for (const rule of this.#rules) {
       if (rule.topic !== topic) continue;
       const name = rule.nameOf(key);
       // Any Kafka producer may write any key. Skip names that MQTT does not allow: a client that got such a name would end its connection.
       if (name === null || !isName(name)) continue;
       // The first rule that matches an MQTT topic name decides where its messages are stored in Kafka. If that is another rule than this one, the record is not
       // a message with this name. In that case, try the next rule.
-      if (this.rules.find((one) => one.name.test(name)) === rule) return name;
+      if (this.#rules.find((one) => one.name.test(name)) === rule) return name;
     }
     return null;
   }
 
   /** Returns the Kafka topics that can have messages for this filter. */
   topicsFor(filter: string): readonly string[] {
-    const found = this.rules.filter((rule) => canMeet(rule.filter.split("/"), filter.split("/")));
+    const found = this.#rules.filter((rule) => canMeet(rule.filter.split("/"), filter.split("/")));
     return [...new Set(found.map(({ topic }) => topic))];
   }
 }

@@ -4,40 +4,40 @@ import { type Algorithm, algorithms, type Dek, type DekId, type Kek, type KeyRec
 export class KeyState {
   /** The number of records that were applied. An answer that was computed when this number was lower may be outdated. */
   revision = 0;
-  private readonly keks = new Map<string, Kek>();
+  readonly #keks = new Map<string, Kek>();
   /** The data encryption keys (DEKs) of each key encryption key (KEK), by their subject, algorithm and version. */
-  private readonly deks = new Map<string, Map<string, Dek>>();
-  private dekCount = 0;
+  readonly #deks = new Map<string, Map<string, Dek>>();
+  #dekCount = 0;
 
   apply(record: KeyRecord): void {
     this.revision += 1;
     if (record.type === "kek") {
-      if (record.kek === null) this.keks.delete(record.name);
-      else this.keks.set(record.name, record.kek);
+      if (record.kek === null) this.#keks.delete(record.name);
+      else this.#keks.set(record.name, record.kek);
       return;
     }
     const { dek, id } = record;
-    const ofKek = this.deks.get(id.kekName) ?? new Map<string, Dek>();
-    this.dekCount -= ofKek.size;
+    const ofKek = this.#deks.get(id.kekName) ?? new Map<string, Dek>();
+    this.#dekCount -= ofKek.size;
     if (dek === null) ofKek.delete(keyOf(id));
     else ofKek.set(keyOf(id), dek);
-    this.dekCount += ofKek.size;
-    if (ofKek.size === 0) this.deks.delete(id.kekName);
-    else this.deks.set(id.kekName, ofKek);
+    this.#dekCount += ofKek.size;
+    if (ofKek.size === 0) this.#deks.delete(id.kekName);
+    else this.#deks.set(id.kekName, ofKek);
   }
 
   /** How many encryption keys there are: KEKs and DEKs together, including soft-deleted ones. */
   get count(): number {
-    return this.keks.size + this.dekCount;
+    return this.#keks.size + this.#dekCount;
   }
 
   /** All KEKs, sorted by name; soft-deleted ones too. */
   allKeks(): Kek[] {
-    return [...this.keks.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+    return [...this.#keks.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   kek(name: string): Kek | null {
-    return this.keks.get(name) ?? null;
+    return this.#keks.get(name) ?? null;
   }
 
   /**
@@ -45,7 +45,7 @@ export class KeyState {
    * ones.
    */
   deksOf(kekName: string): Dek[] {
-    return [...(this.deks.get(kekName)?.values() ?? [])].sort(
+    return [...(this.#deks.get(kekName)?.values() ?? [])].sort(
       (a, b) =>
         (a.subject === b.subject ? 0 : a.subject < b.subject ? -1 : 1) ||
         algorithms.indexOf(a.algorithm) - algorithms.indexOf(b.algorithm) ||

@@ -40,8 +40,8 @@ export class Call {
   readonly nowMs: number;
   readonly body: unknown;
   readonly context: string | null;
-  private readonly params: Readonly<Record<string, string>>;
-  private readonly query: URLSearchParams;
+  readonly #params: Readonly<Record<string, string>>;
+  readonly #query: URLSearchParams;
 
   constructor(facts: CallFacts) {
     this.registry = facts.registry;
@@ -49,25 +49,25 @@ export class Call {
     this.nowMs = facts.nowMs;
     this.body = facts.body;
     this.context = facts.context;
-    this.params = facts.params;
-    this.query = facts.query;
+    this.#params = facts.params;
+    this.#query = facts.query;
   }
 
   param(name: string): string {
-    return this.params[name]!;
+    return this.#params[name]!;
   }
 
   text(name: string): string | null {
-    return this.query.get(name) || null;
+    return this.#query.get(name) || null;
   }
 
   all(name: string): readonly string[] {
-    return this.query.getAll(name);
+    return this.#query.getAll(name);
   }
 
   /** True if the parameter is `true` or `True`; clients send both. */
   flag(name: string): boolean {
-    return this.query.get(name)?.toLowerCase() === "true";
+    return this.#query.get(name)?.toLowerCase() === "true";
   }
 
   /** The subject that the path names. If the path begins with a context, the subject belongs to that context. */
@@ -103,13 +103,13 @@ export class Call {
 
   /** The part of a list that the query parameters `offset` and `limit` ask for. */
   page<Item>(items: readonly Item[]): readonly Item[] {
-    const offset = this.count("offset") ?? 0;
-    const limit = this.count("limit");
+    const offset = this.#count("offset") ?? 0;
+    const limit = this.#count("limit");
     return offset === 0 && limit === null ? items : items.slice(offset, limit === null ? undefined : offset + limit);
   }
 
   /** The value of the query parameter `offset` or `limit`. Null if it is absent or below 0. The parameter then has no effect. */
-  private count(name: string): number | null {
+  #count(name: string): number | null {
     const text = this.text(name);
     if (text === null) return null;
     const value = Number(text);

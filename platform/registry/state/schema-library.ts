@@ -24,34 +24,34 @@ const parsedCharactersMax = 16 * 1024 * 1024;
 export const digestOf = (text: string): string => createHash("sha256").update(text).digest("base64");
 
 export class SchemaLibrary {
-  private readonly state: RegistryState;
-  private readonly formats: SchemaFormats;
-  private readonly parsedMax: number;
+  readonly #state: RegistryState;
+  readonly #formats: SchemaFormats;
+  readonly #parsedMax: number;
   /** Parsed schemas, the least recently used first. */
-  private readonly parsed = new Map<SchemaVersion, Schema>();
-  private parsedCharacters = 0;
+  readonly #parsed = new Map<SchemaVersion, Schema>();
+  #parsedCharacters = 0;
   /** The results of `digestOf` for each stored schema: in `usual` for the schema's text, in `normal` for the text of its normal form. */
-  private readonly digests = {
+  readonly #digests = {
     usual: new WeakMap<SchemaVersion, string>(),
     normal: new WeakMap<SchemaVersion, string>(),
   };
 
   constructor(state: RegistryState, formats: SchemaFormats, { parsedMax }: { readonly parsedMax: number }) {
-    this.state = state;
-    this.formats = formats;
-    this.parsedMax = parsedMax;
+    this.#state = state;
+    this.#formats = formats;
+    this.#parsedMax = parsedMax;
   }
 
   stored(version: SchemaVersion): Schema {
-    const known = this.parsed.get(version);
+    const known = this.#parsed.get(version);
     const schema = known ?? this.parse(version.subject, version, { isNew: false });
-    if (this.parsed.delete(version)) this.parsedCharacters -= version.text.length;
-    this.parsed.set(version, schema);
-    this.parsedCharacters += version.text.length;
-    for (const oldest of this.parsed.keys()) {
-      if (this.parsed.size <= this.parsedMax && this.parsedCharacters <= parsedCharactersMax) break;
-      this.parsed.delete(oldest);
-      this.parsedCharacters -= oldest.text.length;
+    if (this.#parsed.delete(version)) this.#parsedCharacters -= version.text.length;
+    this.#parsed.set(version, schema);
+    this.#parsedCharacters += version.text.length;
+    for (const oldest of this.#parsed.keys()) {
+      if (this.#parsed.size <= this.#parsedMax && this.#parsedCharacters <= parsedCharactersMax) break;
+      this.#parsed.delete(oldest);
+      this.#parsedCharacters -= oldest.text.length;
     }
     return schema;
   }
@@ -61,7 +61,7 @@ export class SchemaLibrary {
    * parse each version only once.
    */
   digestOf(version: SchemaVersion, { isNormalized }: { readonly isNormalized: boolean }): string {
-    const digests = isNormalized ? this.digests.normal : this.digests.usual;
+    const digests = isNormalized ? this.#digests.normal : this.#digests.usual;
     let digest = digests.get(version);
     if (digest === undefined) {
       const schema = this.stored(version);
@@ -81,9 +81,9 @@ export class SchemaLibrary {
     }: { readonly type: SchemaType; readonly text: string; readonly references: readonly SchemaReference[] },
     { isNew }: { readonly isNew: boolean },
   ): Schema {
-    const resolved = this.resolve(subject, type, references);
+    const resolved = this.#resolve(subject, type, references);
     try {
-      return this.formats[type].parse(text, resolved, { isNew });
+      return this.#formats[type].parse(text, resolved, { isNew });
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       throw refusals.invalidSchema(type, error.path === "" ? error.message : `${error.message} (at ${error.path})`);
@@ -91,7 +91,7 @@ export class SchemaLibrary {
   }
 
   /** The schemas that the references lead to, directly or indirectly. Each comes after the schemas that it uses itself. */
-  private resolve(subject: string, type: SchemaType, references: readonly SchemaReference[]): ResolvedReference[] {
+  #resolve(subject: string, type: SchemaType, references: readonly SchemaReference[]): ResolvedReference[] {
     const resolved: ResolvedReference[] = [];
     const seen = new Set<string>();
     const visit = (parent: string, list: readonly SchemaReference[]): void => {
@@ -103,7 +103,7 @@ export class SchemaLibrary {
         if (seen.size > referencesMax) {
           throw refusals.invalidSchema(type, `it uses more than ${referencesMax} other schemas`);
         }
-        const found = this.state.version(target, reference.version);
+        const found = this.#state.version(target, reference.version);
         if (found === null) {
           const { name, version } = reference;
           throw refusals.invalidSchema(

@@ -16,22 +16,22 @@ export class SubjectIndex {
    * The subjects, with their names in UTF-8 as keys. If a name cannot be a key, for example because it is too long, the value contains the name in UTF-16. All
    * other values are empty.
    */
-  private readonly store: StateStore = new MemoryStore();
+  readonly #store: StateStore = new MemoryStore();
 
   add(subject: string): void {
     const { isWhole, key } = keyOf(subject);
-    this.store.put(key, isWhole ? none : Buffer.from(mark + subject, "utf16le"));
+    this.#store.put(key, isWhole ? none : Buffer.from(mark + subject, "utf16le"));
   }
 
   delete(subject: string): void {
-    this.store.delete(keyOf(subject).key);
+    this.#store.delete(keyOf(subject).key);
   }
 
   /** The subjects that begin with `prefix`, sorted. */
   withPrefix(prefix: string): string[] {
     const start = Buffer.from(prefix).subarray(0, keyBytesMax - hashBytes);
     const found: string[] = [];
-    for (const { key, value } of start.length === 0 ? this.store.range() : this.store.prefix(start)) {
+    for (const { key, value } of start.length === 0 ? this.#store.range() : this.#store.prefix(start)) {
       const subject = value.length === 0 ? key.toString() : value.toString("utf16le").slice(mark.length);
       if (subject.startsWith(prefix)) found.push(subject);
     }

@@ -41,12 +41,12 @@ export class RegistryFixture {
   readonly keys = new KeyState();
   /** All records that were written, in order. */
   readonly written: KeyAndValue[] = [];
-  private readonly registry: Registry;
+  readonly #registry: Registry;
 
   /** `given`: the formats besides Avro whose schemas are checked. Schemas of the other formats may have any text. */
   constructor(rules: Partial<RegistryRules> = {}, given: Partial<Record<SchemaType, SchemaFormat>> = {}) {
     const formats = { AVRO: avroFormat, JSON: anyFormat("JSON"), PROTOBUF: anyFormat("PROTOBUF"), ...given };
-    this.registry = {
+    this.#registry = {
       state: this.state,
       keys: this.keys,
       schemas: new SchemaLibrary(this.state, formats, { parsedMax: 100 }),
@@ -74,10 +74,10 @@ export class RegistryFixture {
       const found = table.find(method, path, normalContext);
       if (found === null) return { status: 404, body: null };
       const query = new URLSearchParams(search);
-      const call = new Call({ registry: this.registry, service, nowMs: 0, query, body, ...found });
+      const call = new Call({ registry: this.#registry, service, nowMs: 0, query, body, ...found });
       const work = found.route.handle(call);
       const { answer, records } = isSteps(work) ? finish(work) : work;
-      for (const record of writtenRecords(this.registry, records)) {
+      for (const record of writtenRecords(this.#registry, records)) {
         if (record.type === "kek" || record.type === "dek") {
           const { key, value } = writeKeyRecord(record);
           this.keys.apply(readKeyRecord(key, value, 0)!);

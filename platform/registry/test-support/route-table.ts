@@ -14,13 +14,13 @@ interface CompiledRoute {
 
 export class RouteTable {
   /** The routes, grouped by method, number of path parts and first part. */
-  private readonly routes = new Map<string, CompiledRoute[]>();
+  readonly #routes = new Map<string, CompiledRoute[]>();
 
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
       const parts = partsOf(route.path);
       const key = keyOf(route.method, parts);
-      this.routes.set(key, [...(this.routes.get(key) ?? []), { route, parts }]);
+      this.#routes.set(key, [...(this.#routes.get(key) ?? []), { route, parts }]);
     }
   }
 
@@ -29,15 +29,15 @@ export class RouteTable {
     const parts = partsOf(path);
     if (parts.length > 2 && parts[0] === "contexts") {
       const context = decoded(parts[1]!);
-      const found = context === null ? null : this.match(method, parts.slice(2));
+      const found = context === null ? null : this.#match(method, parts.slice(2));
       return found && { ...found, context: normalContext(context!) };
     }
-    const found = this.match(method, parts);
+    const found = this.#match(method, parts);
     return found && { ...found, context: null };
   }
 
-  private match(method: string, parts: readonly string[]): Omit<RouteMatch, "context"> | null {
-    for (const compiled of this.routes.get(keyOf(method, parts)) ?? []) {
+  #match(method: string, parts: readonly string[]): Omit<RouteMatch, "context"> | null {
+    for (const compiled of this.#routes.get(keyOf(method, parts)) ?? []) {
       const params = paramsOf(compiled.parts, parts);
       if (params !== null) return { route: compiled.route, params };
     }

@@ -30,39 +30,40 @@ export interface TopicSchemas {
 type PartOutcome = string | null | Promise<unknown>;
 
 export class BatchCheck {
-  private readonly cursor: RecordCursor;
-  private readonly parts: readonly PartCheck[];
-  private readonly errors: RecordError[] = [];
-  private isAgain = false;
-  private waitedMs = 0;
-  private readonly onRun: (isRunning: boolean) => void;
+  readonly #cursor: RecordCursor;
+  readonly #parts: readonly PartCheck[];
+  readonly #errors: RecordError[] = [];
+  #isAgain = false;
+  #waitedMs = 0;
+  readonly #onRun: (isRunning: boolean) => void;
 
   constructor(schemas: TopicSchemas, cursor: RecordCursor, onRun: (isRunning: boolean) => void) {
-    this.cursor = cursor;
-    this.onRun = onRun;
-    this.parts = (["key", "value"] as const).flatMap((part) => {
+    this.#cursor = cursor;
+    this.#onRun = onRun;
+    this.#parts = (["key", "value"] as const).flatMap((part) => {
       const ofPart = schemas[part];
       return ofPart === null ? [] : [new PartCheck(part, ofPart)];
     });
   }
 
   run(): BatchRefusal | null | Promise<BatchRefusal | null> {
-    this.onRun(true);
+    this.#onRun(true);
     try {
-      return this.checkRecords();
+      return this.#checkRecords();
     } finally {
-      this.onRun(false);
+      this.#onRun(false);
     }
   }
 
-  private checkRecords(): BatchRefusal | null | Promise<BatchRefusal | null> {
-    const { cursor, errors } = this;
-    while (errors.length < recordRefusalCountMax && (this.isAgain || cursor.next())) {
-      this.isAgain = false;
-      for (const part of this.parts) {
+  #checkRecords(): BatchRefusal | null | Promise<BatchRefusal | null> {
+    const cursor = this.#cursor;
+    const errors = this.#errors;
+    while (errors.length < recordRefusalCountMax && (this.#isAgain || cursor.next())) {
+      this.#isAgain = false;
+      for (const part of this.#parts) {
         const outcome = part.check(cursor);
         if (outcome === null) continue;
-        if (typeof outcome !== "string") return this.runAfter(outcome);
+        if (typeof outcome !== "string") return this.#runAfter(outcome);
         errors.push({ batchIndex: cursor.index, message: outcome });
         break;
       }
@@ -71,17 +72,17 @@ export class BatchCheck {
     return errors.length === 0 ? null : { kind: "records", errors };
   }
 
-  private async runAfter(asking: Promise<unknown>): Promise<BatchRefusal | null> {
+  async #runAfter(asking: Promise<unknown>): Promise<BatchRefusal | null> {
     const startedMs = performance.now();
-    const problem = await answerWithin(registryMsMax - this.waitedMs, asking);
-    this.waitedMs += performance.now() - startedMs;
+    const problem = await answerWithin(registryMsMax - this.#waitedMs, asking);
+    this.#waitedMs += performance.now() - startedMs;
     // The check cannot be finished without the registry's answer. If errors were found before, the batch is refused for them, because no answer could change
     // them.
     if (problem !== null)
-      return this.errors.length > 0
-        ? { kind: "records", errors: this.errors }
+      return this.#errors.length > 0
+        ? { kind: "records", errors: this.#errors }
         : { kind: "unavailable", message: `the records could not be checked: ${problem}` };
-    this.isAgain = true;
+    this.#isAgain = true;
     return this.run();
   }
 }
@@ -95,66 +96,66 @@ function answerWithin(ms: number, asking: Promise<unknown>): Promise<string | nu
 }
 
 class PartCheck {
-  private readonly part: "key" | "value";
-  private readonly schemas: PartSchemas;
-  private readonly header: string;
+  readonly #part: "key" | "value";
+  readonly #schemas: PartSchemas;
+  readonly #header: string;
   /** The schemas that records of this topic must not use, each with the reason. */
-  private readonly refused = new Map<SchemaKey, string>();
+  readonly #refused = new Map<SchemaKey, string>();
   /** The schema that the previous record named, by its id or GUID. The next record nearly always names the same one, which then need not be looked up. */
-  private lastKey: SchemaKey | null = null;
-  private lastSchema: PartSchema | undefined;
+  #lastKey: SchemaKey | null = null;
+  #lastSchema: PartSchema | undefined;
 
   /** Whether the batch's keys or values need a schema at all. Null until the first of them is checked. */
-  private isRequired: boolean | null = null;
+  #isRequired: boolean | null = null;
 
   constructor(part: "key" | "value", schemas: PartSchemas) {
-    this.part = part;
-    this.schemas = schemas;
-    this.header = headerName(part);
+    this.#part = part;
+    this.#schemas = schemas;
+    this.#header = headerName(part);
   }
 
   check(cursor: RecordCursor): PartOutcome {
-    if (this.isRequired === false) return null;
-    const bytes = this.part === "key" ? cursor.key : cursor.value;
+    if (this.#isRequired === false) return null;
+    const bytes = this.#part === "key" ? cursor.key : cursor.value;
     if (bytes === null) return null;
-    if (this.isRequired === null) {
-      const isRequired = this.schemas.isRequired();
+    if (this.#isRequired === null) {
+      const isRequired = this.#schemas.isRequired();
       if (isRequired instanceof Promise) return isRequired;
-      this.isRequired = isRequired;
+      this.#isRequired = isRequired;
       if (!isRequired) return null;
     }
     try {
-      return this.checkBytes(bytes, cursor);
+      return this.#checkBytes(bytes, cursor);
     } catch (error) {
-      return this.named((error as Error).message);
+      return this.#named((error as Error).message);
     }
   }
 
-  private checkBytes(bytes: Buffer, cursor: RecordCursor): PartOutcome {
+  #checkBytes(bytes: Buffer, cursor: RecordCursor): PartOutcome {
     const header =
-      cursor.headerCount === 0 ? undefined : cursorHeaders(cursor).findLast(({ key }) => key === this.header)?.value;
+      cursor.headerCount === 0 ? undefined : cursorHeaders(cursor).findLast(({ key }) => key === this.#header)?.value;
     const { headerRest, key, start } = readFrame(bytes, header);
-    if (key !== this.lastKey) {
-      const reason = this.refused.get(key);
-      if (reason !== undefined) return this.named(reason);
-      this.lastSchema = this.schemas.get(key);
-      if (this.lastSchema === undefined) return this.find(key);
-      this.lastKey = key;
+    if (key !== this.#lastKey) {
+      const reason = this.#refused.get(key);
+      if (reason !== undefined) return this.#named(reason);
+      this.#lastSchema = this.#schemas.get(key);
+      if (this.#lastSchema === undefined) return this.#find(key);
+      this.#lastKey = key;
     }
-    this.schemas.check(this.lastSchema!, bytes.subarray(start), headerRest);
+    this.#schemas.check(this.#lastSchema!, bytes.subarray(start), headerRest);
     return null;
   }
 
-  private async find(key: SchemaKey): Promise<void> {
+  async #find(key: SchemaKey): Promise<void> {
     try {
-      await this.schemas.find(key);
+      await this.#schemas.find(key);
     } catch (error) {
       if (!(error instanceof SchemaRefused)) throw error;
-      this.refused.set(key, error.message);
+      this.#refused.set(key, error.message);
     }
   }
 
-  private named(reason: string): string {
-    return this.part === "key" ? `key: ${reason}` : reason;
+  #named(reason: string): string {
+    return this.#part === "key" ? `key: ${reason}` : reason;
   }
 }

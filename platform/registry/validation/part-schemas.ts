@@ -54,44 +54,44 @@ interface Known<Answer> {
 }
 
 export class PartSchemas {
-  private readonly client: RegistryClient;
-  private readonly topic: string;
-  private readonly topicSubject: string;
-  private readonly rules: PartValidation;
-  private readonly schemas = new RecentMap<SchemaKey, Known<PartSchema>>(schemasMax);
-  private readonly searches = new Map<SchemaKey, Promise<PartSchema>>();
-  private topicSubjectExists: Known<boolean> | null = null;
+  readonly #client: RegistryClient;
+  readonly #topic: string;
+  readonly #topicSubject: string;
+  readonly #rules: PartValidation;
+  readonly #schemas = new RecentMap<SchemaKey, Known<PartSchema>>(schemasMax);
+  readonly #searches = new Map<SchemaKey, Promise<PartSchema>>();
+  #topicSubjectExists: Known<boolean> | null = null;
   /** The schemas that records have named since `takeUsed` was called last. */
-  private used = new Map<number, PartSchema>();
+  #used = new Map<number, PartSchema>();
 
   constructor(client: RegistryClient, topic: string, part: "key" | "value", rules: PartValidation) {
-    this.client = client;
-    this.topic = topic;
-    this.topicSubject = `${topic}-${part}`;
-    this.rules = rules;
+    this.#client = client;
+    this.#topic = topic;
+    this.#topicSubject = `${topic}-${part}`;
+    this.#rules = rules;
   }
 
   /** Whether records must have a schema at all. A promise if the registry must be asked first; it rejects if the registry does not answer. */
   isRequired(): boolean | Promise<boolean> {
-    if (!this.rules.isOnlyIfRegistered) return true;
-    const known = this.topicSubjectExists;
-    if (known === null) return this.askForSubject();
-    refresh(known, () => this.askForSubject());
+    if (!this.#rules.isOnlyIfRegistered) return true;
+    const known = this.#topicSubjectExists;
+    if (known === null) return this.#askForSubject();
+    refresh(known, () => this.#askForSubject());
     return known.answer;
   }
 
-  private async askForSubject(): Promise<boolean> {
-    const answer = (await this.client.versions(this.topicSubject)).length > 0;
-    this.topicSubjectExists = { answer, askedMs: performance.now() };
+  async #askForSubject(): Promise<boolean> {
+    const answer = (await this.#client.versions(this.#topicSubject)).length > 0;
+    this.#topicSubjectExists = { answer, askedMs: performance.now() };
     return answer;
   }
 
   /** The schema, or undefined if the registry must be asked first. */
   get(key: SchemaKey): PartSchema | undefined {
-    const known = this.schemas.get(key);
+    const known = this.#schemas.get(key);
     if (known === undefined) return undefined;
-    refresh(known, () => this.search(key));
-    if (typeof key === "number") this.used.set(key, known.answer);
+    refresh(known, () => this.#search(key));
+    if (typeof key === "number") this.#used.set(key, known.answer);
     return known.answer;
   }
 
@@ -105,12 +105,12 @@ export class PartSchemas {
    */
   takeUsed(ids: readonly number[]): KnownPart {
     for (const id of ids) this.get(id);
-    const known = this.topicSubjectExists;
-    if (known !== null) refresh(known, () => this.askForSubject());
-    const used = [...this.used];
-    this.used.clear();
-    const isFree = this.rules.isOnlyIfRegistered && this.topicSubjectExists?.answer === false;
-    if (this.rules.subject !== "topic") return { isFree, schemas: [] };
+    const known = this.#topicSubjectExists;
+    if (known !== null) refresh(known, () => this.#askForSubject());
+    const used = [...this.#used];
+    this.#used.clear();
+    const isFree = this.#rules.isOnlyIfRegistered && this.#topicSubjectExists?.answer === false;
+    if (this.#rules.subject !== "topic") return { isFree, schemas: [] };
     const schemas = used.flatMap(([id, { payloads }]): readonly KnownSchema[] => {
       if (payloads === null) return [{ id, outline: outlineOfAnything, hasIndexes: false }];
       const { hasIndexes, outline } = payloads;
@@ -124,11 +124,11 @@ export class PartSchemas {
    * schema. Throws an error that says what is wrong. `payload` and `headerRest`: see `PayloadCheck`.
    */
   check({ payloads, subjects }: PartSchema, payload: Buffer, headerRest: Buffer | null): void {
-    const { isDecoded, subject } = this.rules;
+    const { isDecoded, subject } = this.#rules;
     if (payloads === null) return;
     if (subject !== "topic") {
       const name = payloads.recordName(payload, headerRest);
-      const wanted = subject === "record" ? name : `${this.topic}-${name}`;
+      const wanted = subject === "record" ? name : `${this.#topic}-${name}`;
       if (!subjects.has(wanted)) throw new SchemaRefused(`the schema is not registered under the subject ${wanted}`);
     }
     if (isDecoded) payloads.check(payload, headerRest);
@@ -136,52 +136,52 @@ export class PartSchemas {
 
   /** Asks the registry. Rejects with `SchemaRefused` if records may not have this schema, and with another error if the registry does not answer. */
   find(key: SchemaKey): Promise<PartSchema> {
-    const running = this.searches.get(key);
+    const running = this.#searches.get(key);
     if (running !== undefined) return running;
-    const search = this.search(key).finally(() => this.searches.delete(key));
-    this.searches.set(key, search);
+    const search = this.#search(key).finally(() => this.#searches.delete(key));
+    this.#searches.set(key, search);
     return search;
   }
 
-  private async search(key: SchemaKey): Promise<PartSchema> {
+  async #search(key: SchemaKey): Promise<PartSchema> {
     try {
-      return await this.searchOnce(key);
+      return await this.#searchOnce(key);
     } catch (error) {
       if (!(error instanceof SchemaRefused)) throw error;
       await sleep(systemTimers, unknownMs);
     }
     try {
-      return await this.searchOnce(key);
+      return await this.#searchOnce(key);
     } catch (error) {
-      if (error instanceof SchemaRefused) this.schemas.delete(key);
+      if (error instanceof SchemaRefused) this.#schemas.delete(key);
       throw error;
     }
   }
 
-  private async searchOnce(key: SchemaKey): Promise<PartSchema> {
-    const subjects = new Set(await this.subjectsOf(key));
-    if (this.rules.subject === "topic" && !subjects.has(this.topicSubject))
-      throw new SchemaRefused(`schema ${key} is not registered under the subject ${this.topicSubject}`);
-    const before = this.schemas.get(key)?.answer;
-    const needsSchema = this.rules.isDecoded || this.rules.subject !== "topic";
-    const payloads = needsSchema ? (before?.payloads ?? (await this.payloadCheck(key))) : null;
+  async #searchOnce(key: SchemaKey): Promise<PartSchema> {
+    const subjects = new Set(await this.#subjectsOf(key));
+    if (this.#rules.subject === "topic" && !subjects.has(this.#topicSubject))
+      throw new SchemaRefused(`schema ${key} is not registered under the subject ${this.#topicSubject}`);
+    const before = this.#schemas.get(key)?.answer;
+    const needsSchema = this.#rules.isDecoded || this.#rules.subject !== "topic";
+    const payloads = needsSchema ? (before?.payloads ?? (await this.#payloadCheck(key))) : null;
     const answer = { payloads, subjects };
-    this.schemas.set(key, { answer, askedMs: performance.now() });
+    this.#schemas.set(key, { answer, askedMs: performance.now() });
     return answer;
   }
 
-  private async subjectsOf(key: SchemaKey): Promise<readonly string[]> {
+  async #subjectsOf(key: SchemaKey): Promise<readonly string[]> {
     try {
-      return await this.client.subjectsOf(key);
+      return await this.#client.subjectsOf(key);
     } catch (error) {
       if (!(error instanceof RegistryCallError) || error.status !== 404) throw error;
       throw new SchemaRefused(`the Schema Registry has no schema ${key}`);
     }
   }
 
-  private async payloadCheck(key: SchemaKey): Promise<PayloadCheck> {
-    const stored = await this.client.schema(key, this.topicSubject);
-    const references = await this.client.resolve(stored.references);
+  async #payloadCheck(key: SchemaKey): Promise<PayloadCheck> {
+    const stored = await this.#client.schema(key, this.#topicSubject);
+    const references = await this.#client.resolve(stored.references);
     try {
       return new PayloadCheck(stored, references);
     } catch (error) {

@@ -30,15 +30,15 @@ export class PayloadCheck {
    */
   readonly outline: Outline | null;
   readonly hasIndexes: boolean;
-  private readonly schema: Schema;
+  readonly #schema: Schema;
 
   constructor(stored: StoredSchema, references: readonly ResolvedReference[]) {
-    this.schema = schemaFormats[stored.type].parse(stored.text, references, { isNew: false });
+    this.#schema = schemaFormats[stored.type].parse(stored.text, references, { isNew: false });
     const isSealed = stored.rules.some(({ disabled, type }) => disabled !== true && type === sealingRule);
-    const { check, outline } = isSealed ? noCheck : checkOf(this.schema);
+    const { check, outline } = isSealed ? noCheck : checkOf(this.#schema);
     this.check = check;
     this.outline = outline;
-    this.hasIndexes = !isSealed && this.schema instanceof ProtobufSchema;
+    this.hasIndexes = !isSealed && this.#schema instanceof ProtobufSchema;
   }
 
   /**
@@ -46,8 +46,8 @@ export class PayloadCheck {
    * name.
    */
   recordName(payload: Buffer, headerRest: Buffer | null): string {
-    const isProtobuf = this.schema instanceof ProtobufSchema;
-    return recordName(this.schema, isProtobuf ? readIndexes(headerRest ?? payload).indexes : []);
+    const isProtobuf = this.#schema instanceof ProtobufSchema;
+    return recordName(this.#schema, isProtobuf ? readIndexes(headerRest ?? payload).indexes : []);
   }
 }
 

@@ -33,11 +33,11 @@ export interface UsedSchemas {
 }
 
 export class RecordChecker {
-  private readonly client: RegistryClient;
-  private readonly topics = new RecentMap<string, TopicSchemas>(topicsMax);
+  readonly #client: RegistryClient;
+  readonly #topics = new RecentMap<string, TopicSchemas>(topicsMax);
 
   constructor(registry: RegistryConnection) {
-    this.client = new RegistryClient(registry);
+    this.#client = new RegistryClient(registry);
   }
 
   /**
@@ -46,25 +46,25 @@ export class RecordChecker {
    */
   topic({ recordsBytesMax, rules, topic }: CheckedTopic): TopicChecker {
     const name = `${topic} ${JSON.stringify(rules)}`;
-    const known = this.topics.get(name) ?? this.schemasOf(topic, rules);
-    this.topics.set(name, known);
+    const known = this.#topics.get(name) ?? this.#schemasOf(topic, rules);
+    this.#topics.set(name, known);
     return new TopicChecker(known, recordsBytesMax);
   }
 
-  private schemasOf(topic: string, rules: SchemaValidationConfig): TopicSchemas {
+  #schemasOf(topic: string, rules: SchemaValidationConfig): TopicSchemas {
     const of = (part: "key" | "value", wanted: PartValidation | null): PartSchemas | null =>
-      wanted === null ? null : new PartSchemas(this.client, topic, part, wanted);
+      wanted === null ? null : new PartSchemas(this.#client, topic, part, wanted);
     return { key: of("key", rules.key), value: of("value", rules.value) };
   }
 }
 
 export class TopicChecker {
-  private readonly schemas: TopicSchemas;
-  private readonly recordsBytesMax: number;
+  readonly #schemas: TopicSchemas;
+  readonly #recordsBytesMax: number;
 
   constructor(schemas: TopicSchemas, recordsBytesMax: number) {
-    this.schemas = schemas;
-    this.recordsBytesMax = recordsBytesMax;
+    this.#schemas = schemas;
+    this.#recordsBytesMax = recordsBytesMax;
   }
 
   /**
@@ -72,7 +72,7 @@ export class TopicChecker {
    * `key` and `value`. The result has null for keys or values that are not checked.
    */
   takeUsedSchemas({ key, value }: UsedSchemas): { readonly key: KnownPart | null; readonly value: KnownPart | null } {
-    return { key: this.schemas.key?.takeUsed(key) ?? null, value: this.schemas.value?.takeUsed(value) ?? null };
+    return { key: this.#schemas.key?.takeUsed(key) ?? null, value: this.#schemas.value?.takeUsed(value) ?? null };
   }
 
   /**
@@ -86,8 +86,8 @@ export class TopicChecker {
     if (batch.length < batchHeaderBytes || batchSizeAt(batch, 0) !== batch.length)
       return { kind: "malformed", message: "a produce request must contain exactly one record batch" };
     const view = new RecordBatchView(batch, 0);
-    const records = batchRecordsBytes(view, { outputBytesMax: this.recordsBytesMax });
+    const records = batchRecordsBytes(view, { outputBytesMax: this.#recordsBytesMax });
     if (records instanceof DecompressionProblem) return { kind: records.code, message: String(records) };
-    return new BatchCheck(this.schemas, new RecordCursor().openRecords(view, records), onRun).run();
+    return new BatchCheck(this.#schemas, new RecordCursor().openRecords(view, records), onRun).run();
   }
 }

@@ -37,7 +37,7 @@ export class BytesIn {
   depth = 0;
   /** How many more words of memory the value may take. */
   wordsLeft: number;
-  private freeElements = 0;
+  #freeElements = 0;
 
   constructor(bytes: Uint8Array) {
     this.bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -94,7 +94,7 @@ export class BytesIn {
       if (byte > 0x7f) {
         byte = bytes[this.position++]!;
         low |= (byte & 0x7f) << 21;
-        if (byte > 0x7f) return this.longFrom(start, low);
+        if (byte > 0x7f) return this.#longFrom(start, low);
       }
     }
     return (low >>> 1) ^ -(low & 1);
@@ -103,7 +103,7 @@ export class BytesIn {
   /**
    * Reads the rest of a long with more than four bytes. `low` has the bits of the first four. If at most three more follow, the value still fits into a number.
    */
-  private longFrom(start: number, low: number): number | bigint {
+  #longFrom(start: number, low: number): number | bigint {
     const { bytes } = this;
     let high = 0;
     for (let shift = 0; shift < 21; shift += 7) {
@@ -114,10 +114,10 @@ export class BytesIn {
         return (low & 1) === 0 ? half : -half - 1;
       }
     }
-    return this.bigLong(start);
+    return this.#bigLong(start);
   }
 
-  private bigLong(start: number): number | bigint {
+  #bigLong(start: number): number | bigint {
     let value = 0n;
     this.position = start;
     for (let shift = 0n; shift < 70n; shift += 7n) {
@@ -221,7 +221,7 @@ export class BytesIn {
       count = -count;
       this.long();
     }
-    if (takeNoBytes) this.countFreeElements(Number(count));
+    if (takeNoBytes) this.#countFreeElements(Number(count));
     else if (count > this.bytes.length - this.position)
       throw new BadBytes(`${count} elements are announced where ${this.bytes.length - this.position} bytes are left`);
     this.spend(Number(count));
@@ -234,9 +234,9 @@ export class BytesIn {
     if (this.wordsLeft < 0) throw new TooLarge("the value would take too much memory for a message of its size");
   }
 
-  private countFreeElements(count: number): void {
-    this.freeElements += count;
-    if (this.freeElements > avroLimits.elementsWithoutBytesMax)
+  #countFreeElements(count: number): void {
+    this.#freeElements += count;
+    if (this.#freeElements > avroLimits.elementsWithoutBytesMax)
       throw new BadBytes(`more than ${avroLimits.elementsWithoutBytesMax} elements take no bytes`);
   }
 

@@ -54,13 +54,13 @@ export class BytesOut {
   long(value: unknown): void {
     if (typeof value === "number") {
       if ((value | 0) === value) this.unsigned(((value << 1) ^ (value >> 31)) >>> 0);
-      else this.safeLong(value);
-    } else if (typeof value === "bigint") this.bigLong(value);
+      else this.#safeLong(value);
+    } else if (typeof value === "bigint") this.#bigLong(value);
     else throw misfit;
   }
 
   /** Writes the 28 lowest bits first, because JavaScript's bit operations are limited to 32 bits. */
-  private safeLong(value: number): void {
+  #safeLong(value: number): void {
     if (!Number.isSafeInteger(value)) throw misfit;
     const half = value < 0 ? -value - 1 : value;
     let low = ((half % 0x8000000) << 1) | (value < 0 ? 1 : 0);
@@ -71,7 +71,7 @@ export class BytesOut {
     this.unsigned(Math.floor(half / 0x8000000));
   }
 
-  private bigLong(value: bigint): void {
+  #bigLong(value: bigint): void {
     if (BigInt.asIntN(64, value) !== value) throw misfit;
     let rest = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
     for (; rest > 127n; rest >>= 7n) this.buffer[this.position++] = Number(rest & 127n) | 0x80;
@@ -81,16 +81,16 @@ export class BytesOut {
   float(value: unknown): void {
     if (typeof value !== "number") throw misfit;
     floats[0] = value;
-    this.copy(floatBytes, 4);
+    this.#copy(floatBytes, 4);
   }
 
   double(value: unknown): void {
     if (typeof value !== "number") throw misfit;
     doubles[0] = value;
-    this.copy(doubleBytes, 8);
+    this.#copy(doubleBytes, 8);
   }
 
-  private copy(bytes: Uint8Array, count: number): void {
+  #copy(bytes: Uint8Array, count: number): void {
     const { buffer, position } = this;
     for (let index = 0; index < count; index++) buffer[position + index] = bytes[index]!;
     this.position = position + count;
@@ -116,25 +116,25 @@ export class BytesOut {
   string(value: unknown): void {
     if (typeof value !== "string") throw misfit;
     const { length } = value;
-    if (length > shortTextMax) return this.longString(value);
+    if (length > shortTextMax) return this.#longString(value);
     const { buffer } = this;
     const start = this.position + 1;
     for (let index = 0; index < length; index++) {
       const code = value.charCodeAt(index);
-      if (code > 0x7f) return this.longString(value);
+      if (code > 0x7f) return this.#longString(value);
       buffer[start + index] = code;
     }
     buffer[start - 1] = length * 2;
     this.position = start + length;
   }
 
-  private longString(value: string): void {
+  #longString(value: string): void {
     const { buffer } = this;
     // The length in bytes comes before the text, but is known only when the text has been written. So leave as much room as the length takes if each character
     // is one byte, which is mostly right.
     const guess = lengthBytes(value.length);
     const start = this.position + guess;
-    if (start + value.length * 3 + 1 > buffer.length) return this.countedString(value);
+    if (start + value.length * 3 + 1 > buffer.length) return this.#countedString(value);
     const length = buffer.write(value, start, "utf8");
     const shift = lengthBytes(length) - guess;
     if (shift > 0) buffer.copyWithin(start + shift, start, start + length);
@@ -143,7 +143,7 @@ export class BytesOut {
   }
 
   /** Writes the text's length in bytes, and then the text. If the buffer has no room for the text, only `position` moves. */
-  private countedString(value: string): void {
+  #countedString(value: string): void {
     const length = Buffer.byteLength(value);
     if (length > bytesLengthMax) throw misfit;
     this.unsigned(length * 2);

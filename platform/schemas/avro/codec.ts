@@ -27,71 +27,72 @@ export interface AvroCodecOptions extends CodecOptions {
 }
 
 export class AvroCodec implements SchemaCodec {
-  private readonly type: AvroType;
-  private readonly isStored: boolean;
-  private readonly isCompiled: boolean;
-  private readonly plan: Step;
+  readonly #type: AvroType;
+  readonly #isStored: boolean;
+  readonly #isCompiled: boolean;
+  readonly #plan: Step;
   /**
    * The compiled functions of this codec. Each is created when it is first needed, because many codecs only read or only write. Undefined: not created yet.
    * Null: code cannot be generated.
    */
-  private encoder: Write | null | undefined;
-  private decoder: Decoder | null | undefined;
-  private checked: Outline | null | undefined;
+  #encoder: Write | null | undefined;
+  #decoder: Decoder | null | undefined;
+  #checked: Outline | null | undefined;
 
   constructor(type: AvroType, writer: AvroType, { logicalTypes = true, isCompiled = true }: AvroCodecOptions) {
-    this.type = type;
-    this.isStored = !logicalTypes;
-    this.isCompiled = isCompiled;
-    this.plan = planOf(writer, type, this.isStored);
+    this.#type = type;
+    this.#isStored = !logicalTypes;
+    this.#isCompiled = isCompiled;
+    this.#plan = planOf(writer, type, this.#isStored);
   }
 
   encode(value: unknown): Buffer {
-    if (this.encoder === undefined) this.encoder = this.isCompiled ? compileEncoder(this.type, this.isStored) : null;
-    if (this.encoder !== null) {
+    if (this.#encoder === undefined)
+      this.#encoder = this.#isCompiled ? compileEncoder(this.#type, this.#isStored) : null;
+    if (this.#encoder !== null) {
       try {
-        return encodeInto(this.encoder, value);
+        return encodeInto(this.#encoder, value);
       } catch (error) {
         if (error !== misfit && !isStackOverflow(error)) throw error;
       }
     }
-    return encodeWith(this.type, value, this.isStored);
+    return encodeWith(this.#type, value, this.#isStored);
   }
 
   /** Like `encode`, for a value that a person has typed: a member that its record does not have is refused. */
   encodeStrictly(value: unknown): Buffer {
-    return encodeWith(this.type, value, this.isStored, true);
+    return encodeWith(this.#type, value, this.#isStored, true);
   }
 
   /** Decodes a value. Bytes after the value are ignored, as in Avro's Java library. */
   decode(bytes: Uint8Array): unknown {
-    return this.read(bytes, false);
+    return this.#read(bytes, false);
   }
 
   /** Throws a ValueError unless the bytes are exactly one value, with nothing after it. If a fast check accepts the bytes, the value itself is not created. */
   check(bytes: Uint8Array): void {
     const outline = this.outline();
-    if (outline === null || !fitsOutline(outline, bytes)) this.read(bytes, true);
+    if (outline === null || !fitsOutline(outline, bytes)) this.#read(bytes, true);
   }
 
   /** `decode` and `check` both read in this way, so that a value that is decoded is never too large to be checked. `isWhole`: no bytes may follow the value. */
-  private read(bytes: Uint8Array, isWhole: boolean): unknown {
-    if (this.decoder === undefined) this.decoder = this.isCompiled ? compileDecoder(this.plan) : null;
-    if (this.decoder !== null) {
+  #read(bytes: Uint8Array, isWhole: boolean): unknown {
+    if (this.#decoder === undefined) this.#decoder = this.#isCompiled ? compileDecoder(this.#plan) : null;
+    if (this.#decoder !== null) {
       try {
         const source = new BytesIn(bytes);
-        const value = this.decoder(source);
+        const value = this.#decoder(source);
         if (isWhole ? source.position === bytes.length : source.isWhole) return value;
       } catch (error) {
         if (error instanceof TooLarge) throw new ValueError(error.message);
         if (!(error instanceof BadBytes) && !isStackOverflow(error)) throw error;
       }
     }
-    return decodeWith(this.plan, bytes, isWhole);
+    return decodeWith(this.#plan, bytes, isWhole);
   }
 
   outline(): Outline | null {
-    if (this.checked === undefined) this.checked = avroOutline(this.plan);
-    return this.checked;
+    if (this.#checked === undefined) this.#checked = avroOutline(this.#plan);
+    return this.#checked;
   }
 }

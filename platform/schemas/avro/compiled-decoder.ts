@@ -31,12 +31,12 @@ const library = {
 };
 
 class DecoderSource {
-  private readonly builder: SourceBuilder;
-  private readonly skipper: SkipperSource;
+  readonly #builder: SourceBuilder;
+  readonly #skipper: SkipperSource;
 
   constructor(builder: SourceBuilder) {
-    this.builder = builder;
-    this.skipper = new SkipperSource(builder);
+    this.#builder = builder;
+    this.#skipper = new SkipperSource(builder);
   }
 
   /** The source code of an expression that reads a value from `t`, the message's bytes. */
@@ -55,29 +55,29 @@ class DecoderSource {
       case "fixed":
         return `t.raw(${step.size})`;
       case "enum":
-        return `(${this.builder.constant(step.symbols)}[t.int()] ?? bad())`;
+        return `(${this.#builder.constant(step.symbols)}[t.int()] ?? bad())`;
       case "tag":
         return `({ ${key(step.name)}: ${this.value(step.value)} })`;
       case "logical":
         return step.logical.name === "timestamp-millis"
           ? `dateOf(${this.value(step.value)})`
-          : `logicalOf(${this.builder.constant(step)}, ${this.value(step.value)}, t)`;
+          : `logicalOf(${this.#builder.constant(step)}, ${this.value(step.value)}, t)`;
       case "convert":
-        return `convertedOf(${this.builder.constant(step)}, ${this.value(step.value)})`;
+        return `convertedOf(${this.#builder.constant(step)}, ${this.value(step.value)})`;
       case "error":
         return "bad()";
       case "array":
       case "map":
       case "union":
       case "record":
-        return `${this.builder.function(step, "t", () => this.body(step))}(t)`;
+        return `${this.#builder.function(step, "t", () => this.#body(step))}(t)`;
       default:
         return `t.${step.op}()`;
     }
   }
 
-  private body(step: Extract<Step, { op: "array" | "map" | "union" | "record" }>): string {
-    if (step.op === "record") return this.record(step);
+  #body(step: Extract<Step, { op: "array" | "map" | "union" | "record" }>): string {
+    if (step.op === "record") return this.#record(step);
     if (step.op === "union") {
       const cases = step.branches.map((branch, index) => `case ${index}: return ${this.value(branch)};`);
       return `switch (t.int()) { ${cases.join(" ")} default: return bad(); }`;
@@ -89,13 +89,13 @@ class DecoderSource {
     return `const o = {}; let isSparse = false; ${blocks(false, member)} return o;`;
   }
 
-  private record(step: RecordStep): string {
+  #record(step: RecordStep): string {
     const { reads, fields } = step;
     const statements = reads.map(({ value, isSkipped }, index) =>
-      isSkipped ? `${this.skipper.value(value)};` : `const v${index} = ${this.value(value)};`,
+      isSkipped ? `${this.#skipper.value(value)};` : `const v${index} = ${this.value(value)};`,
     );
     const members = fields.map(
-      ({ name, source }) => `${key(name)}: ${typeof source === "number" ? `v${source}` : this.default(source)}`,
+      ({ name, source }) => `${key(name)}: ${typeof source === "number" ? `v${source}` : this.#default(source)}`,
     );
     return `t.enter(${fieldCountOf(step)}); ${statements.join(" ")} t.depth--; return { ${members.join(", ")} };`;
   }
@@ -104,13 +104,13 @@ class DecoderSource {
    * The source code of an expression for a default. An object is created again for each message, because a program may change it. Any other default is created
    * only once.
    */
-  private default(source: DefaultValue): string {
+  #default(source: DefaultValue): string {
     const value = constantOf(source);
     return value === undefined
-      ? `defaultOf(${this.builder.constant(source)}, t)`
+      ? `defaultOf(${this.#builder.constant(source)}, t)`
       : value === null
         ? "null"
-        : this.builder.constant(value);
+        : this.#builder.constant(value);
   }
 }
 

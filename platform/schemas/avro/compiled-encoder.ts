@@ -52,19 +52,19 @@ const tests: Readonly<Record<Form, string>> = {
 };
 
 class EncoderSource {
-  private readonly builder: SourceBuilder;
-  private readonly isStored: boolean;
+  readonly #builder: SourceBuilder;
+  readonly #isStored: boolean;
 
   constructor(builder: SourceBuilder, isStored: boolean) {
-    this.builder = builder;
-    this.isStored = isStored;
+    this.#builder = builder;
+    this.#isStored = isStored;
   }
 
   /** The source code of a statement that writes the value of the expression `value` to `t`. */
   write(type: AvroType, value: string): string {
-    if (type.kind !== "union" && type.logical !== null && !this.isStored) {
+    if (type.kind !== "union" && type.logical !== null && !this.#isStored) {
       const size = type.kind === "fixed" ? type.size : 0;
-      const stored = `storedOf(${this.builder.constant(type.logical)}, ${value}, ${size})`;
+      const stored = `storedOf(${this.#builder.constant(type.logical)}, ${value}, ${size})`;
       return type.kind === "fixed" ? `t.fixed(${stored}, ${size});` : `t.${type.kind}(${stored});`;
     }
     switch (type.kind) {
@@ -77,13 +77,13 @@ class EncoderSource {
       case "record":
       case "enum":
       case "union":
-        return `${this.builder.function(type, "t, v", () => this.body(type))}(t, ${value});`;
+        return `${this.#builder.function(type, "t, v", () => this.#body(type))}(t, ${value});`;
       default:
         return `t.${type.kind}(${value});`;
     }
   }
 
-  private body(type: ArrayType | MapType | RecordType | EnumType | UnionType): string {
+  #body(type: ArrayType | MapType | RecordType | EnumType | UnionType): string {
     switch (type.kind) {
       case "array":
         return `if (!Array.isArray(v)) bad(); const n = v.length; if (n > 0) t.unsigned(n * 2);
@@ -92,32 +92,32 @@ class EncoderSource {
         return `if (!isObject(v)) bad(); const names = Object.keys(v), n = names.length; if (n > 0) t.unsigned(n * 2);
           for (let i = 0; i < n; i++) { t.string(names[i]); ${this.write(type.values, "v[names[i]]")} } t.unsigned(0);`;
       case "enum":
-        return `const index = ${this.builder.constant(new Map(type.symbols.map((symbol, index) => [symbol, index * 2])))}.get(v);
+        return `const index = ${this.#builder.constant(new Map(type.symbols.map((symbol, index) => [symbol, index * 2])))}.get(v);
           if (index === undefined) bad(); t.unsigned(index);`;
       case "record":
-        return this.record(type);
+        return this.#record(type);
       case "union":
-        return this.union(type, unionForm(type, this.isStored));
+        return this.#union(type, unionForm(type, this.#isStored));
     }
   }
 
-  private record({ fields }: RecordType): string {
+  #record({ fields }: RecordType): string {
     // A list must be refused, but `typeof v` cannot tell it from a record. If some field has no default, the simple test with `typeof` is still enough: a list
     // does not have this field, so the code that writes the field refuses the list. If every field has a default, only `isObject` refuses it.
     const isChecked = fields.every((field) => field.defaultValue !== undefined);
     const test = isChecked ? "!isObject(v)" : 'typeof v !== "object" || v === null';
-    return `if (${test}) bad(); t.enter(); ${fields.map((field) => this.field(field)).join(" ")} t.depth--;`;
+    return `if (${test}) bad(); t.enter(); ${fields.map((field) => this.#field(field)).join(" ")} t.depth--;`;
   }
 
-  private field({ name, type, defaultValue }: Field): string {
+  #field({ name, type, defaultValue }: Field): string {
     const member = `v[${literal(name)}]`;
     if (defaultValue === undefined) return this.write(type, member);
     const bytes = smallDefault(type, defaultValue);
-    const missing = bytes === null ? "bad()" : `t.encoded(${this.builder.constant(bytes)})`;
+    const missing = bytes === null ? "bad()" : `t.encoded(${this.#builder.constant(bytes)})`;
     return `{ const x = ${member}; if (x === undefined) ${missing}; else { ${this.write(type, "x")} } }`;
   }
 
-  private union({ branches }: UnionType, { forms, tags }: UnionForm): string {
+  #union({ branches }: UnionType, { forms, tags }: UnionForm): string {
     const writes = branches.map((branch, index) => {
       const value = tags[index] === null ? "v" : `v[${literal(tags[index]!)}]`;
       return `t.unsigned(${index * 2}); ${this.write(branch, value)}`;

@@ -4,15 +4,15 @@ import { valueSizes } from "./outline.ts";
 import type { Step } from "./plan.ts";
 
 export class SkipperSource {
-  private readonly builder: SourceBuilder;
+  readonly #builder: SourceBuilder;
   /**
    * For each `Step`: the key under which `SourceBuilder` stores the function that skips such a value. The `Step` itself is already the key of the function that
    * reads the value.
    */
-  private readonly skipped = new Map<Step, object>();
+  readonly #skipped = new Map<Step, object>();
 
   constructor(builder: SourceBuilder) {
-    this.builder = builder;
+    this.#builder = builder;
   }
 
   /** Returns the source code of an expression that skips a value. In this code, `t` reads the message, and `bad()` throws the error for an invalid message. */
@@ -31,7 +31,7 @@ export class SkipperSource {
       case "longAsDouble":
         return "t.long()";
       case "enum":
-        return `(${this.builder.constant(step.symbols)}[t.int()] ?? bad())`;
+        return `(${this.#builder.constant(step.symbols)}[t.int()] ?? bad())`;
       case "convert":
       case "logical":
       case "tag":
@@ -42,19 +42,19 @@ export class SkipperSource {
       case "map":
       case "union":
       case "record":
-        return `${this.builder.function(this.subjectOf(step), "t", () => this.body(step))}(t)`;
+        return `${this.#builder.function(this.#subjectOf(step), "t", () => this.#body(step))}(t)`;
       default:
         return valueSizes[step.op] === undefined ? `t.${step.op}()` : `t.skip(${valueSizes[step.op]})`;
     }
   }
 
-  private subjectOf(step: Step): object {
-    const subject = this.skipped.get(step) ?? {};
-    this.skipped.set(step, subject);
+  #subjectOf(step: Step): object {
+    const subject = this.#skipped.get(step) ?? {};
+    this.#skipped.set(step, subject);
     return subject;
   }
 
-  private body(step: Extract<Step, { op: "array" | "map" | "union" | "record" }>): string {
+  #body(step: Extract<Step, { op: "array" | "map" | "union" | "record" }>): string {
     if (step.op === "record")
       return `t.enter(${step.reads.length}); ${step.reads.map(({ value }) => `${this.value(value)};`).join(" ")} t.depth--;`;
     if (step.op === "union") {

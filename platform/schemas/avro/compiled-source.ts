@@ -11,8 +11,8 @@ export const key = (name: string): string => (name === "__proto__" ? '["__proto_
 /** Collects the generated functions of one codec, and the constants that they use. */
 export class SourceBuilder {
   readonly constants: unknown[] = [];
-  private readonly functions: string[] = [];
-  private readonly names = new Map<object, string>();
+  readonly #functions: string[] = [];
+  readonly #names = new Map<object, string>();
 
   /** Adds a value for the generated source to use, and returns its name there. */
   constant(value: unknown): string {
@@ -25,12 +25,12 @@ export class SourceBuilder {
    * called, so that the function of a recursive type can call itself.
    */
   function(subject: object, parameters: string, write: () => string): string {
-    const known = this.names.get(subject);
+    const known = this.#names.get(subject);
     if (known !== undefined) return known;
-    const name = `f${this.names.size}`;
-    if (this.names.size >= avroLimits.compiledTypesMax) throw tooLarge;
-    this.names.set(subject, name);
-    this.functions.push(`function ${name}(${parameters}) { ${write()} }`);
+    const name = `f${this.#names.size}`;
+    if (this.#names.size >= avroLimits.compiledTypesMax) throw tooLarge;
+    this.#names.set(subject, name);
+    this.#functions.push(`function ${name}(${parameters}) { ${write()} }`);
     return name;
   }
 
@@ -44,7 +44,7 @@ export class SourceBuilder {
       const main = build(builder);
       const constants = builder.constants.map((_, index) => `const k${index} = constants[${index}];`);
       const source = `"use strict"; const { ${Object.keys(library).join(", ")} } = library; ${constants.join(" ")}
-        ${builder.functions.join("\n")}
+        ${builder.#functions.join("\n")}
         return ${main};`;
       return new Function("library", "constants", source)(library, builder.constants) as Compiled;
     } catch (error) {

@@ -39,16 +39,16 @@ export function pathText(path: readonly (string | number)[]): string {
 }
 
 export class StepReader {
-  private readonly source: BytesIn;
-  private readonly path: (string | number)[];
+  readonly #source: BytesIn;
+  readonly #path: (string | number)[];
 
   constructor(source: BytesIn, path: (string | number)[]) {
-    this.source = source;
-    this.path = path;
+    this.#source = source;
+    this.#path = path;
   }
 
   read(step: Step): unknown {
-    const { source } = this;
+    const source = this.#source;
     switch (step.op) {
       case "null":
         return null;
@@ -65,11 +65,11 @@ export class StepReader {
       case "enum":
         return symbolOf(step, source.int());
       case "array":
-        return this.array(step);
+        return this.#array(step);
       case "map":
-        return this.map(step.values);
+        return this.#map(step.values);
       case "record":
-        return this.record(step);
+        return this.#record(step);
       case "union":
         return this.read(branchAt(step, source.int()));
       case "tag":
@@ -85,43 +85,43 @@ export class StepReader {
     }
   }
 
-  private array({ items, takeNoBytes }: Extract<Step, { op: "array" }>): unknown[] {
+  #array({ items, takeNoBytes }: Extract<Step, { op: "array" }>): unknown[] {
     const values: unknown[] = [];
-    for (let count = this.source.block(takeNoBytes); count > 0; count = this.source.block(takeNoBytes))
-      for (; count > 0; count--) values.push(this.inside(values.length, items));
+    for (let count = this.#source.block(takeNoBytes); count > 0; count = this.#source.block(takeNoBytes))
+      for (; count > 0; count--) values.push(this.#inside(values.length, items));
     return values;
   }
 
-  private map(values: Step): Record<string, unknown> {
+  #map(values: Step): Record<string, unknown> {
     const result: Record<string, unknown> = {};
     let isSparse = false;
-    for (let count = this.source.block(false); count > 0; count = this.source.block(false))
+    for (let count = this.#source.block(false); count > 0; count = this.#source.block(false))
       for (; count > 0; count--) {
-        const key = this.source.string();
-        if (!isSparse) isSparse = makeSparseFor(key, result, this.source);
-        setMember(result, key, this.inside(key, values));
+        const key = this.#source.string();
+        if (!isSparse) isSparse = makeSparseFor(key, result, this.#source);
+        setMember(result, key, this.#inside(key, values));
       }
     return result;
   }
 
-  private record(step: RecordStep): Record<string, unknown> {
+  #record(step: RecordStep): Record<string, unknown> {
     const { reads, fields } = step;
-    this.source.enter(fieldCountOf(step));
-    const values = reads.map(({ name, value }) => this.inside(name, value));
+    this.#source.enter(fieldCountOf(step));
+    const values = reads.map(({ name, value }) => this.#inside(name, value));
     const result: Record<string, unknown> = {};
     for (const { name, source } of fields)
-      setMember(result, name, typeof source === "number" ? values[source] : defaultOf(source, this.source));
-    this.source.depth--;
+      setMember(result, name, typeof source === "number" ? values[source] : defaultOf(source, this.#source));
+    this.#source.depth--;
     return result;
   }
 
-  private inside(part: string | number, step: Step): unknown {
-    this.path.push(part);
+  #inside(part: string | number, step: Step): unknown {
+    this.#path.push(part);
     const value = this.read(step);
     // Bytes after the end of the message are read as zeros. Without this check, a loop over the elements of an array would go on until it has read as many as
     // the message claims to have.
-    if (!this.source.isWhole) throw new BadBytes("the bytes end too early");
-    this.path.pop();
+    if (!this.#source.isWhole) throw new BadBytes("the bytes end too early");
+    this.#path.pop();
     return value;
   }
 }

@@ -14,27 +14,27 @@ export function fitsDefault(type: AvroType, value: Json): boolean {
 
 /** Checks defaults, and remembers the results, because nested unions of records would otherwise be tried in exponentially many ways. */
 class DefaultCheck {
-  private readonly answers = new Map<Json, Map<AvroType, boolean>>();
-  private steps = 0;
+  readonly #answers = new Map<Json, Map<AvroType, boolean>>();
+  #steps = 0;
 
   fits(type: AvroType, value: Json): boolean {
-    if (++this.steps > avroLimits.defaultStepsMax)
+    if (++this.#steps > avroLimits.defaultStepsMax)
       throw new SchemaError(`a default takes more than ${avroLimits.defaultStepsMax} steps to compare with its type`);
-    if (value === null || typeof value !== "object") return this.fitsPlain(type, value);
-    let answers = this.answers.get(value);
+    if (value === null || typeof value !== "object") return this.#fitsPlain(type, value);
+    let answers = this.#answers.get(value);
     if (answers === undefined) {
       answers = new Map();
-      this.answers.set(value, answers);
+      this.#answers.set(value, answers);
     }
     let answer = answers.get(type);
     if (answer === undefined) {
-      answer = this.fitsNested(type, value);
+      answer = this.#fitsNested(type, value);
       answers.set(type, answer);
     }
     return answer;
   }
 
-  private fitsPlain(type: AvroType, value: null | boolean | string | bigint | number): boolean {
+  #fitsPlain(type: AvroType, value: null | boolean | string | bigint | number): boolean {
     switch (type.kind) {
       case "null":
         return value === null;
@@ -59,7 +59,7 @@ class DefaultCheck {
     }
   }
 
-  private fitsNested(type: AvroType, value: Json): boolean {
+  #fitsNested(type: AvroType, value: Json): boolean {
     if (type.kind === "union") return type.branches.some((branch) => this.fits(branch, value));
     if (type.kind === "array") return isJsonArray(value) && value.every((item) => this.fits(type.items, item));
     if (!isJsonObject(value)) return false;
@@ -80,73 +80,73 @@ export function defaultBytes(type: AvroType, value: Json): Buffer {
 }
 
 class DefaultWriter {
-  private readonly check = new DefaultCheck();
-  private readonly pieces: Uint8Array[] = [];
-  private size = 0;
-  private depth = 0;
-  private steps = 0;
+  readonly #check = new DefaultCheck();
+  readonly #pieces: Uint8Array[] = [];
+  #size = 0;
+  #depth = 0;
+  #steps = 0;
 
   finish(): Buffer {
-    return Buffer.concat(this.pieces, this.size);
+    return Buffer.concat(this.#pieces, this.#size);
   }
 
   write(type: AvroType, value: Json): void {
     // A record's default may leave out fields. The defaults of these fields may leave out fields too, and so on without end. These limits stop that.
-    if (++this.depth > avroLimits.valueDepthMax)
+    if (++this.#depth > avroLimits.valueDepthMax)
       throw new SchemaError(`a default is nested deeper than ${avroLimits.valueDepthMax} levels`);
-    if (++this.steps > avroLimits.defaultStepsMax)
+    if (++this.#steps > avroLimits.defaultStepsMax)
       throw new SchemaError(`a default has more than ${avroLimits.defaultStepsMax} values inside`);
-    this.writeInside(type, value);
-    this.depth--;
+    this.#writeInside(type, value);
+    this.#depth--;
   }
 
-  private writeInside(type: AvroType, value: Json): void {
+  #writeInside(type: AvroType, value: Json): void {
     switch (type.kind) {
       case "null":
-        return this.expect(value === null, type, value);
+        return this.#expect(value === null, type, value);
       case "boolean":
-        this.expect(typeof value === "boolean", type, value);
-        return this.add(Uint8Array.of(value === true ? 1 : 0));
+        this.#expect(typeof value === "boolean", type, value);
+        return this.#add(Uint8Array.of(value === true ? 1 : 0));
       case "int":
       case "long":
-        this.expect(typeof value === "bigint" && BigInt.asIntN(64, value) === value, type, value);
-        return this.add(longBytes(value as bigint));
+        this.#expect(typeof value === "bigint" && BigInt.asIntN(64, value) === value, type, value);
+        return this.#add(longBytes(value as bigint));
       case "float":
       case "double":
-        return this.number(type.kind, value);
+        return this.#number(type.kind, value);
       case "string":
-        return this.bytes(Buffer.from(this.text(type, value), "utf8"));
+        return this.#bytes(Buffer.from(this.#text(type, value), "utf8"));
       case "bytes":
-        return this.bytes(Buffer.from(this.text(type, value), "latin1"));
+        return this.#bytes(Buffer.from(this.#text(type, value), "latin1"));
       case "fixed":
-        return this.fixed(type.size, Buffer.from(this.text(type, value), "latin1"));
+        return this.#fixed(type.size, Buffer.from(this.#text(type, value), "latin1"));
       case "enum": {
-        const index = type.symbols.indexOf(this.text(type, value));
-        this.expect(index >= 0, type, value);
-        return this.add(longBytes(BigInt(index)));
+        const index = type.symbols.indexOf(this.#text(type, value));
+        this.#expect(index >= 0, type, value);
+        return this.#add(longBytes(BigInt(index)));
       }
       default:
-        this.nested(type, value);
+        this.#nested(type, value);
     }
   }
 
-  private nested(type: AvroType, value: Json): void {
+  #nested(type: AvroType, value: Json): void {
     if (type.kind === "union") {
-      const index = type.branches.findIndex((branch) => this.check.fits(branch, value));
-      this.expect(index >= 0, type, value);
-      this.add(longBytes(BigInt(index)));
+      const index = type.branches.findIndex((branch) => this.#check.fits(branch, value));
+      this.#expect(index >= 0, type, value);
+      this.#add(longBytes(BigInt(index)));
       this.write(type.branches[index]!, value);
     } else if (type.kind === "array") {
-      this.expect(isJsonArray(value), type, value);
-      this.block(value as readonly Json[], (item) => this.write(type.items, item));
+      this.#expect(isJsonArray(value), type, value);
+      this.#block(value as readonly Json[], (item) => this.write(type.items, item));
     } else if (type.kind === "map") {
-      this.expect(isJsonObject(value), type, value);
-      this.block([...(value as JsonObject)], ([key, member]) => {
-        this.bytes(Buffer.from(key, "utf8"));
+      this.#expect(isJsonObject(value), type, value);
+      this.#block([...(value as JsonObject)], ([key, member]) => {
+        this.#bytes(Buffer.from(key, "utf8"));
         this.write(type.values, member);
       });
     } else if (type.kind === "record") {
-      this.expect(isJsonObject(value), type, value);
+      this.#expect(isJsonObject(value), type, value);
       for (const field of type.fields) {
         const given = (value as JsonObject).get(field.name);
         const member = given === undefined ? field.defaultValue : given;
@@ -156,49 +156,49 @@ class DefaultWriter {
     }
   }
 
-  private block<Item>(items: readonly Item[], write: (item: Item) => void): void {
-    if (items.length > 0) this.add(longBytes(BigInt(items.length)));
+  #block<Item>(items: readonly Item[], write: (item: Item) => void): void {
+    if (items.length > 0) this.#add(longBytes(BigInt(items.length)));
     for (const item of items) write(item);
-    this.add(Uint8Array.of(0));
+    this.#add(Uint8Array.of(0));
   }
 
-  private number(kind: "float" | "double", value: Json): void {
-    this.expect(typeof value === "bigint" || typeof value === "number", undefined, value);
+  #number(kind: "float" | "double", value: Json): void {
+    this.#expect(typeof value === "bigint" || typeof value === "number", undefined, value);
     const bytes = Buffer.alloc(kind === "float" ? 4 : 8);
     if (kind === "float") bytes.writeFloatLE(Number(value));
     else bytes.writeDoubleLE(Number(value));
-    this.add(bytes);
+    this.#add(bytes);
   }
 
-  private text(type: AvroType, value: Json): string {
-    this.expect(typeof value === "string", type, value);
+  #text(type: AvroType, value: Json): string {
+    this.#expect(typeof value === "string", type, value);
     return value as string;
   }
 
-  private bytes(bytes: Uint8Array): void {
-    this.add(longBytes(BigInt(bytes.length)));
-    this.add(bytes);
+  #bytes(bytes: Uint8Array): void {
+    this.#add(longBytes(BigInt(bytes.length)));
+    this.#add(bytes);
   }
 
   /** Adds the default of a fixed type. One that is too long is cut off, and one that is too short is filled up with zeros, as in Avro's Java library. */
-  private fixed(size: number, bytes: Buffer): void {
-    if (size <= bytes.length) return this.add(bytes.subarray(0, size));
-    this.grow(size);
-    this.pieces.push(bytes, Buffer.alloc(size - bytes.length));
+  #fixed(size: number, bytes: Buffer): void {
+    if (size <= bytes.length) return this.#add(bytes.subarray(0, size));
+    this.#grow(size);
+    this.#pieces.push(bytes, Buffer.alloc(size - bytes.length));
   }
 
-  private add(bytes: Uint8Array): void {
-    this.grow(bytes.length);
-    this.pieces.push(bytes);
+  #add(bytes: Uint8Array): void {
+    this.#grow(bytes.length);
+    this.#pieces.push(bytes);
   }
 
-  private grow(size: number): void {
-    this.size += size;
-    if (this.size > avroLimits.defaultBytesMax)
+  #grow(size: number): void {
+    this.#size += size;
+    if (this.#size > avroLimits.defaultBytesMax)
       throw new SchemaError(`a default takes more than ${avroLimits.defaultBytesMax} bytes`);
   }
 
-  private expect(isFit: boolean, type: AvroType | undefined, value: Json): void {
+  #expect(isFit: boolean, type: AvroType | undefined, value: Json): void {
     if (isFit) return;
     throw new SchemaError(
       `the default ${writeJson(value).slice(0, 100)} is not a valid ${type === undefined ? "number" : branchName(type)}`,

@@ -32,107 +32,107 @@ export function unknownField({ fields, name }: RecordType, path: readonly (strin
 }
 
 class TypeWriter {
-  private readonly target: BytesOut;
-  private readonly isStored: boolean;
-  private readonly isStrict: boolean;
-  private readonly path: (string | number)[] = [];
+  readonly #target: BytesOut;
+  readonly #isStored: boolean;
+  readonly #isStrict: boolean;
+  readonly #path: (string | number)[] = [];
 
   constructor(target: BytesOut, isStored: boolean, isStrict: boolean) {
-    this.target = target;
-    this.isStrict = isStrict;
-    this.isStored = isStored;
+    this.#target = target;
+    this.#isStrict = isStrict;
+    this.#isStored = isStored;
   }
 
   write(type: AvroType, value: unknown): void {
-    const stored = this.stored(type, value);
+    const stored = this.#stored(type, value);
     switch (type.kind) {
       case "null":
-        if (value !== null) this.refuse(type, value);
+        if (value !== null) this.#refuse(type, value);
         return;
       case "array":
-        return this.array(type.items, value);
+        return this.#array(type.items, value);
       case "map":
-        return this.map(type.values, value);
+        return this.#map(type.values, value);
       case "record":
-        return this.record(type, value);
+        return this.#record(type, value);
       case "union": {
-        const form = unionForm(type, this.isStored);
+        const form = unionForm(type, this.#isStored);
         const found = branchOf(form, value);
-        if (found === null) return this.refuse(type, value);
-        this.target.unsigned(found.index * 2);
+        if (found === null) return this.#refuse(type, value);
+        this.#target.unsigned(found.index * 2);
         return this.write(type.branches[found.index]!, found.value);
       }
       case "enum": {
         const index = type.symbols.indexOf(value as string);
-        if (index < 0) this.refuse(type, value);
-        return this.target.unsigned(index * 2);
+        if (index < 0) this.#refuse(type, value);
+        return this.#target.unsigned(index * 2);
       }
       default:
         try {
-          if (type.kind === "fixed") this.target.fixed(stored, type.size);
-          else this.target[type.kind](stored);
+          if (type.kind === "fixed") this.#target.fixed(stored, type.size);
+          else this.#target[type.kind](stored);
         } catch (error) {
           if (error !== misfit) throw error;
-          this.refuse(type, value);
+          this.#refuse(type, value);
         }
     }
   }
 
-  private stored(type: AvroType, value: unknown): unknown {
-    if (type.kind === "union" || type.logical === null || this.isStored) return value;
+  #stored(type: AvroType, value: unknown): unknown {
+    if (type.kind === "union" || type.logical === null || this.#isStored) return value;
     const stored = toStored(type.logical, value, type.kind === "fixed" ? type.size : 0);
-    if (stored === null) this.refuse(type, value);
+    if (stored === null) this.#refuse(type, value);
     // If a time was given as text, `toStored` returns a bigint, but the type int needs a number.
     return type.kind === "int" && typeof stored === "bigint" ? Number(stored) : stored;
   }
 
-  private array(items: AvroType, value: unknown): void {
-    if (!Array.isArray(value)) return this.refuse("an array", value);
+  #array(items: AvroType, value: unknown): void {
+    if (!Array.isArray(value)) return this.#refuse("an array", value);
     const { length } = value;
-    if (length > 0) this.target.unsigned(length * 2);
-    for (let index = 0; index < length; index++) this.inside(index, items, value[index]);
-    this.target.unsigned(0);
+    if (length > 0) this.#target.unsigned(length * 2);
+    for (let index = 0; index < length; index++) this.#inside(index, items, value[index]);
+    this.#target.unsigned(0);
   }
 
-  private map(values: AvroType, value: unknown): void {
-    if (formOfValue(value) !== "object") return this.refuse("an object", value);
+  #map(values: AvroType, value: unknown): void {
+    if (formOfValue(value) !== "object") return this.#refuse("an object", value);
     const entries = Object.entries(value as object);
-    if (entries.length > 0) this.target.unsigned(entries.length * 2);
+    if (entries.length > 0) this.#target.unsigned(entries.length * 2);
     for (const [key, member] of entries) {
-      this.target.string(key);
-      this.inside(key, values, member);
+      this.#target.string(key);
+      this.#inside(key, values, member);
     }
-    this.target.unsigned(0);
+    this.#target.unsigned(0);
   }
 
-  private record(type: RecordType, value: unknown): void {
-    if (formOfValue(value) !== "object") return this.refuse(type, value);
-    if (++this.target.depth > avroLimits.valueDepthMax)
+  #record(type: RecordType, value: unknown): void {
+    if (formOfValue(value) !== "object") return this.#refuse(type, value);
+    if (++this.#target.depth > avroLimits.valueDepthMax)
       throw new ValueError(
         `the value is nested deeper than ${avroLimits.valueDepthMax} levels. Does it hold itself?`,
-        pathText(this.path.slice(0, 10)),
+        pathText(this.#path.slice(0, 10)),
       );
-    if (this.isStrict) {
+    if (this.#isStrict) {
       const unknown = Object.keys(value as object).find((key) => !type.fields.some(({ name }) => name === key));
-      if (unknown !== undefined) throw unknownField(type, [...this.path, unknown]);
+      if (unknown !== undefined) throw unknownField(type, [...this.#path, unknown]);
     }
     for (const field of type.fields) {
       const member = (value as Readonly<Record<string, unknown>>)[field.name];
-      if (member !== undefined || field.defaultValue === undefined) this.inside(field.name, field.type, member);
-      else this.target.encoded(defaultBytes(field.type, field.defaultValue));
+      if (member !== undefined || field.defaultValue === undefined) this.#inside(field.name, field.type, member);
+      else this.#target.encoded(defaultBytes(field.type, field.defaultValue));
     }
-    this.target.depth--;
+    this.#target.depth--;
   }
 
-  private inside(part: string | number, type: AvroType, value: unknown): void {
-    this.path.push(part);
+  #inside(part: string | number, type: AvroType, value: unknown): void {
+    this.#path.push(part);
     this.write(type, value);
-    this.path.pop();
+    this.#path.pop();
   }
 
-  private refuse(type: AvroType | string, value: unknown): never {
-    const path = pathText(this.path);
-    const wanted = typeof type === "string" ? type : wantedBy(type, this.isStored);
+  #refuse(type: AvroType | string, value: unknown): never {
+    const path = pathText(this.#path);
+    const wanted = typeof type === "string" ? type : wantedBy(type, this.#isStored);
     throw new ValueError(`${path === "" ? "the value" : path} is ${shown(value)}, not ${wanted}`, path);
   }
 }

@@ -19,34 +19,34 @@ export function avroOutline(plan: Step): Outline | null {
 class OutlineSteps {
   readonly numbers: number[] = [avroValue];
   /** For each value of the schema that is already described: the index in `numbers` at which its description begins. */
-  private readonly positions = new Map<Step, number>();
+  readonly #positions = new Map<Step, number>();
   /**
    * `numbers` has a description of each value of the schema, and refers to it by the index at which it begins. Where that index is not known yet, `numbers` has
    * a 0, and this list has an entry: `at` is the position of the 0, and `value` is the value whose index replaces it later.
    */
-  private readonly missing: { readonly at: number; readonly value: Step }[] = [];
+  readonly #missing: { readonly at: number; readonly value: Step }[] = [];
 
   /**
    * Adds the description of a value and of everything in it to `numbers`. Returns false if that is not possible, for example because the schema is too large.
    */
   add(root: Step): boolean {
-    if (!this.addSteps(root)) return false;
-    for (const { at, value } of this.missing) {
-      if (!this.positions.has(value) && (this.numbers.length > numbersMax || !this.addSteps(value))) return false;
-      this.numbers[at] = this.positions.get(value)!;
+    if (!this.#addSteps(root)) return false;
+    for (const { at, value } of this.#missing) {
+      if (!this.#positions.has(value) && (this.numbers.length > numbersMax || !this.#addSteps(value))) return false;
+      this.numbers[at] = this.#positions.get(value)!;
     }
     return true;
   }
 
-  private addSteps(value: Step): boolean {
-    this.positions.set(value, this.numbers.length);
+  #addSteps(value: Step): boolean {
+    this.#positions.set(value, this.numbers.length);
     const values = value.op === "record" ? value.reads.map((read) => read.value) : [value];
-    const areKnown = values.every((one) => this.addValue(one));
+    const areKnown = values.every((one) => this.#addValue(one));
     this.numbers.push(avroSteps.end);
     return areKnown;
   }
 
-  private addValue(value: Step): boolean {
+  #addValue(value: Step): boolean {
     const { numbers } = this;
     switch (value.op) {
       case "null":
@@ -73,27 +73,27 @@ class OutlineSteps {
         return !value.symbols.includes(null);
       case "logical":
       case "tag":
-        return this.addValue(value.value);
+        return this.#addValue(value.value);
       case "record":
         numbers.push(avroSteps.record);
-        return this.addPosition(value);
+        return this.#addPosition(value);
       case "array":
         numbers.push(avroSteps.array);
-        return this.addPosition(value.items) && !value.takeNoBytes;
+        return this.#addPosition(value.items) && !value.takeNoBytes;
       case "map":
         numbers.push(avroSteps.map);
-        return this.addPosition(value.values);
+        return this.#addPosition(value.values);
       case "union":
         numbers.push(avroSteps.union, value.branches.length);
-        return value.branches.every((branch) => this.addBranch(branch));
+        return value.branches.every((branch) => this.#addBranch(branch));
       default:
         return false;
     }
   }
 
   /** Adds a 0 to `numbers`. `add` later replaces it with the index at which the value's description begins. */
-  private addPosition(value: Step): true {
-    this.missing.push({ at: this.numbers.length, value });
+  #addPosition(value: Step): true {
+    this.#missing.push({ at: this.numbers.length, value });
     this.numbers.push(0);
     return true;
   }
@@ -102,9 +102,9 @@ class OutlineSteps {
    * Adds the index of a union branch's description to `numbers`, as `addPosition` does for other values. For the branch null this number is always 0, because
    * null needs no description.
    */
-  private addBranch(branch: Step): true {
+  #addBranch(branch: Step): true {
     const inner = branch.op === "tag" ? branch.value : branch;
-    if (inner.op !== "null") return this.addPosition(inner);
+    if (inner.op !== "null") return this.#addPosition(inner);
     this.numbers.push(0);
     return true;
   }

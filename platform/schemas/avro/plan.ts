@@ -106,40 +106,40 @@ type Reads = RecordStep["reads"][number][];
 type Fields = RecordStep["fields"][number][];
 
 class Planner {
-  private readonly renaming: Renaming;
-  private readonly sameUnions: SameUnions;
-  private readonly isStored: boolean;
-  private readonly records = new Map<RecordType, Map<RecordType, Step>>();
+  readonly #renaming: Renaming;
+  readonly #sameUnions: SameUnions;
+  readonly #isStored: boolean;
+  readonly #records = new Map<RecordType, Map<RecordType, Step>>();
   /** Makes plans for values that only one of the two schemas has: the writer's fields that are skipped, and the reader's defaults. */
-  private own: Planner | undefined;
-  private depth = 0;
+  #own: Planner | undefined;
+  #depth = 0;
 
   constructor(renaming: Renaming, isStored: boolean) {
-    this.renaming = renaming;
-    this.sameUnions = new SameUnions(renaming);
-    this.isStored = isStored;
+    this.#renaming = renaming;
+    this.#sameUnions = new SameUnions(renaming);
+    this.#isStored = isStored;
   }
 
-  private ownStep(type: AvroType): Step {
-    this.own ??= new Planner(Renaming.none, this.isStored);
-    return this.own.step(type, type);
+  #ownStep(type: AvroType): Step {
+    this.#own ??= new Planner(Renaming.none, this.#isStored);
+    return this.#own.step(type, type);
   }
 
   step(writer: AvroType, reader: AvroType): Step {
-    if (++this.depth > avroLimits.comparedDepthMax) throw new SchemaError(tooRecursive);
-    const step = this.stepInside(writer, reader);
-    this.depth--;
+    if (++this.#depth > avroLimits.comparedDepthMax) throw new SchemaError(tooRecursive);
+    const step = this.#stepInside(writer, reader);
+    this.#depth--;
     // Each branch of a union has its own step for the logical type.
     if (writer.kind === "union" || reader.kind === "union" || step.op === "error") return step;
-    const change = logicalChange(writer, reader, this.isStored);
+    const change = logicalChange(writer, reader, this.#isStored);
     const value: Step = change === null ? step : { op: "convert", change, value: step };
-    const logical = this.isStored ? null : reader.logical;
+    const logical = this.#isStored ? null : reader.logical;
     return logical === null || logical.name === "big-decimal" ? value : { op: "logical", logical, value };
   }
 
-  private stepInside(writer: AvroType, reader: AvroType): Step {
-    if (writer.kind === "union") return this.fromUnion(writer, reader);
-    if (reader.kind === "union") return this.intoUnion(writer, reader);
+  #stepInside(writer: AvroType, reader: AvroType): Step {
+    if (writer.kind === "union") return this.#fromUnion(writer, reader);
+    if (reader.kind === "union") return this.#intoUnion(writer, reader);
     if (writer.kind !== reader.kind) {
       const op = promotions[`${writer.kind} ${reader.kind}`];
       return op === undefined ? mismatch(writer, reader) : { op };
@@ -152,13 +152,13 @@ class Planner {
       case "map":
         return { op: "map", values: this.step(writer.values, (reader as typeof writer).values) };
       case "record":
-        return this.record(writer, reader as RecordType);
+        return this.#record(writer, reader as RecordType);
       case "fixed":
-        return this.hasName(writer, reader) && writer.size === (reader as typeof writer).size
+        return this.#hasName(writer, reader) && writer.size === (reader as typeof writer).size
           ? { op: "fixed", size: writer.size }
           : mismatch(writer, reader);
       case "enum": {
-        if (!this.hasName(writer, reader)) return mismatch(writer, reader);
+        if (!this.#hasName(writer, reader)) return mismatch(writer, reader);
         const { symbols, defaultSymbol } = reader as typeof writer;
         const known = new Set(symbols);
         const values = writer.symbols.map((symbol) => (known.has(symbol) ? symbol : defaultSymbol));
@@ -169,39 +169,39 @@ class Planner {
     }
   }
 
-  private hasName(writer: AvroType, reader: AvroType): boolean {
-    return simpleName(this.renaming.nameOf(writer)) === simpleName(branchName(reader));
+  #hasName(writer: AvroType, reader: AvroType): boolean {
+    return simpleName(this.#renaming.nameOf(writer)) === simpleName(branchName(reader));
   }
 
-  private fromUnion(writer: UnionType, reader: AvroType): Step {
-    if (reader.kind !== "union" || !this.sameUnions.same(writer, reader))
+  #fromUnion(writer: UnionType, reader: AvroType): Step {
+    if (reader.kind !== "union" || !this.#sameUnions.same(writer, reader))
       return { op: "union", branches: writer.branches.map((branch) => this.step(branch, reader)) };
-    const { tags } = unionForm(reader, this.isStored);
+    const { tags } = unionForm(reader, this.#isStored);
     const branches = writer.branches.map((branch, index) =>
       tagged(tags[index]!, this.step(branch, reader.branches[index]!)),
     );
     return { op: "union", branches };
   }
 
-  private intoUnion(writer: AvroType, reader: UnionType): Step {
-    const index = this.branchFor(writer, reader.branches);
+  #intoUnion(writer: AvroType, reader: UnionType): Step {
+    const index = this.#branchFor(writer, reader.branches);
     if (index < 0) return mismatch(writer, reader);
     const value = this.step(writer, reader.branches[index]!);
     if (value.op === "error") return { ...value, isInBranch: true };
-    return tagged(unionForm(reader, this.isStored).tags[index]!, value);
+    return tagged(unionForm(reader, this.#isStored).tags[index]!, value);
   }
 
   /**
    * Finds the branch of the reader's union for a value of the type `writer`. This is the branch with the same type and name. If there is none, it is a record
    * whose fields fit, or a type to which the value can be converted, such as long for an int. Returns the branch's index, or -1.
    */
-  private branchFor(writer: AvroType, branches: readonly AvroType[]): number {
-    const name = this.renaming.nameOf(writer);
+  #branchFor(writer: AvroType, branches: readonly AvroType[]): number {
+    const name = this.#renaming.nameOf(writer);
     const exact = branches.findIndex((branch) => branch.kind === writer.kind && branchName(branch) === name);
     if (exact >= 0) return exact;
     if (writer.kind === "record") {
       const fitting = branches.flatMap((branch, index) =>
-        branch.kind === "record" && !this.hasErrors(this.record(writer, branch)) ? [index] : [],
+        branch.kind === "record" && !this.#hasErrors(this.#record(writer, branch)) ? [index] : [],
       );
       const named = fitting.filter((index) => simpleName(branchName(branches[index]!)) === simpleName(name));
       return named.at(-1) ?? fitting[0] ?? -1;
@@ -213,49 +213,49 @@ class Planner {
    * Whether the writer's type cannot be read as the reader's type at this step of the plan. For a record, this looks only at the types of its fields, and not
    * at what is inside these types, as in Avro's Java library.
    */
-  private hasErrors(step: Step): boolean {
+  #hasErrors(step: Step): boolean {
     if (step.op !== "record") return step.op === "error";
     return step.reads.some(({ value }) => value.op === "error" && value.isInBranch !== true);
   }
 
-  private record(writer: RecordType, reader: RecordType): Step {
-    const plans = this.records.get(writer) ?? new Map<RecordType, Step>();
-    this.records.set(writer, plans);
+  #record(writer: RecordType, reader: RecordType): Step {
+    const plans = this.#records.get(writer) ?? new Map<RecordType, Step>();
+    this.#records.set(writer, plans);
     const known = plans.get(reader);
     if (known !== undefined) return known;
     const reads: Reads = [];
     const fields: Fields = [];
     const step: Step = { op: "record", reads, fields };
     plans.set(reader, step);
-    const problem = this.fillRecord(writer, reader, reads, fields);
+    const problem = this.#fillRecord(writer, reader, reads, fields);
     // In a recursive schema, other steps may refer to this step already, so it cannot be replaced by an error. Instead the step itself is changed into an
     // error.
     if (problem !== null) Object.assign(step, { op: "error", message: problem } satisfies ErrorStep);
     return step;
   }
 
-  private fillRecord(writer: RecordType, reader: RecordType, reads: Reads, fields: Fields): string | null {
+  #fillRecord(writer: RecordType, reader: RecordType, reads: Reads, fields: Fields): string | null {
     const wanted = new Map(reader.fields.map((field) => [field.name, field]));
     const places = new Map<string, number>();
     for (const { name: written, type } of writer.fields) {
-      const name = this.renaming.fieldOf(writer, written);
+      const name = this.#renaming.fieldOf(writer, written);
       if (places.has(name)) return `several fields of ${writer.name} are known to the reader as ${name}`;
       places.set(name, reads.length);
       const target = wanted.get(name);
-      const value = target === undefined ? this.ownStep(type) : this.step(type, target.type);
+      const value = target === undefined ? this.#ownStep(type) : this.step(type, target.type);
       reads.push({ name: written, value, isSkipped: target === undefined });
     }
     for (const field of reader.fields) {
       const place = places.get(field.name);
       if (place === undefined && field.defaultValue === undefined)
         return `the writer's ${writer.name} has no field ${field.name}, which has no default`;
-      fields.push({ name: field.name, source: place ?? this.defaultOf(field) });
+      fields.push({ name: field.name, source: place ?? this.#defaultOf(field) });
     }
     return null;
   }
 
-  private defaultOf({ type, defaultValue }: Field): DefaultValue {
-    return { bytes: defaultBytes(type, defaultValue!), value: this.ownStep(type) };
+  #defaultOf({ type, defaultValue }: Field): DefaultValue {
+    return { bytes: defaultBytes(type, defaultValue!), value: this.#ownStep(type) };
   }
 }
 

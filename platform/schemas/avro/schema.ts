@@ -59,16 +59,16 @@ export class AvroSchema implements Schema {
   readonly type = "AVRO";
   readonly text: string;
   readonly root: AvroType;
-  private readonly context: Context;
+  readonly #context: Context;
 
   constructor(root: AvroType, context: Context) {
     this.root = root;
-    this.context = context;
+    this.#context = context;
     this.text = writeSchema(root, context.referenced);
   }
 
   normalizedText(): string {
-    const { names, referenced } = this.context;
+    const { names, referenced } = this.#context;
     return writeSchema(typesOf(normalForm(this.root, referenced), names, false).root, referenced);
   }
 

@@ -87,38 +87,38 @@ const examples: Readonly<Record<string, string>> = {
 };
 
 class TypeWriter {
-  private readonly names: ReadonlyMap<string, string>;
+  readonly #names: ReadonlyMap<string, string>;
 
   constructor(names: ReadonlyMap<string, string>) {
-    this.names = names;
+    this.#names = names;
   }
 
   /** The TypeScript declaration of a named type. Empty for Avro's type `fixed`, which gets no name in TypeScript and is written out where it is used. */
   declaration(type: NamedType): string {
     if (type.kind === "fixed") return "";
-    const name = this.names.get(type.name)!;
+    const name = this.#names.get(type.name)!;
     if (type.kind === "enum") {
       const symbols = type.symbols.map((symbol) => JSON.stringify(symbol)).join(" | ");
       return `${docComment("", type.doc)}export type ${name} = ${symbols === "" ? "never" : symbols};\n`;
     }
-    const fields = type.fields.map((field) => this.field(field));
+    const fields = type.fields.map((field) => this.#field(field));
     return `${docComment("", type.doc)}export interface ${name} {\n${fields.join("")}}\n`;
   }
 
-  private field({ name, type, doc }: Field): string {
+  #field({ name, type, doc }: Field): string {
     const note = [doc, exampleOf(type)].filter((part) => part !== null && part !== "").join("\n");
     return `${docComment("  ", note)}  ${propertyName(name)}: ${this.type(type)};\n`;
   }
 
   type(type: AvroType): string {
-    if (type.kind === "union") return this.union(type);
+    if (type.kind === "union") return this.#union(type);
     if (type.logical !== null) return logicalTypes[type.logical.name] ?? "string";
     if (type.kind === "array") return `(${this.type(type.items)})[]`.replace(/^\(([\w$]+)\)/, "$1");
     if (type.kind === "map") return `{ [key: string]: ${this.type(type.values)} }`;
-    return this.names.get(isNamed(type) && type.kind !== "fixed" ? type.name : "") ?? primitives[type.kind]!;
+    return this.#names.get(isNamed(type) && type.kind !== "fixed" ? type.name : "") ?? primitives[type.kind]!;
   }
 
-  private union(type: Extract<AvroType, { kind: "union" }>): string {
+  #union(type: Extract<AvroType, { kind: "union" }>): string {
     const { tags } = unionForm(type, false);
     const branches = type.branches.map((branch, index) => {
       const tag = tags[index]!;

@@ -29,19 +29,19 @@ export class OutlineCheck {
    * as one that does not fit.
    */
   steps = 0;
-  private outline = outlineOfAnything;
-  private bytes: Buffer = noBytes;
-  private end = 0;
+  #outline = outlineOfAnything;
+  #bytes: Buffer = noBytes;
+  #end = 0;
 
   /** Whether the bytes from `start` to `end` are one whole value. */
   fits(outline: Outline, bytes: Buffer, start: number, end: number): boolean {
     const [kind] = outline;
     if (kind === anything) return true;
-    this.outline = outline;
-    this.bytes = bytes;
-    this.end = end;
-    if (kind === avroValue) return this.avro(1, start, 0) === end;
-    return kind === protobufMessage && this.message(1, start, end, 0);
+    this.#outline = outline;
+    this.#bytes = bytes;
+    this.#end = end;
+    if (kind === avroValue) return this.#avro(1, start, 0) === end;
+    return kind === protobufMessage && this.#message(1, start, end, 0);
   }
 
   // --- Avro ------------------------------------------------------------------------------------
@@ -50,34 +50,35 @@ export class OutlineCheck {
    * Checks whether an Avro value begins at `start`. `first` is the index in the outline at which the description of this value begins. Returns the position
    * after the value, or `misfit` if the bytes do not fit.
    */
-  private avro(first: number, start: number, depth: number): number {
-    if (--this.steps < 0 || depth > depthMax || start > this.end) return misfit;
-    const { bytes, outline } = this;
+  #avro(first: number, start: number, depth: number): number {
+    if (--this.steps < 0 || depth > depthMax || start > this.#end) return misfit;
+    const bytes = this.#bytes;
+    const outline = this.#outline;
     let position = start;
     for (let at = first; ; at++) {
       const step = outline[at];
       if (step === text) {
         const byte = bytes[position]!;
         if ((byte & 0x81) === 0) position += 1 + (byte >>> 1);
-        else position = this.afterText(position);
-      } else if (step === int) position = bytes[position]! < 0x80 ? position + 1 : this.afterVarint(position, 5);
-      else if (step === long) position = bytes[position]! < 0x80 ? position + 1 : this.afterVarint(position, 10);
+        else position = this.#afterText(position);
+      } else if (step === int) position = bytes[position]! < 0x80 ? position + 1 : this.#afterVarint(position, 5);
+      else if (step === long) position = bytes[position]! < 0x80 ? position + 1 : this.#afterVarint(position, 10);
       else if (step === fixed) position += outline[++at]!;
-      else if (step === endOf) return position > this.end ? misfit : position;
-      else if (step === record) position = this.avro(outline[++at]!, position, depth + 1);
+      else if (step === endOf) return position > this.#end ? misfit : position;
+      else if (step === record) position = this.#avro(outline[++at]!, position, depth + 1);
       else if (step === union) {
         const count = outline[++at]!;
         const byte = bytes[position++]!;
         const branch = (byte & 0x81) === 0 ? byte >>> 1 : count;
         if (branch >= count) return misfit;
         const target = outline[at + 1 + branch]!;
-        if (target !== 0) position = this.avro(target, position, depth + 1);
+        if (target !== 0) position = this.#avro(target, position, depth + 1);
         at += count;
-      } else if (step === array || step === map) position = this.blocks(outline[++at]!, step === map, position, depth);
+      } else if (step === array || step === map) position = this.#blocks(outline[++at]!, step === map, position, depth);
       else if (step === enumeration) {
-        const symbol = this.varint(position);
+        const symbol = this.#varint(position);
         if (symbol % 2 !== 0 || symbol / 2 >= outline[++at]!) return misfit;
-        position = this.afterVarint(position, 5);
+        position = this.#afterVarint(position, 5);
       } else return misfit;
       if (position < 0) return misfit;
     }
@@ -87,25 +88,25 @@ export class OutlineCheck {
    * Checks the elements of an array or a map, which Avro writes in blocks. Returns the position after the last block, or `misfit` if the bytes do not fit the
    * schema.
    */
-  private blocks(element: number, isMap: boolean, start: number, depth: number): number {
+  #blocks(element: number, isMap: boolean, start: number, depth: number): number {
     let position = start;
     for (;;) {
-      const count = this.varint(position);
-      position = this.afterVarint(position, 10);
+      const count = this.#varint(position);
+      position = this.#afterVarint(position, 10);
       if (count === 0 || position < 0) return position;
       // In Avro's encoding, an odd number is a negative one. After a negative count comes the size of the block.
-      if (count % 2 === 1) position = this.afterVarint(position, 10);
+      if (count % 2 === 1) position = this.#afterVarint(position, 10);
       for (let left = Math.ceil(count / 2); left > 0 && position >= 0; left--) {
-        if (isMap) position = this.afterText(position);
-        if (position >= 0) position = this.avro(element, position, depth + 1);
+        if (isMap) position = this.#afterText(position);
+        if (position >= 0) position = this.#avro(element, position, depth + 1);
       }
-      if (position < 0 || position >= this.end) return misfit;
+      if (position < 0 || position >= this.#end) return misfit;
     }
   }
 
-  private afterText(position: number): number {
-    const length = this.varint(position);
-    return length % 2 === 0 ? this.afterVarint(position, 5) + length / 2 : misfit;
+  #afterText(position: number): number {
+    const length = this.#varint(position);
+    return length % 2 === 0 ? this.#afterVarint(position, 5) + length / 2 : misfit;
   }
 
   // --- Protobuf ----------------------------------------------------------------------------------
@@ -114,8 +115,9 @@ export class OutlineCheck {
    * Whether the bytes from `start` to `end` are a valid message of one message type. `table` is the index in `outline` at which the description of this type
    * begins.
    */
-  private message(table: number, start: number, end: number, depth: number): boolean {
-    const { bytes, outline } = this;
+  #message(table: number, start: number, end: number, depth: number): boolean {
+    const bytes = this.#bytes;
+    const outline = this.#outline;
     this.steps -= outline[table]!;
     if (this.steps < 0 || depth > depthMax) return false;
     const listed = outline[table + 1]!;
@@ -124,38 +126,38 @@ export class OutlineCheck {
       let tag = bytes[position]!;
       if (tag < 0x80) position++;
       else {
-        tag = this.varint(position);
-        position = this.afterVarint(position, 5);
+        tag = this.#varint(position);
+        position = this.#afterVarint(position, 5);
       }
-      const field = tag < listed ? outline[table + 2 + tag]! : this.otherField(table + 2 + listed, tag);
-      position = this.afterField(field, tag, position, end, depth);
+      const field = tag < listed ? outline[table + 2 + tag]! : this.#otherField(table + 2 + listed, tag);
+      position = this.#afterField(field, tag, position, end, depth);
       if (position < 0) return false;
     }
     return position === end;
   }
 
-  private otherField(list: number, tag: number): number {
-    const { outline } = this;
+  #otherField(list: number, tag: number): number {
+    const outline = this.#outline;
     const end = list + 1 + 2 * outline[list]!;
     for (let at = list + 1; at < end; at += 2) if (outline[at] === tag) return outline[at + 1]!;
     return 0;
   }
 
-  private afterField(field: number, tag: number, position: number, end: number, depth: number): number {
+  #afterField(field: number, tag: number, position: number, end: number, depth: number): number {
     const kind = field % targetFactor;
-    if (kind === 0) return this.afterUnknown(tag, position);
-    if (kind === protobufFields.varint) return this.afterVarint(position, 10);
+    if (kind === 0) return this.#afterUnknown(tag, position);
+    if (kind === protobufFields.varint) return this.#afterVarint(position, 10);
     if (kind === protobufFields.fixed32) return position + 4;
     if (kind === protobufFields.fixed64) return position + 8;
-    const length = this.varint(position);
-    const start = this.afterVarint(position, 5);
+    const length = this.#varint(position);
+    const start = this.#afterVarint(position, 5);
     const until = start + length;
     if (start < 0 || until > end) return misfit;
     let isFitting = true;
-    if (kind === protobufFields.text) isFitting = this.isText(start, until);
+    if (kind === protobufFields.text) isFitting = this.#isText(start, until);
     else if (kind === protobufFields.message)
-      isFitting = this.message(Math.floor(field / targetFactor), start, until, depth + 1);
-    else if (kind === protobufFields.packedVarints) isFitting = this.areVarints(start, until);
+      isFitting = this.#message(Math.floor(field / targetFactor), start, until, depth + 1);
+    else if (kind === protobufFields.packedVarints) isFitting = this.#areVarints(start, until);
     else if (kind === protobufFields.packedFixed32) isFitting = length % 4 === 0;
     else if (kind === protobufFields.packedFixed64) isFitting = length % 8 === 0;
     return isFitting ? until : misfit;
@@ -165,23 +167,23 @@ export class OutlineCheck {
    * Returns the position after a field that the schema does not have. Fields of Protobuf's old type `group` are not read here: the result is then `misfit`, and
    * the schema's codec checks the message instead.
    */
-  private afterUnknown(tag: number, position: number): number {
+  #afterUnknown(tag: number, position: number): number {
     if (tag < 8) return misfit;
     const wire = tag % 8;
-    if (wire === 0) return this.afterVarint(position, 10);
+    if (wire === 0) return this.#afterVarint(position, 10);
     if (wire === 1) return position + 8;
     if (wire === 5) return position + 4;
-    return wire === 2 ? this.afterVarint(position, 5) + this.varint(position) : misfit;
+    return wire === 2 ? this.#afterVarint(position, 5) + this.#varint(position) : misfit;
   }
 
-  private areVarints(start: number, end: number): boolean {
+  #areVarints(start: number, end: number): boolean {
     let position = start;
-    while (position >= 0 && position < end) position = this.afterVarint(position, 10);
+    while (position >= 0 && position < end) position = this.#afterVarint(position, 10);
     return position === end;
   }
 
-  private isText(start: number, end: number): boolean {
-    const { bytes } = this;
+  #isText(start: number, end: number): boolean {
+    const bytes = this.#bytes;
     if (end - start > shortTextMax) return isUtf8(bytes.subarray(start, end));
     let all = 0;
     for (let at = start; at < end; at++) all |= bytes[at]!;
@@ -191,8 +193,8 @@ export class OutlineCheck {
   // --- numbers -----------------------------------------------------------------------------------
 
   /** The unsigned number at this position; infinite if it has more than four bytes, because no length and no count here is that large. */
-  private varint(position: number): number {
-    const { bytes } = this;
+  #varint(position: number): number {
+    const bytes = this.#bytes;
     let value = 0;
     for (let index = 0; index < 4; index++) {
       const byte = bytes[position + index]!;
@@ -203,8 +205,8 @@ export class OutlineCheck {
   }
 
   /** Returns the position after a number of at most `bytesMax` bytes. Returns `misfit` if the number is longer. */
-  private afterVarint(position: number, bytesMax: number): number {
-    const { bytes } = this;
+  #afterVarint(position: number, bytesMax: number): number {
+    const bytes = this.#bytes;
     for (let index = 0; index < bytesMax; index++) if (bytes[position + index]! < 0x80) return position + index + 1;
     return misfit;
   }

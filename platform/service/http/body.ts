@@ -19,11 +19,11 @@ export const jsonDepthMax = 1_000;
 const jsonObjectCountMax = 1_000_000;
 
 export class BodyReader {
-  private readonly timers: Timers;
-  private heldBytes = 0;
+  readonly #timers: Timers;
+  #heldBytes = 0;
 
   constructor(timers: Timers) {
-    this.timers = timers;
+    this.#timers = timers;
   }
 
   /**
@@ -39,7 +39,7 @@ export class BodyReader {
       const end = (error: Error | null): void => {
         request.off("data", onData).off("end", onEnd).off("error", onGone).off("close", onGone);
         deadline.cancel();
-        this.heldBytes -= size;
+        this.#heldBytes -= size;
         if (error === null) return resolve(received.take());
         received.clear();
         request.on("error", () => {}).resume();
@@ -48,9 +48,9 @@ export class BodyReader {
       const onData = (chunk: Buffer): void => {
         received.push(chunk);
         size += chunk.length;
-        this.heldBytes += chunk.length;
+        this.#heldBytes += chunk.length;
         if (size > bytesMax) end(tooLarge(bytesMax));
-        else if (this.heldBytes > bodiesBytesMax)
+        else if (this.#heldBytes > bodiesBytesMax)
           end(
             new HttpError(503, "Too many large requests at once; send it again later", {
               headers: { "retry-after": "1" },
@@ -59,7 +59,7 @@ export class BodyReader {
       };
       const onEnd = (): void => end(null);
       const onGone = (): void => end(new HttpError(400, "The request ended before its body was complete"));
-      const deadline = this.timers.after(bodyMsMax, () =>
+      const deadline = this.#timers.after(bodyMsMax, () =>
         end(
           new HttpError(408, `The body did not arrive within ${bodyMsMax / 1000} s`, {
             headers: { connection: "close" },
@@ -76,9 +76,9 @@ export class BodyReader {
    */
   hold(bytes: number, response: ServerResponse): void {
     if (response.destroyed) return;
-    this.heldBytes += bytes;
+    this.#heldBytes += bytes;
     response.once("close", () => {
-      this.heldBytes -= bytes;
+      this.#heldBytes -= bytes;
     });
   }
 }

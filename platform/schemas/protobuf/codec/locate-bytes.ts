@@ -19,11 +19,11 @@ export function locateBytes(plan: TypePlan, buffer: Buffer): string {
 }
 
 class Search {
-  private readonly buffer: Buffer;
-  private bytesLeft = locatedBytesMax;
+  readonly #buffer: Buffer;
+  #bytesLeft = locatedBytesMax;
 
   constructor(buffer: Buffer) {
-    this.buffer = buffer;
+    this.#buffer = buffer;
   }
 
   in(plan: TypePlan, start: number, end: number): string {
@@ -31,7 +31,7 @@ class Search {
     for (let p = start; p < end; ) {
       let name = "";
       try {
-        const tag = readVarint(this.buffer, p) >>> 0;
+        const tag = readVarint(this.#buffer, p) >>> 0;
         const position = cursor.p;
         const field = plan.fields.find(({ number }) => number === tag >>> 3);
         if (field !== undefined) {
@@ -39,11 +39,11 @@ class Search {
           counts.set(field, count + 1);
           name = field.shape === "list" ? `${field.name}[${count}]` : field.name;
         }
-        p = skip(this.buffer, position, tag, end, 0);
+        p = skip(this.#buffer, position, tag, end, 0);
         if (p > end) return name;
         if (field === undefined || field.shape === "map" || (tag & 7) !== wireOf(field)) continue;
-        if (field.scalar !== undefined) readScalar(field.scalar, field.isText, this.buffer, position, end);
-        const inner = field.message === undefined || field.isGroup ? null : this.inMessage(field.message, position, p);
+        if (field.scalar !== undefined) readScalar(field.scalar, field.isText, this.#buffer, position, end);
+        const inner = field.message === undefined || field.isGroup ? null : this.#inMessage(field.message, position, p);
         if (inner !== null) return inner === "" ? name : `${name}.${inner}`;
       } catch (error) {
         if (error instanceof ValueError) return name;
@@ -57,13 +57,13 @@ class Search {
    * Looks for the wrong bytes in the length-prefixed message at `position`. Returns the path of the innermost field that has them, or an empty text if they are
    * in no field. Returns null if the message can be decoded, or if the search has reached its limit, `locatedBytesMax`.
    */
-  private inMessage(message: TypePlan, position: number, end: number): string | null {
-    readVarint(this.buffer, position);
+  #inMessage(message: TypePlan, position: number, end: number): string | null {
+    readVarint(this.#buffer, position);
     const start = cursor.p;
-    this.bytesLeft -= end - start;
-    if (this.bytesLeft < 0) return null;
+    this.#bytesLeft -= end - start;
+    if (this.#bytesLeft < 0) return null;
     try {
-      message.decode(this.buffer, start, end, 0, 0);
+      message.decode(this.#buffer, start, end, 0, 0);
       return null;
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
