@@ -6,6 +6,7 @@ import {
   type Decision,
   type EndTransactionInput,
   type InitProducerInput,
+  memberErrorOfAppend,
   type ProducerAnswer,
   type Transaction,
   type TransactionConfig,
@@ -149,7 +150,7 @@ export class TransactionCoordinator {
     return new Promise((resolve) => {
       this.host.write(transactionalId, what, decide, (outcome) => {
         if ("answer" in outcome) resolve({ errorCode: 0, answer: outcome.answer });
-        else resolve({ errorCode: clientErrorOfAppend(outcome.errorCode) });
+        else resolve({ errorCode: memberErrorOfAppend(outcome.errorCode) });
       });
     });
   }
@@ -226,24 +227,5 @@ class Completions {
 
   notify(transactionalId: string): void {
     for (const finish of [...(this.waiting.get(transactionalId) ?? [])]) finish();
-  }
-}
-
-/** The error that transactional clients get when the log has refused a record. */
-function clientErrorOfAppend(errorCode: number): number {
-  switch (errorCode) {
-    case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-    case ErrorCode.NOT_ENOUGH_REPLICAS:
-    case ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND:
-    case ErrorCode.REQUEST_TIMED_OUT:
-      return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    case ErrorCode.NOT_LEADER_OR_FOLLOWER:
-    case ErrorCode.KAFKA_STORAGE_ERROR:
-      return ErrorCode.NOT_COORDINATOR;
-    case ErrorCode.MESSAGE_TOO_LARGE:
-    case ErrorCode.RECORD_LIST_TOO_LARGE:
-      return ErrorCode.UNKNOWN_SERVER_ERROR;
-    default:
-      return errorCode;
   }
 }

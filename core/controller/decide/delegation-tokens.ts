@@ -1,5 +1,6 @@
 // Creates, renews and expires delegation tokens (KIP-48, KIP-373) for users that have logged in without a token. A token's secret is never stored: it
 // is the HMAC of the token id with the cluster's secret key, which every node has in its settings.
+
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { randomUuid } from "../../base/index.ts";
 import {
@@ -12,6 +13,7 @@ import {
   type RenewDelegationTokenRequest,
   type RenewDelegationTokenResponseInit,
 } from "../../protocol/index.ts";
+import { tokenRecord } from "../image/image-writer.ts";
 import { type DelegationToken, metadataVersions } from "../image/index.ts";
 import { type DecideContext, type Decision, decisionOf } from "./decision.ts";
 
@@ -65,7 +67,7 @@ export function createDelegationToken(
   const maxTimestampMs = nowMs + boundedPeriod(maxLifetimeMs, settings.get("delegation.token.max.lifetime.ms"));
   const expirationTimestampMs = Math.min(maxTimestampMs, nowMs + settings.get("delegation.token.expiry.time.ms"));
   const tokenId = randomUuid(random);
-  const record = recordOf({
+  const record = tokenRecord({
     tokenId,
     owner: tokenPrincipalText(owner),
     requester: tokenPrincipalText(requester),
@@ -151,23 +153,7 @@ function refusedTime(errorCode: ErrorCode): TimeAnswer {
 function movedExpiry({ nowMs }: DecideContext, token: DelegationToken, periodMs: number): TimeAnswer {
   const expirationTimestampMs = BigInt(Math.min(Number(token.maxTimestampMs), nowMs + periodMs));
   const answer = { errorCode: ErrorCode.NONE, expiryTimestampMs: expirationTimestampMs, throttleTimeMs: 0 };
-  return decisionOf(answer, [recordOf({ ...token, expirationTimestampMs })]);
-}
-
-function recordOf(token: DelegationToken): MetadataRecordInit {
-  return {
-    type: "DelegationTokenRecord",
-    version: 0,
-    value: {
-      tokenId: token.tokenId,
-      owner: token.owner,
-      requester: token.requester,
-      renewers: token.renewers,
-      issueTimestamp: token.issueTimestampMs,
-      maxTimestamp: token.maxTimestampMs,
-      expirationTimestamp: token.expirationTimestampMs,
-    },
-  };
+  return decisionOf(answer, [tokenRecord({ ...token, expirationTimestampMs })]);
 }
 
 function removalOf({ tokenId }: DelegationToken): MetadataRecordInit {

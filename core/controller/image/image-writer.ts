@@ -1,5 +1,6 @@
 // Turns a metadata image into records for a snapshot, in Kafka's order. If these records are replayed into an empty image, the result equals the original
 // image.
+
 import type { MetadataRecordInit } from "../../protocol/index.ts";
 import type {
   BrokerRegistration,
@@ -12,6 +13,7 @@ import { metadataVersionFeature } from "./features-image.ts";
 import type { MetadataImage } from "./metadata-image.ts";
 import type { PartitionImage } from "./partition-image.ts";
 import { metadataVersions, partitionVersion, registerBrokerVersion } from "./record-versions.ts";
+import type { DelegationToken } from "./security-image.ts";
 import type { TopicImage } from "./topics-image.ts";
 
 /** Creates the records one at a time, so that a snapshot of a million partitions never has them all in memory. */
@@ -34,7 +36,8 @@ export function* imageRecords(image: MetadataImage): Generator<MetadataRecordIni
   }
   for (const entry of image.acls.byId.values()) yield { type: "AccessControlEntryRecord", version: 0, value: entry };
   yield* scramRecords(image);
-  if (metadataVersion >= metadataVersions.delegationTokens) yield* tokenRecords(image);
+  if (metadataVersion >= metadataVersions.delegationTokens)
+    for (const token of image.tokens.byId.values()) yield tokenRecord(token);
 }
 
 function* featureRecords(image: MetadataImage): Generator<MetadataRecordInit> {
@@ -160,20 +163,18 @@ function* scramRecords(image: MetadataImage): Generator<MetadataRecordInit> {
   }
 }
 
-function* tokenRecords(image: MetadataImage): Generator<MetadataRecordInit> {
-  for (const token of image.tokens.byId.values()) {
-    yield {
-      type: "DelegationTokenRecord",
-      version: 0,
-      value: {
-        owner: token.owner,
-        requester: token.requester,
-        renewers: token.renewers,
-        issueTimestamp: token.issueTimestampMs,
-        maxTimestamp: token.maxTimestampMs,
-        expirationTimestamp: token.expirationTimestampMs,
-        tokenId: token.tokenId,
-      },
-    };
-  }
+export function tokenRecord(token: DelegationToken): MetadataRecordInit {
+  return {
+    type: "DelegationTokenRecord",
+    version: 0,
+    value: {
+      tokenId: token.tokenId,
+      owner: token.owner,
+      requester: token.requester,
+      renewers: token.renewers,
+      issueTimestamp: token.issueTimestampMs,
+      maxTimestamp: token.maxTimestampMs,
+      expirationTimestamp: token.expirationTimestampMs,
+    },
+  };
 }

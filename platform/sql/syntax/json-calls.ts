@@ -9,7 +9,7 @@
 // | JSON_OBJECTAGG | the same with one entry                                                                                                      |
 // | JSON_ARRAY     | "NULL ON NULL" or "ABSENT ON NULL", then the elements                                                                        |
 // | JSON_ARRAYAGG  | the same with one element                                                                                                    |
-import { call, symbol } from "./calls.ts";
+import { between, call, type SpecialCall, symbol } from "./calls.ts";
 import { parseExpression } from "./expressions.ts";
 import { parseSuffixes } from "./function-calls.ts";
 import { parseSortList } from "./queries.ts";
@@ -17,18 +17,6 @@ import type { Reader } from "./reader.ts";
 import { placeOf } from "./token.ts";
 import type { ExpressionNode } from "./tree.ts";
 import { parseDataType } from "./types.ts";
-
-type Rule = (reader: Reader) => ExpressionNode;
-
-const brackets =
-  (rule: (reader: Reader) => ExpressionNode[]): Rule =>
-  (reader) => {
-    const start = reader.next();
-    reader.expect("(");
-    const args = rule(reader);
-    reader.expect(")");
-    return call(start.key, args, reader.placeFrom(start));
-  };
 
 function parseValueAndPath(reader: Reader): ExpressionNode[] {
   const value = parseExpression(reader);
@@ -68,7 +56,7 @@ function parseWrapper(reader: Reader): ExpressionNode[] {
   return [symbol(`${kind} ARRAY WRAPPER`, reader.placeFrom(start))];
 }
 
-const parseExists = brackets((reader) => {
+const parseExists = between((reader) => {
   const args = parseValueAndPath(reader);
   const start = reader.token;
   if (!reader.isOneOf("TRUE", "FALSE", "UNKNOWN", "ERROR")) return args;
@@ -78,13 +66,13 @@ const parseExists = brackets((reader) => {
   return [...args, symbol(`${start.key} ON ERROR`, placeOf(start, start))];
 });
 
-const parseValue = brackets((reader) => [
+const parseValue = between((reader) => [
   ...parseValueAndPath(reader),
   ...parseReturning(reader),
   ...parseBehaviours(reader, [], true),
 ]);
 
-const parseQuery = brackets((reader) => [
+const parseQuery = between((reader) => [
   ...parseValueAndPath(reader),
   ...parseReturning(reader),
   ...parseWrapper(reader),
@@ -112,7 +100,7 @@ function parseEntry(reader: Reader): ExpressionNode[] {
   return [key, parseExpression(reader)];
 }
 
-const parseObject = brackets((reader) => {
+const parseObject = between((reader) => {
   const entries: ExpressionNode[] = [];
   if (!reader.is(")") && !startsNulls(reader)) {
     do entries.push(...reader.decide(2, () => parseEntry(reader)));
@@ -121,7 +109,7 @@ const parseObject = brackets((reader) => {
   return [parseNulls(reader, "NULL"), ...entries];
 });
 
-const parseArray = brackets((reader) => {
+const parseArray = between((reader) => {
   const elements: ExpressionNode[] = [];
   if (!reader.is(")") && !startsNulls(reader)) {
     do elements.push(parseExpression(reader));
@@ -130,15 +118,15 @@ const parseArray = brackets((reader) => {
   return [parseNulls(reader, "ABSENT"), ...elements];
 });
 
-const parseObjectAggregate: Rule = (reader) => {
-  const node = brackets((inner) => {
+const parseObjectAggregate: SpecialCall = (reader) => {
+  const node = between((inner) => {
     const entry = parseEntry(inner);
     return [parseNulls(inner, "NULL"), ...entry];
   })(reader);
   return node.kind === "call" ? parseSuffixes(reader, node) : node;
 };
 
-const parseArrayAggregate: Rule = (reader) => {
+const parseArrayAggregate: SpecialCall = (reader) => {
   const start = reader.next();
   reader.expect("(");
   const value = parseExpression(reader);
@@ -148,7 +136,7 @@ const parseArrayAggregate: Rule = (reader) => {
   return parseSuffixes(reader, { ...call("JSON_ARRAYAGG", [nulls, value], reader.placeFrom(start)), withinGroup });
 };
 
-export const jsonCalls: Record<string, Rule> = {
+export const jsonCalls: Record<string, SpecialCall> = {
   JSON_EXISTS: parseExists,
   JSON_VALUE: parseValue,
   JSON_QUERY: parseQuery,

@@ -96,7 +96,7 @@ function parseLeaf(reader: Reader): QueryNode {
   return plainQuery(body, reader.placeFrom(start));
 }
 
-const plainQuery = (body: QueryBody, at: QueryNode["at"]): QueryNode => ({
+export const plainQuery = (body: QueryBody, at: QueryNode["at"]): QueryNode => ({
   with: [],
   body,
   orderBy: [],
@@ -134,7 +134,7 @@ function parseTableQuery(reader: Reader): QueryBody {
   return selectAll({ kind: "tableName", path, hints: [], asOf: null, at }, reader.placeFrom(start));
 }
 
-const selectAll = (from: TableNode, at: QueryNode["at"]): SelectNode => ({
+export const selectAll = (from: TableNode | null, at: QueryNode["at"]): SelectNode => ({
   kind: "select",
   hints: [],
   isDistinct: false,

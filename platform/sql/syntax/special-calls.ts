@@ -13,7 +13,7 @@
 // | TRANSLATE(t USING c), CONVERT(t USING c)   | t, symbol                                     |
 //
 // The JSON functions are in `json-calls.ts`.
-import { call, symbol } from "./calls.ts";
+import { between, type SpecialCall, symbol } from "./calls.ts";
 import { parseExpression } from "./expressions.ts";
 import { parseFunctionCall, parsePath } from "./function-calls.ts";
 import { jsonCalls } from "./json-calls.ts";
@@ -21,19 +21,6 @@ import { nameValue, type Reader } from "./reader.ts";
 import { placeOf } from "./token.ts";
 import type { ExpressionNode } from "./tree.ts";
 import { parseDataType } from "./types.ts";
-
-export type SpecialCall = (reader: Reader) => ExpressionNode;
-
-/** Makes a rule that reads the name and the brackets of a function, and lets `rule` read the arguments between the brackets. */
-export const between =
-  (rule: (reader: Reader) => ExpressionNode[], name?: string): SpecialCall =>
-  (reader) => {
-    const start = reader.next();
-    reader.expect("(");
-    const args = rule(reader);
-    reader.expect(")");
-    return call(name ?? start.key, args, reader.placeFrom(start));
-  };
 
 /** Reads a unit of time, such as DAY. Any name is taken here: units such as MILLENNIUM are only checked together with the types. */
 function parseUnit(reader: Reader): ExpressionNode {

@@ -13,7 +13,7 @@ import { groupMetadataRecord } from "./group-records.ts";
 export type ClassicStep = GroupDecision<void>;
 export const nothing: ClassicStep = { records: [], answer: undefined, isApplied: true };
 
-/** Converts the error code of a failed append to `__consumer_offsets` to the error code that the waiting members get. */
+/** Converts the error code of a failed append to a coordinator's topic to the error code that the waiting clients get. */
 export function memberErrorOfAppend(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:

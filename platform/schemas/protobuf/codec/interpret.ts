@@ -3,8 +3,8 @@ import { ScalarType, WireType } from "../base/bufbuild.ts";
 import { protobufLimits } from "../base/limits.ts";
 import { keyOf, keysOf } from "./keys.ts";
 import { type Decode, type Encode, type FieldPlan, mayBeNull, type TypePlan, wireOf } from "./plan.ts";
-import { cursor, readInt32, readVarint } from "./read.ts";
-import { merge, missing, nameOf, readEntry, readLength, readScalar, short, skip, tooDeep, tooMuch } from "./support.ts";
+import { cursor, readVarint } from "./read.ts";
+import { merge, missing, nameOf, readEntry, readLength, readValue, short, skip, tooDeep, tooMuch } from "./support.ts";
 import { closeLength, writeInt32, writeVarint32 } from "./write.ts";
 
 type Plain = Record<string, unknown>;
@@ -178,16 +178,6 @@ function readField(
   const { p } = cursor;
   addValue(field, value, message);
   return p;
-}
-
-function readValue(field: FieldPlan, buffer: Buffer, position: number, end: number, depth: number): unknown {
-  if (field.enum !== undefined) return nameOf(field, readInt32(buffer, position) as number);
-  if (field.scalar !== undefined) return readScalar(field.scalar, field.isText, buffer, position, end);
-  if (field.isGroup) return field.message!.decode(buffer, position, end, depth + 1, field.number);
-  const until = readLength(buffer, position, end);
-  const value = field.message!.decode(buffer, cursor.p, until, depth + 1, 0);
-  cursor.p = until;
-  return value;
 }
 
 function addValue(field: FieldPlan, value: unknown, message: Plain): void {

@@ -80,7 +80,7 @@ export function readEntry(
       key = readScalar(field.key!, field.isText, buffer, p, end);
       p = cursor.p;
     } else if (tag === (16 | wireOf(field))) {
-      value = readMapValue(field, buffer, p, end, depth);
+      value = readValue(field, buffer, p, end, depth);
       isKnown = value !== undefined;
       p = cursor.p;
     } else p = skip(buffer, p, tag, end, depth);
@@ -96,9 +96,10 @@ function zeroOf(field: FieldPlan): unknown {
   return field.scalar?.type === ScalarType.BYTES ? new Uint8Array() : field.scalar?.zero;
 }
 
-function readMapValue(field: FieldPlan, buffer: Buffer, position: number, end: number, depth: number): unknown {
+export function readValue(field: FieldPlan, buffer: Buffer, position: number, end: number, depth: number): unknown {
   if (field.enum !== undefined) return nameOf(field, readInt32(buffer, position) as number);
   if (field.scalar !== undefined) return readScalar(field.scalar, field.isText, buffer, position, end);
+  if (field.isGroup) return field.message!.decode(buffer, position, end, depth + 1, field.number);
   const until = readLength(buffer, position, end);
   const value = field.message!.decode(buffer, cursor.p, until, depth + 1, 0);
   cursor.p = until;

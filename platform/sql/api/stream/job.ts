@@ -19,6 +19,7 @@ import { valueForms } from "../../plan/build/object-forms.ts";
 import type { Row as SqlRow } from "../../values/value.ts";
 import { type SinkNode, type SourceNode, type StreamNode, type StreamPort, stepsOf } from "./graph.ts";
 import { ProcessElements } from "./process-operator.ts";
+import { optionsTable } from "./sources.ts";
 
 /** Passes the elements of a step on to the steps that read them. The main output and each side output have readers of their own. */
 class Outputs implements RowInput {
@@ -67,21 +68,7 @@ const clockMs = 50;
  * Describes a source or sink of the program as a table. Checkpoints store a source's positions under the path of its table, so the path must not change when
  * steps are added to the program or taken out of it.
  */
-const placeOf = ({ name }: StreamNode): ConnectedTable => ({
-  path: ["streams", "program", name],
-  table: {
-    kind: "table",
-    columns: [],
-    watermark: null,
-    primaryKey: null,
-    partitionKeys: [],
-    distribution: null,
-    options: new Map(),
-    comment: null,
-  },
-  columns: [],
-  primaryKey: [],
-});
+const placeOf = ({ name }: StreamNode): ConnectedTable => optionsTable(name, {});
 
 class JobAssembly {
   readonly #host: PlanHost;

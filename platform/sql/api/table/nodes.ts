@@ -1,6 +1,8 @@
 // Makes the parts of the syntax tree that the Table API needs. These parts have no position in an SQL text, because the program has built them itself.
+
 import { nowhere } from "../../plan/base/expression.ts";
 import { call, operator, symbol } from "../../syntax/calls.ts";
+import { plainQuery, selectAll } from "../../syntax/queries.ts";
 import type { ExpressionNode, PlacedCall, QueryBody, QueryNode, SelectNode, TableNode } from "../../syntax/tree.ts";
 
 export const at = nowhere;
@@ -36,28 +38,11 @@ export function literalNode(value: unknown): ExpressionNode {
 }
 
 export const selectNode = (from: TableNode | null, more: Partial<SelectNode> = {}): SelectNode => ({
-  kind: "select",
-  hints: [],
-  isDistinct: false,
-  items: [{ value: starNode, alias: null, at }],
-  from,
-  where: null,
-  groupBy: null,
-  having: null,
-  windows: [],
-  qualify: null,
-  at,
+  ...selectAll(from, at),
   ...more,
 });
 
-export const queryNode = (body: QueryBody): QueryNode => ({
-  with: [],
-  body,
-  orderBy: [],
-  offset: null,
-  limit: null,
-  at,
-});
+export const queryNode = (body: QueryBody): QueryNode => plainQuery(body, at);
 
 /** The query as a table in FROM. For `SELECT * FROM x`, this is x itself, otherwise a subquery. */
 export function tableNode(query: QueryNode): TableNode {

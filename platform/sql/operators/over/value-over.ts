@@ -1,10 +1,12 @@
 // OVER with ORDER BY a column that is not a time attribute. A new row can change the results of all rows that come after it in this order. These rows are sent
 // again with their new results.
+
 import type { Aggregates } from "../aggregates/aggregates.ts";
 import { areEqual, areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, type RowOrder, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
-import { firstPlaceOf, placeFor, RankedRow } from "../ranks/top-rows.ts";
+import { firstPlaceOf, placeFor } from "../ranks/top-rows.ts";
+import { KeyedRow } from "../state/rows-by-key.ts";
 import { StateTable } from "../state/state-table.ts";
 
 export interface ValueOverOptions {
@@ -19,7 +21,7 @@ export interface ValueOverOptions {
   readonly ttlMs: number;
 }
 
-class AnsweredRow extends RankedRow {
+class AnsweredRow extends KeyedRow {
   /** The results of all functions with OVER for this row. */
   answers: Row = [];
 }

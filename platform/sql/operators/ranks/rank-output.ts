@@ -1,8 +1,9 @@
 // Sends the results of a Top-N query when a row has come or gone and others have moved. The results are the rows at the places from `first` to `last` of each
 // partition, with or without their row numbers.
+
 import { type Row, type RowKind, rowKinds } from "../base/row.ts";
 import type { RowInput } from "../base/row-operator.ts";
-import type { RankedRow } from "./top-rows.ts";
+import type { KeyedRow } from "../state/rows-by-key.ts";
 
 export interface RankRange {
   /** The first and the last place that are part of the result, both included. Places are counted from 1. */
@@ -55,6 +56,6 @@ export class RankOutput {
 }
 
 /** Returns the row at a place, counted from 0; undefined if there is none. */
-export function rowAt(rows: readonly RankedRow[], place: number): Row | undefined {
+export function rowAt(rows: readonly KeyedRow[], place: number): Row | undefined {
   return rows[place]?.row;
 }

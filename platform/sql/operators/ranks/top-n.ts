@@ -1,10 +1,12 @@
 // Top-N queries: ROW_NUMBER() OVER (PARTITION BY … ORDER BY …) with an upper bound for the number, and ORDER BY … LIMIT.
+
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, type RowOrder, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
+import { KeyedRow } from "../state/rows-by-key.ts";
 import { StateTable } from "../state/state-table.ts";
 import { RankOutput, type RankRange, rowAt } from "./rank-output.ts";
-import { firstPlaceOf, placeFor, RankedRow } from "./top-rows.ts";
+import { firstPlaceOf, placeFor } from "./top-rows.ts";
 
 export interface TopNOptions extends RankRange {
   readonly partitionBy: readonly number[];
@@ -25,8 +27,8 @@ export class TopN extends SingleInput {
   readonly #output: RankOutput;
   readonly #keyOf: RowFunction<RowKey>;
   readonly #identityOf: RowFunction<RowKey>;
-  readonly #partitions = new Map<RowKey, RankedRow[]>();
-  readonly #state: StateTable<RankedRow>;
+  readonly #partitions = new Map<RowKey, KeyedRow[]>();
+  readonly #state: StateTable<KeyedRow>;
 
   constructor(options: TopNOptions) {
     super();
@@ -34,12 +36,12 @@ export class TopN extends SingleInput {
     this.#output = new RankOutput(options);
     this.#keyOf = keyOfColumns(options.partitionBy);
     this.#identityOf = keyOfColumns(options.uniqueKey);
-    this.#state = new StateTable<RankedRow>(this, {
+    this.#state = new StateTable<KeyedRow>(this, {
       ttlMs: options.ttlMs,
       all: () => [...this.#partitions.values()].flat(),
       save: ({ row }) => [row],
       load: ([row]) => {
-        const ranked = new RankedRow(row as Row);
+        const ranked = new KeyedRow(row as Row);
         const rows = this.#rowsOf(this.#keyOf(ranked.row));
         rows.splice(placeFor(rows, ranked.row, options.order), 0, ranked);
         return ranked;
@@ -68,15 +70,15 @@ export class TopN extends SingleInput {
     } else if (this.#options.strategy !== "update" || !this.#replace(rows, row)) this.#insert(rows, row);
   }
 
-  #rowsOf(key: RowKey): RankedRow[] {
+  #rowsOf(key: RowKey): KeyedRow[] {
     const known = this.#partitions.get(key);
     if (known !== undefined) return this.#state.hasTimeToLive ? this.#withoutExpired(key, known) : known;
-    const rows: RankedRow[] = [];
+    const rows: KeyedRow[] = [];
     this.#partitions.set(key, rows);
     return rows;
   }
 
-  #withoutExpired(key: RowKey, known: RankedRow[]): RankedRow[] {
+  #withoutExpired(key: RowKey, known: KeyedRow[]): KeyedRow[] {
     if (!known.some((ranked) => this.#state.hasExpired(ranked))) return known;
     const rows = known.filter((ranked) => {
       const isAlive = !this.#state.hasExpired(ranked);
@@ -87,12 +89,12 @@ export class TopN extends SingleInput {
     return rows;
   }
 
-  #insert(rows: RankedRow[], row: Row): void {
+  #insert(rows: KeyedRow[], row: Row): void {
     const { last, order, sendsBefore, strategy } = this.#options;
     const place = placeFor(rows, row, order);
     const keepsAll = strategy === "retract";
     if (place >= last && !keepsAll) return;
-    const ranked = new RankedRow(row);
+    const ranked = new KeyedRow(row);
     rows.splice(place, 0, ranked);
     this.#state.add(ranked);
     const pushedOut = rows[last]?.row;
@@ -112,7 +114,7 @@ export class TopN extends SingleInput {
     if (!keepsAll && rows.length > last) this.#state.remove(rows.pop()!);
   }
 
-  #remove(rows: RankedRow[], row: Row): void {
+  #remove(rows: KeyedRow[], row: Row): void {
     const { last, order } = this.#options;
     let place = firstPlaceOf(rows, row, order);
     while (place < rows.length && !areRowsEqual(rows[place]!.row, row)) {
@@ -134,7 +136,7 @@ export class TopN extends SingleInput {
   }
 
   /** Replaces the row that has the same unique key. The new row stands at the same place or before it. Returns false if no such row is among the first N. */
-  #replace(rows: RankedRow[], row: Row): boolean {
+  #replace(rows: KeyedRow[], row: Row): boolean {
     const { order, sendsBefore } = this.#options;
     const identity = this.#identityOf(row);
     const oldPlace = rows.findIndex((ranked) => this.#identityOf(ranked.row) === identity);
@@ -151,7 +153,7 @@ export class TopN extends SingleInput {
     } else {
       // The updated row moves behind all rows that are equal to it by ORDER BY. After a restart, equal rows are sorted by the ids of their state records. So
       // the updated row gets a new state record, which has the highest id.
-      const moved = new RankedRow(row);
+      const moved = new KeyedRow(row);
       this.#state.remove(ranked);
       rows.splice(place, 0, moved);
       this.#state.add(moved);

@@ -1,18 +1,10 @@
 // Keeps the rows of one partition in the order of ORDER BY. Rows that are equal by ORDER BY stay in the order of their arrival.
+
 import type { Row, RowOrder } from "../base/row.ts";
-import { StateRecord } from "../state/state-table.ts";
-
-export class RankedRow extends StateRecord {
-  row: Row;
-
-  constructor(row: Row) {
-    super();
-    this.row = row;
-  }
-}
+import type { KeyedRow } from "../state/rows-by-key.ts";
 
 /** Returns the index at which a new row belongs: after all rows that come before it or are equal to it by ORDER BY. */
-export function placeFor(rows: readonly RankedRow[], row: Row, order: RowOrder): number {
+export function placeFor(rows: readonly KeyedRow[], row: Row, order: RowOrder): number {
   let from = 0;
   let to = rows.length;
   while (from < to) {
@@ -24,7 +16,7 @@ export function placeFor(rows: readonly RankedRow[], row: Row, order: RowOrder):
 }
 
 /** Returns the index of the first row that is equal to `row` by ORDER BY, or comes after it. */
-export function firstPlaceOf(rows: readonly RankedRow[], row: Row, order: RowOrder): number {
+export function firstPlaceOf(rows: readonly KeyedRow[], row: Row, order: RowOrder): number {
   let from = 0;
   let to = rows.length;
   while (from < to) {

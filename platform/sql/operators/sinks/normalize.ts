@@ -1,10 +1,12 @@
 // Turns upserts into a full changelog: the input says only what a row is now, and this adds the old row of each update. For this it stores the last row of each
 // key.
+
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { onePerKey } from "../state/groups-on-disk.ts";
-import { StateRecord, StateTable } from "../state/state-table.ts";
+import { KeyedRow } from "../state/rows-by-key.ts";
+import { StateTable } from "../state/state-table.ts";
 
 export interface NormalizeOptions {
   readonly key: readonly number[];
@@ -14,31 +16,22 @@ export interface NormalizeOptions {
   readonly ttlMs: number;
 }
 
-class KnownRow extends StateRecord {
-  row: Row;
-
-  constructor(row: Row) {
-    super();
-    this.row = row;
-  }
-}
-
 export class Normalize extends SingleInput {
   readonly #options: NormalizeOptions;
   readonly #keyOf: RowFunction<RowKey>;
-  readonly #rows = new Map<RowKey, KnownRow>();
-  readonly #state: StateTable<KnownRow>;
+  readonly #rows = new Map<RowKey, KeyedRow>();
+  readonly #state: StateTable<KeyedRow>;
 
   constructor(options: NormalizeOptions) {
     super();
     this.#options = options;
     this.#keyOf = keyOfColumns(options.key);
-    this.#state = new StateTable<KnownRow>(this, {
+    this.#state = new StateTable<KeyedRow>(this, {
       ttlMs: options.ttlMs,
       all: () => this.#rows.values(),
       save: ({ row }) => [row],
       load: ([row]) => {
-        const known = new KnownRow(row as Row);
+        const known = new KeyedRow(row as Row);
         this.#rows.set(this.#keyOf(known.row), known);
         return known;
       },
@@ -60,7 +53,7 @@ export class Normalize extends SingleInput {
     const isKept = !isRemoval(kind) && (condition === null || condition(row) === true);
     if (known === undefined) {
       if (!isKept) return;
-      known = new KnownRow(row);
+      known = new KeyedRow(row);
       this.#rows.set(key, known);
       this.#state.add(known);
       return this.output.onRow(rowKinds.insert, row);

@@ -29,7 +29,7 @@ export class RowLayouts {
   }
 }
 
-class KeyedRow extends StateRecord {
+export class KeyedRow extends StateRecord {
   row: Row;
 
   constructor(row: Row) {
