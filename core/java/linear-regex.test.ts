@@ -69,6 +69,10 @@ describe("LinearRegex", () => {
 
   it("refuses what is too long, too deep or too large once repetitions are multiplied", () => {
     expect(() => new LinearRegex("a".repeat(10_241))).toThrow(/10241 characters/);
+    expect(() => new LinearRegex("a?".repeat(1001))).toThrow("more than 1000 quantifiers");
+    expect(() => new LinearRegex("(a|b)".repeat(1001))).toThrow("more than 1000 groups");
+    const prefixes = new LinearRegex(Array.from({ length: 900 }, (_, index) => `(t${index}-.*)`).join("|"));
+    expect(["t899-x", "t900-x"].map((name) => prefixes.matches(name))).toEqual([true, false]);
     expect(() => new LinearRegex("(".repeat(101) + ")".repeat(101))).toThrow(/groups are nested/);
     expect(() => new LinearRegex("((a{100}){100}){100}")).toThrow(/more than 4020 instructions/);
     expect(() => new LinearRegex(`(${"[(a]".repeat(2000)}){1000}`)).toThrow(/more than 12008 instructions/);

@@ -6,6 +6,10 @@ import { compileRe2 } from "./re2.ts";
 /** Patterns are sent in heartbeats and kept in the group's records, so their length is limited. */
 const patternCharactersMax = 10_240;
 const nestingMax = 100;
+/** The most groups, and the most quantifiers. Thousands of them take re2js 100 ms to compile, or to match one name. */
+const operatorsMax = 1000;
+/** Up to this many instructions, building a DFA while matching pays off. Beyond, it is four times as slow as the NFA. */
+const dfaInstructionsMax = 200;
 /** How many more instructions than characters a pattern may have. Counted repetitions multiply: `(a{100}){100}`. */
 const repeatedInstructionCountMax = 4000;
 /** How many instructions a class such as `\pL`, or a range that ends beyond ASCII, counts as. They compile slowly. */
@@ -32,9 +36,11 @@ export class LinearRegex {
 
   /** Whether the pattern matches the whole string. */
   matches(text: string): boolean {
-    // In the worst case each character meets each instruction. Eight such steps count as one unit.
-    this.workCount += text.length * Math.ceil(this.#compiled.programSize() / 8);
-    return this.#compiled.testExact(text);
+    // In the worst case each character meets each instruction. A unit is eight such steps, or two of the NFA.
+    const size = this.#compiled.programSize();
+    const isSmall = size <= dfaInstructionsMax;
+    this.workCount += text.length * Math.ceil(size / (isSmall ? 8 : 2));
+    return isSmall ? this.#compiled.testExact(text) : this.#compiled.matcher(text).matches();
   }
 }
 
@@ -50,7 +56,11 @@ function checkSize(pattern: string): void {
   const sizesAtOpenGroups: number[] = [];
   let size = (pattern.match(/\\[pP]|-(?:\\x\{|[^\0-\x7f])/g)?.length ?? 0) * wideSetSize;
   let lastPartSize = 0;
+  const counts = { groups: 0, quantifiers: 0 };
   for (const [text, min, max] of pattern.matchAll(token)) {
+    const kind = text === "(" ? "groups" : "*+?".includes(text) ? "quantifiers" : null;
+    if (kind !== null && ++counts[kind] > operatorsMax)
+      throw new RegexProblem(`the pattern has more than ${operatorsMax} ${kind}`);
     if (text === "(") sizesAtOpenGroups.push(size++);
     else if (text === ")") lastPartSize = size - (sizesAtOpenGroups.pop() ?? 0);
     else if (min !== undefined) {
