@@ -48,7 +48,10 @@ function readValue(tokens: Tokens, depth: number): SchemaAndValue {
   token = token.trim();
   if (depth > 0 && token === "null") return nothing;
   if (depth > 0 && (token === "true" || token === "false")) return { schema: booleanSchema, value: token === "true" };
-  return temporal(token, tokens) ?? numberOf(token);
+  const found = temporal(token, tokens) ?? numberOf(token);
+  if (found === null && depth > 0) throw new DataError("not a number");
+  // Many ids begin with a digit. An error for each of them would cost more than the rest of the record.
+  return found ?? { schema: stringSchema, value: tokens.text };
 }
 
 function quoted(tokens: Tokens): SchemaAndValue {
@@ -72,8 +75,8 @@ function temporal(token: string, tokens: Tokens): SchemaAndValue | null {
   return temporalFromText(token);
 }
 
-function numberOf(token: string): SchemaAndValue {
-  if (!/^[+-]?\d+\.?\d*([eE][+-]?\d+)?$/.test(token)) throw new DataError("no number");
+function numberOf(token: string): SchemaAndValue | null {
+  if (!/^[+-]?\d+\.?\d*([eE][+-]?\d+)?$/.test(token)) return null;
   let value: Decimal;
   try {
     value = Decimal.parse(token);
