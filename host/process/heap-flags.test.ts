@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 
 const contents = `
   import { getHeapSpaceStatistics } from "node:v8";
-  import { holdYoungGeneration, limitHeapGrowth, systemHeap } from "./heap.ts";
+  import { holdYoungGeneration, limitHeapGrowth, shrinkHeapWhenIdle, systemHeap } from "./heap.ts";
   if (process.argv[2] === "young") holdYoungGeneration();
   if (process.argv[2] === "growth") limitHeapGrowth(40);
   let kept = Array.from({ length: 200_000 }, (_, id) => ({ id, name: "customer " + id }));
@@ -13,17 +13,23 @@ const contents = `
   const youngBytes = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space").space_size;
   const fullBytes = systemHeap.usedBytes();
   kept = null;
-  systemHeap.collect();
-  console.log(JSON.stringify({ result, youngBytes, freedBytes: fullBytes - systemHeap.usedBytes() }));`;
+  if (process.argv[2] === "idle") shrinkHeapWhenIdle(20);
+  else systemHeap.collect();
+  const waiting = setInterval(() => {
+    const freedBytes = fullBytes - systemHeap.usedBytes();
+    if (process.argv[2] === "idle" && freedBytes < 4_000_000) return;
+    clearInterval(waiting);
+    console.log(JSON.stringify({ result, youngBytes, freedBytes }));
+  }, 20);`;
 
 test("the flags change how much memory a program holds, and not its result", () => {
   const stdin = { contents, resolveDir: import.meta.dirname };
   const input = buildSync({ stdin, bundle: true, platform: "node", write: false, logLevel: "error" }).outputFiles[0]!
     .text;
-  const [plain, young, growth] = ["plain", "young", "growth"].map((flag) =>
-    JSON.parse(execFileSync(process.execPath, ["-", flag], { input, encoding: "utf8" })),
+  const [plain, young, growth, idle] = ["plain", "young", "growth", "idle"].map((flag) =>
+    JSON.parse(execFileSync(process.execPath, ["-", flag], { input, encoding: "utf8", timeout: 50_000 })),
   );
-  expect([young.result, growth.result]).toEqual([plain.result, plain.result]);
+  expect([young.result, growth.result, idle.result]).toEqual([plain.result, plain.result, plain.result]);
   expect(young.youngBytes).toBeLessThan(plain.youngBytes / 2);
   expect(plain.freedBytes).toBeGreaterThan(4_000_000);
 }, 60_000);

@@ -66,3 +66,21 @@ export function limitHeapGrowth(percent: number): void {
 export function holdYoungGeneration(): void {
   setFlagsFromString("--semi-space-growth-factor=1");
 }
+
+/** Collects garbage as if memory were short, once after each busy time. A large heap would pause the process too long. */
+export function shrinkHeapWhenIdle(intervalMs = 4000): void {
+  let last = performance.eventLoopUtilization();
+  let shrunkBytes = 0;
+  const timer = setInterval(async () => {
+    const isBusy = performance.eventLoopUtilization(last).utilization > 0.1;
+    last = performance.eventLoopUtilization();
+    const bytes = getHeapStatistics().total_heap_size;
+    if (isBusy || bytes > 128 * mebibyte || bytes < shrunkBytes + 4 * mebibyte || !process.features.inspector) return;
+    const session = new (await import("node:inspector/promises")).Session();
+    session.connect();
+    await session.post("HeapProfiler.collectGarbage");
+    session.disconnect();
+    shrunkBytes = getHeapStatistics().total_heap_size;
+  }, intervalMs);
+  timer.unref();
+}

@@ -3,7 +3,7 @@ export * from "./child-process.ts";
 export { loadCompiled, storeCompiled } from "./compiled-bundle.ts";
 export { Doorbell, type DoorbellOptions } from "./doorbell.ts";
 export * from "./foreground.ts";
-export { type Heap, holdYoungGeneration, limitHeapGrowth, systemHeap } from "./heap.ts";
+export { type Heap, holdYoungGeneration, limitHeapGrowth, shrinkHeapWhenIdle, systemHeap } from "./heap.ts";
 export { installedFile, pathBesideBundle } from "./installed-file.ts";
 export * from "./machine-name.ts";
 export * from "./machine-zone.ts";

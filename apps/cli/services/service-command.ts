@@ -2,7 +2,7 @@
 
 import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { holdYoungGeneration, limitHeapGrowth } from "@blumfeld/host/process";
+import { holdYoungGeneration, limitHeapGrowth, shrinkHeapWhenIdle } from "@blumfeld/host/process";
 import type { BesideBroker } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import {
@@ -91,6 +91,7 @@ async function run(
   const beside = io.environment[besideVariable];
   if (row.isMostlyIdle === true) holdYoungGeneration();
   if (row.heapGrowthPercent !== undefined) limitHeapGrowth(row.heapGrowthPercent);
+  shrinkHeapWhenIdle();
   const [service, { startService }, { MetricRegistry, measureProcess }] = await Promise.all([
     row.load(),
     import("@blumfeld/service"),
