@@ -25,7 +25,7 @@ export * from "./joins/temporal-join.ts";
 export * from "./joins/window-join.ts";
 export * from "./over/arrival-over.ts";
 export * from "./over/batch-over.ts";
-export { type Frame } from "./over/frame.ts";
+export type { Frame } from "./over/frame.ts";
 export * from "./over/time-over.ts";
 export * from "./over/value-over.ts";
 export * from "./patterns/match.ts";
