@@ -39,6 +39,7 @@ export function literalNode(value: unknown): ExpressionNode {
 
 export const selectNode = (from: TableNode | null, more: Partial<SelectNode> = {}): SelectNode => ({
   ...selectAll(from, at),
+  items: [{ value: starNode, alias: null, at }],
   ...more,
 });
 
