@@ -58,6 +58,7 @@ const platformPackages = [
   "connectors",
   "streams",
   "sql",
+  "ksql",
   "rest-proxy",
   "mqtt",
 ];
@@ -79,6 +80,7 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/connectors", "platform/connectors"],
   ["@blumfeld/streams", "platform/streams"],
   ["@blumfeld/sql", "platform/sql"],
+  ["@blumfeld/ksql", "platform/ksql"],
   ["@blumfeld/rest-proxy", "platform/rest-proxy"],
   ["@blumfeld/mqtt", "platform/mqtt"],
   ["@blumfeld/console", "apps/console"],

@@ -1,4 +1,4 @@
-export { SqlError } from "../errors.ts";
+export { type Place, SqlError } from "../errors.ts";
 export * from "./complete.ts";
 export * from "./parse.ts";
 export * from "./split-script.ts";

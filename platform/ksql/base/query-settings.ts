@@ -1,0 +1,77 @@
+// The settings that a request may change with SET. The server's own values are their defaults.
+import {
+  atLeast,
+  bool,
+  int,
+  long,
+  low,
+  medium,
+  parseSettings,
+  type Settings,
+  string,
+} from "@blumfeld/core/model/settings";
+import { defineServiceSettings, setting } from "@blumfeld/service";
+import { refusal } from "./errors.ts";
+
+export const querySettings = defineServiceSettings({
+  "blumfeld.ksql.extensions": setting(
+    bool(true, medium),
+    "Whether statements may use what Blumfeld adds to ksqlDB. With false, these statements are refused as ksqlDB refuses them, and Streams runs without its differences from Java's.",
+  ),
+  "blumfeld.ksql.emit.final.idle.ms": setting(
+    long(10_000, medium, atLeast(0)),
+    "If a query with EMIT FINAL gets no record for this long, its windows close by the wall clock. With 0, only a later record closes a window, as in ksqlDB.",
+  ),
+  "ksql.persistence.default.format.key": setting(string("KAFKA", medium), "The key format if WITH names none."),
+  "ksql.persistence.default.format.value": setting(string(null, medium), "The value format if WITH names none."),
+  "ksql.persistence.wrap.single.values": setting(
+    string(null, low),
+    "The default of WRAP_SINGLE_VALUE, true or false, for formats that allow both.",
+  ),
+  "ksql.output.topic.name.prefix": setting(string("", medium), "The prefix of sink topics that WITH does not name."),
+  "ksql.create.or.replace.enabled": setting(bool(true, low), "Whether CREATE OR REPLACE is allowed."),
+  "ksql.insert.into.values.enabled": setting(bool(true, low), "Whether INSERT … VALUES is allowed."),
+  "ksql.variable.substitution.enable": setting(bool(true, low), "Whether variables in statements are replaced."),
+  "ksql.nested.error.set.null": setting(
+    bool(true, low),
+    "If an element of ARRAY, MAP or STRUCT fails: true makes that element null, false the whole value.",
+  ),
+  "ksql.timestamp.throw.on.invalid": setting(
+    bool(false, low),
+    "Whether a record without a valid timestamp fails the query. With false, it is logged and skipped.",
+  ),
+  "ksql.fail.on.deserialization.error": setting(
+    bool(false, medium),
+    "Whether an unreadable record fails the query. With false, it is logged and skipped.",
+  ),
+  "ksql.functions.collect_list.limit": setting(int(null, low, atLeast(0)), "The most values in a COLLECT_LIST."),
+  "ksql.functions.collect_set.limit": setting(int(null, low, atLeast(0)), "The most values in a COLLECT_SET."),
+  "ksql.query.pull.table.scan.enabled": setting(bool(true, medium), "Whether a pull query may read a whole table."),
+  "ksql.query.pull.range.scan.enabled": setting(
+    bool(true, low),
+    "Accepted for ksqlDB's clients. A range of keys is read by a table scan either way.",
+  ),
+  "ksql.query.pull.stream.enabled": setting(bool(true, low), "Whether pull queries may read streams."),
+  "ksql.query.pull.limit.clause.enabled": setting(bool(true, low), "Whether pull queries may have LIMIT."),
+  "ksql.query.push.v2.enabled": setting(
+    bool(false, medium),
+    "Whether push queries that only filter and project the new results of a persistent query share one consumer.",
+  ),
+});
+
+/** `unknown` has the settings of Streams and of the Kafka clients, such as `auto.offset.reset`. */
+export type QuerySettings = Settings<typeof querySettings>;
+
+/** Settings as a request or a command has them. */
+export type Properties = Readonly<Record<string, string>>;
+
+/** Reads the settings. Of equal names, the last counts. Throws an SqlError if a value is invalid. */
+export function querySettingsOf(...layers: readonly Properties[]): QuerySettings {
+  const parsed = parseSettings(querySettings, Object.assign({}, ...layers) as Properties);
+  if (parsed.ok) return parsed.settings;
+  throw refusal(parsed.problems.map(({ message }) => message).join("\n"));
+}
+
+/** A setting of Streams or of the Kafka clients, which ksqlDB accepts with and without the prefix `ksql.streams.`. */
+export const streamsSetting = ({ unknown }: QuerySettings, name: string): string | undefined =>
+  unknown.get(name) ?? unknown.get(`ksql.streams.${name}`);
