@@ -456,6 +456,16 @@ test("without a position, from a time before now: autoOffsetReset by duration", 
   expect((await until(consumer.poll(100))).map((message) => message.valueText())).toEqual(["5000", "3000"]);
 });
 
+test("without a position, from a given time: autoOffsetReset with a timestamp", async () => {
+  cluster.append(partitionOf(0), (builder) => {
+    for (const time of [1000, 2000, 3000]) builder.append(time, null, String(time));
+    return builder.build();
+  });
+  expect(() => make({ autoOffsetReset: { timestamp: -1 } })).toThrow("autoOffsetReset.timestamp=-1");
+  make({ autoOffsetReset: { timestamp: 2000 } }).assign([{ topic: "orders", partition: 0 }]);
+  expect((await until(consumer.poll(100))).map((message) => message.valueText())).toEqual(["2000", "3000"]);
+});
+
 test("what is fetched and not yet read stays within the budget", async () => {
   fill(
     0,

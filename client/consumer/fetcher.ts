@@ -405,6 +405,7 @@ export class Fetcher {
     const { autoOffsetReset } = this.#options;
     if (autoOffsetReset === "none") return null;
     if (typeof autoOffsetReset === "string") return autoOffsetReset;
+    if ("timestamp" in autoOffsetReset) return { timestamp: autoOffsetReset.timestamp };
     return { timestamp: this.#cluster.context.clock.wallMs() - autoOffsetReset.byDurationMs };
   }
 

@@ -7,8 +7,16 @@ import type { ConsumerInterceptor } from "./interceptors.ts";
 
 /** "read_uncommitted" also reads messages of open and aborted transactions; "read_committed" does not. */
 export type IsolationLevel = "read_uncommitted" | "read_committed";
-/** Where to start without a committed offset. `byDurationMs`: this long before now (KIP-1106). */
-export type AutoOffsetReset = "earliest" | "latest" | "none" | { readonly byDurationMs: number };
+/**
+ * Where to start without a committed offset. `byDurationMs`: this long before now (KIP-1106). `timestamp`: at the first
+ * message with this time or a later one, in milliseconds since 1970.
+ */
+export type AutoOffsetReset =
+  | "earliest"
+  | "latest"
+  | "none"
+  | { readonly byDurationMs: number }
+  | { readonly timestamp: number };
 
 /** The settings of a consumer. */
 export interface ConsumerOptions extends ClientOptions, GroupOptions {
@@ -102,12 +110,14 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
     );
   }
   const autoOffsetReset = options.autoOffsetReset ?? "latest";
-  if (typeof autoOffsetReset === "object")
+  if (typeof autoOffsetReset === "object" && "timestamp" in autoOffsetReset)
+    checkedNumber("autoOffsetReset.timestamp", autoOffsetReset.timestamp ?? Number.NaN, 0, 0);
+  else if (typeof autoOffsetReset === "object")
     checkedNumber("autoOffsetReset.byDurationMs", autoOffsetReset.byDurationMs, 0, 0);
   else if (!["earliest", "latest", "none"].includes(autoOffsetReset)) {
     throw clientError(
       "CLIENT_INVALID_OPTION",
-      `autoOffsetReset=${autoOffsetReset} is not earliest, latest, none or { byDurationMs }`,
+      `autoOffsetReset=${autoOffsetReset} is not earliest, latest, none, { byDurationMs } or { timestamp }`,
     );
   }
   const partitionBytesMax = checkedNumber("partitionBytesMax", options.partitionBytesMax, mebibyte, 1, int32Max);

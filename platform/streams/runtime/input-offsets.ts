@@ -67,7 +67,7 @@ export class InputOffsets {
         `the group has committed no offset of ${input.topic}-${input.partition}, and offsetReset is "none": commit one with blum kafka-consumer-groups, or choose "earliest" or "latest"`,
       );
     if (reset !== "latest") {
-      const timestamp = clock.wallMs() - reset.byDurationMs;
+      const timestamp = "timestamp" in reset ? reset.timestamp : clock.wallMs() - reset.byDurationMs;
       const [found] = await consumer.offsetsForTimes([{ ...input, timestamp }], { signal });
       if (found != null) return { ...input, offset: found.offset };
     }

@@ -2,8 +2,9 @@
 import type { AutoOffsetReset } from "@blumfeld/client";
 
 /**
- * Where a new application begins to read a topic: at its first record, after its last one, or with the records that are at most `byDurationMs` old. "none": the
- * application fails if its group has committed no offset.
+ * Where a new application begins to read a topic: at its first record, after its last one, with the records that are at
+ * most `byDurationMs` old, or with the first record whose time is `timestamp` or later. "none": the application fails
+ * if its group has committed no offset.
  */
 export type OffsetReset = AutoOffsetReset;
 
@@ -11,9 +12,10 @@ export type OffsetReset = AutoOffsetReset;
 export function checkOffsetReset(reset: OffsetReset | undefined, name: string): void {
   const names: readonly unknown[] = [undefined, "earliest", "latest", "none"];
   if (names.includes(reset)) return;
-  const { byDurationMs = Number.NaN } = Object(reset) as { readonly byDurationMs?: number };
-  if (!(Number.isSafeInteger(byDurationMs) && byDurationMs >= 0))
+  const given = Object(reset) as { readonly byDurationMs?: number; readonly timestamp?: number };
+  const ms = ("timestamp" in given ? given.timestamp : given.byDurationMs) ?? Number.NaN;
+  if (!(Number.isSafeInteger(ms) && ms >= 0))
     throw new RangeError(
-      `${name} is ${JSON.stringify(reset)}: it must be earliest, latest, none or { byDurationMs }, with milliseconds from 0 on`,
+      `${name} is ${JSON.stringify(reset)}: it must be earliest, latest, none, { byDurationMs } or { timestamp }, with milliseconds from 0 on`,
     );
 }

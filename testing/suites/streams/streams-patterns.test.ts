@@ -64,6 +64,20 @@ test("a pattern has its own offsetReset", { timeout }, async () => {
   expect((await world.recordsOf("both", 2)).sort()).toEqual(["1=before", "3=after"]);
 });
 
+test("a new application begins at a timestamp, its own or that of a source", { timeout }, async () => {
+  await world.createTopics({ "timed-a": 1, "timed-b": 1, since: 1 });
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  const now = Date.now();
+  for (const topic of ["timed-a", "timed-b"])
+    await producer.send([3, 2, 1].map((age) => ({ topic, key: topic, value: `${age}`, timestamp: now - age })));
+  const builder = new StreamsBuilder();
+  builder.stream("timed-a", text).to("since", text);
+  builder.stream("timed-b", { ...text, offsetReset: { timestamp: now - 1 } }).to("since", text);
+  await using app = world.newApp(builder.build(), { applicationId: "timed", autoOffsetReset: { timestamp: now - 2 } });
+  await app.start();
+  expect((await world.recordsOf("since", 3)).sort()).toEqual(["timed-a=1", "timed-a=2", "timed-b=1"]);
+});
+
 test("a topic that two patterns match ends the application, and says which patterns", { timeout }, async () => {
   await world.createTopics({ "eu-1": 1, merged: 1 });
   const builder = new StreamsBuilder();
