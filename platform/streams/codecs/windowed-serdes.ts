@@ -59,6 +59,8 @@ function preparationOf<K>(
   };
 }
 
-function bytesOf(encoded: Uint8Array | string): Uint8Array {
+/** A key that its serde writes as null has no bytes before its window. */
+function bytesOf(encoded: Uint8Array | string | null): Uint8Array {
+  if (encoded === null) return Buffer.alloc(0);
   return typeof encoded === "string" ? Buffer.from(encoded) : encoded;
 }

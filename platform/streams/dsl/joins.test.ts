@@ -1,4 +1,4 @@
-import { string } from "@blumfeld/client";
+import { type Serde, string } from "@blumfeld/client";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import type { DifferencesOption } from "../differences.ts";
 import { JoinWindows, type KStream, type KTable, StreamsBuilder } from "../index.ts";
@@ -92,4 +92,75 @@ test("a grace period needs a table that keeps versions for as long", () => {
   expect(() => join()).toThrow("its table keeps no versions: give the table `historyRetentionMs` of at least 10");
   expect(() => join(5)).toThrow("keeps versions for 5 ms only");
   expect(() => JoinWindows.ofTimeDifferenceWithNoGrace(5).before(-6)).toThrow("the sum must be at least 0");
+});
+
+describe("JoinWindows.of", () => {
+  test("the grace period is a day less the window, and before and after keep it and the kind", () => {
+    expect(JoinWindows.of(1000).before(5).after(7)).toMatchObject({ graceMs: 86_398_000, isEager: true });
+    expect(JoinWindows.of(50_000_000).graceMs).toBe(0);
+  });
+
+  test.each([
+    ["join", ["a-x", "a-y"]],
+    ["leftJoin", ["a-null", "a-x", "a-y", "b-null"]],
+    ["outerJoin", ["a-null", "a-x", "a-y", "null-z", "b-null"]],
+  ] as const)("%s sends what has no match at once, and has no store for it", (kind, expected) => {
+    const builder = new StreamsBuilder();
+    const [left, right] = [builder.stream("left", text), builder.stream("right", text)];
+    left[kind as "outerJoin"](right, (one, other) => `${one}-${other}`, JoinWindows.of(10).after(20)).to("out", text);
+    const topology = builder.build();
+    const driver = new TopologyTestDriver(topology);
+    const pipe = (topic: string, value: string, time: number) =>
+      driver.createInputTopic(topic, text).pipeInput("k", value, time);
+    pipe("left", "a", 100);
+    pipe("right", "x", 90);
+    pipe("right", "y", 120);
+    pipe("right", "z", 121);
+    pipe("left", "b", 1e9);
+    expect(driver.createOutputTopic("out", text).readValuesToList()).toEqual(expected);
+    expect(String(topology.describe())).toContain("KSTREAM-MERGE-0000000006");
+    expect(String(topology.describe())).not.toContain("SHARED");
+  });
+});
+
+describe("a serde that returns null", () => {
+  /** Writes "none" as null, and reads "void" as null. */
+  const partial = {
+    name: "partial",
+    serialize: (value: string) => (value === "none" ? null : value),
+    deserialize: (bytes: Buffer) => (String(bytes) === "void" ? null : String(bytes)),
+  } as Serde<string>;
+  const serdes = { key: partial, value: partial };
+  const pair = (one: unknown, other: unknown) => `${one}-${other}`;
+  type Step = (
+    stream: KStream<string | null, string>,
+    builder: StreamsBuilder,
+  ) => KStream<string | null, string | null>;
+
+  test.each<[string, Step, string]>([
+    ["a sink", (stream) => stream, "null=a null=b k=c k=null"],
+    // As in Java, null keys are filtered out before the serde writes the others.
+    ["a repartition topic", (stream) => stream.repartition(), "null=a k=c k=null"],
+    ["a table", (stream) => stream.toTable({ store: "rows" }).toStream(), "k=c k=null"],
+    ["an aggregate", (stream) => stream.groupByKey().reduce(pair).toStream(), "k=c k=c-none"],
+    [
+      "a left join with a table",
+      (stream, builder) => stream.leftJoin(builder.table("other", serdes), pair),
+      "null=a-null null=b-null k=c-null k=none-null",
+    ],
+    [
+      "a left join of streams",
+      (stream, builder) => stream.leftJoin(builder.stream("other", serdes), pair, JoinWindows.of(5)),
+      "null=a-null null=b-null k=c-null k=none-null",
+    ],
+  ])("is like a null key or value in %s", (_name, step, expected) => {
+    const builder = new StreamsBuilder();
+    step(builder.stream("in", serdes), builder).to("out", serdes);
+    const driver = new TopologyTestDriver(builder.build());
+    const input = driver.createInputTopic("in", text);
+    for (const record of ["none=a", "void=b", "k=c", "k=none"])
+      input.pipeInput(...(record.split("=") as [string, string]));
+    const records = driver.createOutputTopic("out", text).readKeyValuesToList();
+    expect(records.map(({ key, value }) => `${key}=${value}`).join(" ")).toBe(expected);
+  });
 });

@@ -96,7 +96,7 @@ export function joinStreams(
       store: store(named(options.store, rightSuffix, rightNumbered), rightSerdes),
     },
     name: partName("-merge", "KSTREAM-MERGE-"),
-    unmatched: kind.left && kind.right ? null : unmatched,
+    unmatched: (kind.left && kind.right) || windows.isEager ? null : unmatched,
     // One store is enough for a join of a stream with itself, as long as no record is without a match. Each record matches at least itself, unless the windows
     // exclude records with the same time.
     sharesStore: plan.optimizations.has("single.store.self.join") && beforeMs >= 0 && afterMs >= 0,

@@ -80,6 +80,7 @@ export class AggregateTable extends Aggregate {
   }
 
   override onChange(key: unknown, value: unknown, removed: unknown, time: number, headers: Headers): void {
+    if (key === null) return this.drop("nullKey");
     const old = this.state.get(key);
     const resultTime = old === null ? time : Math.max(time, this.state.time);
     let aggregate = removed === null || old === null ? old : this.#subtract(key, removed, old);

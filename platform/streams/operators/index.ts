@@ -12,7 +12,15 @@ export {
   type LookUpOptions,
   type WaitingRecords,
 } from "./look-up.ts";
-export { type DropReason, type Headers, interruption, noHeaders, Operator, type OperatorHost } from "./operator.ts";
+export {
+  type DropReason,
+  type Headers,
+  interruption,
+  NullKeyError,
+  noHeaders,
+  Operator,
+  type OperatorHost,
+} from "./operator.ts";
 export { JoinWithSelf } from "./self-join.ts";
 export { AggregateSessions, type SessionBounds, type SessionMerger } from "./sessions.ts";
 export { AggregateSlidingWindows, type SlidingWindowBounds } from "./sliding-windows.ts";

@@ -1,6 +1,6 @@
 // Joins a stream with a table: looks up one row of the table for each record. When the table changes, no result is sent.
 import type { KeptTime } from "./kept-time.ts";
-import { type Headers, Operator } from "./operator.ts";
+import { type Headers, NullKeyError, Operator } from "./operator.ts";
 import type { RecordFunction } from "./stream.ts";
 import type { TableView } from "./table-state.ts";
 
@@ -31,9 +31,18 @@ export class LookUp extends Operator {
 
   /** Joins a record with the table's row whose key is `tableKey`. */
   protected join(key: unknown, value: unknown, time: number, headers: Headers, tableKey: unknown): void {
-    const { join, needsRow, table } = this.#options;
-    const row = tableKey === null ? null : table.getAsOf(tableKey, time);
+    const { join, needsRow } = this.#options;
+    const row = tableKey === null ? null : this.#rowOf(tableKey, time);
     if (row !== null || !needsRow) this.forward(key, join(value, row, key), time, headers);
+  }
+
+  #rowOf(tableKey: unknown, time: number): unknown {
+    try {
+      return this.#options.table.getAsOf(tableKey, time);
+    } catch (error) {
+      if (error instanceof NullKeyError && !this.#options.needsRow) return null;
+      throw error;
+    }
   }
 }
 
@@ -83,14 +92,25 @@ export class LookUpAfterGrace extends LookUp {
       throw new TypeError(
         "a record without a key cannot wait for a versioned table: filter such records out before the join",
       );
-    if (key === null || time < this.#streamTime - graceMs) super.join(key, value, time, headers, tableKey);
+    if (key === null || time < this.#streamTime - graceMs || !this.#keep(key, value, time))
+      super.join(key, value, time, headers, tableKey);
     else {
-      waiting.add(key, value, time);
       this.#streamTime = Math.max(this.#streamTime, time);
       this.#options.streamTime.set(this.#streamTime);
     }
     waiting.release(this.#streamTime - graceMs, (waitingKey, ...record) =>
       super.join(waitingKey, ...record, this.#options.keyOf(waitingKey, record[0])),
     );
+  }
+
+  /** Returns false if the key counts as null. */
+  #keep(key: unknown, value: unknown, time: number): boolean {
+    try {
+      this.#options.waiting.add(key, value, time);
+      return true;
+    } catch (error) {
+      if (error instanceof NullKeyError) return false;
+      throw error;
+    }
   }
 }

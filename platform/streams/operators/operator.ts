@@ -16,6 +16,12 @@ export const noHeaders: Headers = [];
  */
 export const interruption: unique symbol = Symbol("interruption");
 
+/**
+ * A store throws this for a key that its serde writes as null. The key then counts as null: unless the operator catches
+ * the error, its host drops the record. So no key has to be encoded once more only to find this out.
+ */
+export class NullKeyError extends TypeError {}
+
 /** Why an operator dropped a record. */
 export type DropReason =
   | "nullKey"

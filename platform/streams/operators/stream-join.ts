@@ -1,6 +1,6 @@
 // Joins of two streams: records with the same key match if their times are close enough. Both sides keep their records for as long as a match can come.
 import type { KeptTime } from "./kept-time.ts";
-import { type Headers, noHeaders, Operator } from "./operator.ts";
+import { type Headers, NullKeyError, noHeaders, Operator } from "./operator.ts";
 
 /** The stored records of one side of a join, by key and time. */
 export interface JoinRecords {
@@ -23,8 +23,18 @@ export class KeepForJoin extends Operator {
   }
 
   override onRecord(key: unknown, value: unknown, time: number, headers: Headers): void {
-    if (key !== null) this.#records.put(key, value, time);
-    this.forward(key, value, time, headers);
+    this.forward(key !== null && this.#keep(key, value, time) ? key : null, value, time, headers);
+  }
+
+  /** Returns false if the key counts as null. */
+  #keep(key: unknown, value: unknown, time: number): boolean {
+    try {
+      this.#records.put(key, value, time);
+      return true;
+    } catch (error) {
+      if (error instanceof NullKeyError) return false;
+      throw error;
+    }
   }
 }
 
@@ -52,7 +62,7 @@ export interface StreamJoinOptions {
   /** How much newer than the left record the right one may be if the two are to match. */
   readonly afterMs: number;
   readonly graceMs: number;
-  /** Where records wait for a match. Null: records without a match are left out. */
+  /** Where records wait for a match. Null: records without a match are sent at once or not at all. */
   readonly unmatched: UnmatchedStore | null;
   /** Where the fields of `StreamJoin` with these names are kept for a restart. */
   readonly streamTime: KeptTime;
@@ -168,13 +178,14 @@ export class JoinStreamSide extends Operator {
   #wait(key: unknown, value: unknown, time: number, headers: Headers): void {
     const shared = this.#shared;
     const isLeft = this.#isLeft;
-    const { lateRecordsWait } = shared.options;
+    const { lateRecordsWait, unmatched } = shared.options;
     const last = lateRecordsWait ? shared.lastMatchTime(isLeft, time) : Math.max(0, time + shared.aheadMs(isLeft));
-    if (last < shared.streamTime) return this.forward(key, shared.joined(isLeft, value, null, key), time, headers);
+    if (unmatched === null || last < shared.streamTime)
+      return this.forward(key, shared.joined(isLeft, value, null, key), time, headers);
     shared.setOldestWaiting(Math.min(this.#oldestWaiting(), time));
     const side = isLeft ? "left" : "right";
     shared.noneBefore[side] = Math.min(shared.noneBefore[side], time);
-    shared.options.unmatched!.add(isLeft, key, time, value);
+    unmatched.add(isLeft, key, time, value);
   }
 
   #oldestWaiting(): number {

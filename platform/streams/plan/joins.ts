@@ -41,7 +41,7 @@ export interface StreamJoinPlan {
   readonly name: string;
   readonly left: JoinSideNames & { readonly store: StoreDefinition };
   readonly right: JoinSideNames & { readonly store: StoreDefinition };
-  /** The store in which records wait for a match. Null in an inner join. */
+  /** The store in which records wait for a match. Null in an inner join and in an eager one. */
   readonly unmatched: StoreDefinition | null;
   readonly options: Omit<StreamJoinOptions, "unmatched" | "streamTime" | "oldestWaiting">;
   /** Whether one store serves both sides if the stream is joined with itself. */

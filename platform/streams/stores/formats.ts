@@ -10,6 +10,7 @@ import {
   encodeTimestamped,
   encodeWithHeaders,
 } from "../codecs/stored-values.ts";
+import { NullKeyError } from "../operators/index.ts";
 import type { StoredHeaders, ValueAndTimestamp } from "./api.ts";
 
 const noHeaders: StoredHeaders = [];
@@ -37,9 +38,18 @@ export class StoreSerde<T> {
     this.#context = { topic, part };
   }
 
+  /** Throws if the serde returns null, for a key a NullKeyError. */
   write(value: T): Buffer {
+    const bytes = this.writeOrNull(value);
+    if (bytes !== null) return bytes;
+    const failure = this.#failure("written", "it has returned null");
+    throw this.#context.part === "key" ? new NullKeyError(failure.message) : failure;
+  }
+
+  writeOrNull(value: T): Buffer | null {
     if (typeof value === "string" && value === this.#text) return this.#textBytes;
     const bytes = this.encode(value);
+    if (bytes === null) return null;
     // A copy, because a serde may use its buffer again, and caches and the changelog keep the bytes for a while.
     if (typeof bytes !== "string") return Buffer.from(bytes);
     const encoded = Buffer.from(bytes);
@@ -51,7 +61,7 @@ export class StoreSerde<T> {
   }
 
   /** Returns what the serde returns. Bytes are valid only until the next call, because the serde may use its buffer again. */
-  encode(value: T): Uint8Array | string {
+  encode(value: T): Uint8Array | string | null {
     try {
       checkSettled(value);
       const bytes = this.#serde.serialize(value, this.#context);
@@ -95,7 +105,8 @@ export interface LoggedValue {
 
 /** How a store keeps values of the type V. */
 export interface ValueFormat<V> {
-  write(value: V): Buffer;
+  /** Null if the serde returns null, which deletes the entry. */
+  write(value: V): Buffer | null;
   read(stored: Buffer): V;
   toLog(stored: Buffer): LoggedValue;
   fromLog(value: Buffer, timestamp: number, headers: StoredHeaders): Buffer;
@@ -103,7 +114,7 @@ export interface ValueFormat<V> {
 
 export function plainFormat<V>(serde: StoreSerde<V>): ValueFormat<V> {
   return {
-    write: (value) => serde.write(value),
+    write: (value) => serde.writeOrNull(value),
     read: (stored) => serde.read(stored),
     toLog: (value) => ({ value, timestamp: null, headers: noHeaders }),
     fromLog: (value) => value,
@@ -114,6 +125,7 @@ export function timestampedFormat<V>(serde: StoreSerde<V>): ValueFormat<ValueAnd
   return {
     write({ timestamp, value }) {
       const bytes = serde.encode(value);
+      if (bytes === null) return null;
       return encodeTimestamped(typeof bytes === "string" ? Buffer.from(bytes) : bytes, timestamp);
     },
     read(stored) {
@@ -130,7 +142,10 @@ export function timestampedFormat<V>(serde: StoreSerde<V>): ValueFormat<ValueAnd
 
 export function headersFormat<V>(serde: StoreSerde<V>): ValueFormat<ValueAndTimestamp<V>> {
   return {
-    write: ({ headers, timestamp, value }) => encodeWithHeaders(serde.write(value), timestamp, headers ?? noHeaders),
+    write({ headers, timestamp, value }) {
+      const bytes = serde.writeOrNull(value);
+      return bytes && encodeWithHeaders(bytes, timestamp, headers ?? noHeaders);
+    },
     read(stored) {
       const { headers, timestamp, value } = decodeWithHeaders(stored);
       return { value: serde.read(value, headers), timestamp, headers };
@@ -143,7 +158,10 @@ export function headersFormat<V>(serde: StoreSerde<V>): ValueFormat<ValueAndTime
 /** The format for sessions. Their aggregates come without headers, so the list of headers is always empty, as in Kafka Streams' own operators. */
 export function sessionHeadersFormat<V>(serde: StoreSerde<V>): ValueFormat<V> {
   return {
-    write: (value) => encodeWithHeaders(serde.write(value), null, noHeaders),
+    write(value) {
+      const bytes = serde.writeOrNull(value);
+      return bytes && encodeWithHeaders(bytes, null, noHeaders);
+    },
     read(stored) {
       const { headers, value } = decodeSessionWithHeaders(stored);
       return serde.read(value, headers);

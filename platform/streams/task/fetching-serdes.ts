@@ -51,7 +51,7 @@ export function fetchingSerde<T>(serde: Serde<T>, fetches: Fetches): Serde<T> {
     serialize(value, context) {
       check(context, serde.prepareWrite?.(value, context));
       const bytes = serde.serialize(value, context);
-      if (!readable.has(context.topic) && serde.prepareRead !== undefined && typeof bytes !== "string") {
+      if (!readable.has(context.topic) && serde.prepareRead !== undefined && bytes instanceof Uint8Array) {
         // The program may put this value into a store, and read it again while it handles the next record. If the serde must fetch something before it can read
         // the value, such as a schema, it begins now. The task processes no record until that is done.
         const headers = withSerdeHeaders([], serde, value, context);

@@ -33,9 +33,10 @@ export class SourceChangelog {
     input.add(records);
     for (; input.first !== null; input.shift()) {
       const { key, time, value } = input;
-      if (key === null) continue;
-      const valueBytes = value === null ? null : this.#values.write(value);
-      changes.push({ key: this.#keys.write(key), value: valueBytes, timestamp: time, headers: [] });
+      const keyBytes = key === null ? null : this.#keys.writeOrNull(key);
+      if (keyBytes === null) continue;
+      const valueBytes = value === null ? null : this.#values.writeOrNull(value);
+      changes.push({ key: keyBytes, value: valueBytes, timestamp: time, headers: [] });
     }
     return changes;
   }

@@ -18,6 +18,7 @@ import { StreamsError } from "../errors.ts";
 import {
   connectGraph,
   type DropReason,
+  NullKeyError,
   type Operator,
   type OperatorHost,
   type TableState,
@@ -25,6 +26,7 @@ import {
   Timers,
 } from "../operators/index.ts";
 import { promiseTimeoutOf } from "../options.ts";
+import { ProcessorOperator } from "../processors/processor-operator.ts";
 import type { ChangelogRecord, RecordContext, StoreContext } from "../stores/context.ts";
 import { StoreSerde } from "../stores/formats.ts";
 import type { StoreType } from "../stores/options.ts";
@@ -404,6 +406,8 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
 
   onFailure(operator: Operator, thrown: unknown, key: unknown, value: unknown): void {
     if (thrown === this.#failure) throw thrown;
+    if (thrown instanceof NullKeyError && !(operator instanceof ProcessorOperator))
+      return this.onDropped(operator, "nullKey");
     const error = withOrigin(this, thrown);
     const { offset, partition, topic } = this.record();
     const processor = operator.name;

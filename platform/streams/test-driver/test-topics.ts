@@ -70,6 +70,7 @@ export class TestInputTopic<K, V> {
     const encode = <T>(serde: Serde<T>, part: "key" | "value", of: T | null): Buffer | null => {
       if (of === null) return null;
       const encoded = serde.serialize(of, { topic: this.#topic, part });
+      if (encoded === null) return null;
       return typeof encoded === "string" ? Buffer.from(encoded) : Buffer.from(encoded);
     };
     const { key: keySerde, value: valueSerde } = this.#serdes;
