@@ -1,5 +1,5 @@
 // How a statement is refused. The class is SQL's: the stage "parse" is a syntax error, every other stage a refusal.
-import { type Place, SqlError } from "@blumfeld/sql/syntax";
+import { type Place, SqlError } from "@blumfeld/sql/reading";
 
 export { type Place, SqlError };
 

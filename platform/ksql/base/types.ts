@@ -18,6 +18,9 @@ export {
   stringType,
 } from "@blumfeld/sql/types";
 
+/** The most digits of a DECIMAL that a statement declares. */
+export const decimalDigitsMax = 1000;
+
 export const timeType = timeWith(3);
 export const timestampType = timestampWith(3);
 /** The type of the literal NULL. No column has it. */

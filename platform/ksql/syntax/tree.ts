@@ -23,8 +23,7 @@ export type TypeNode = { readonly at: Place } & (
 export type Expression = {
   readonly at: Place;
   readonly args: readonly Expression[];
-} & /** The type is NULL, BOOLEAN, INT, BIGINT, DECIMAL, DOUBLE or STRING. A minus belongs to its number. */
-(
+} /** The type is NULL, BOOLEAN, INT, BIGINT, DECIMAL, DOUBLE or STRING. A minus belongs to its number. */ & (
   | { readonly kind: "literal"; readonly type: SqlType; readonly value: Value }
   /** `source` is the alias before the dot. */
   | { readonly kind: "column"; readonly source: string | null; readonly name: string }

@@ -1,4 +1,4 @@
-export { type Place, SqlError } from "../errors.ts";
+export { SqlError } from "../errors.ts";
 export * from "./complete.ts";
 export * from "./parse.ts";
 export * from "./split-script.ts";

@@ -1,17 +1,10 @@
-// Cuts SQL text into tokens. As in Flink, backquotes enclose names. Comments and blanks between tokens are skipped. Text that is no token becomes a token of
+// Cuts SQL text into tokens. Comments and blanks between tokens are skipped. Text that is no token becomes a token of
 // kind "fault", so that its error is only reported if the parser reaches it.
+import { type Dialect, flinkDialect } from "./dialect.ts";
 import type { Token, TokenKind } from "./token.ts";
 
-// The letters that a name can have without backquotes: those of Java's grammar.
-const letter =
-  "A-Za-z_$\\u00c0-\\u00d6\\u00d8-\\u00f6\\u00f8-\\u1fff\\u3040-\\u318f\\u3300-\\u337f\\u3400-\\u3d2d\\u4e00-\\u9fff\\uf900-\\ufaff";
-const word = new RegExp(`[${letter}][${letter}0-9]*`, "y");
 const number = /(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/y;
-const stringStart = /(?:[NnEeXx]|[Uu]&|_[\w:.-]+)?'/y;
-const quotedName = /`(?:[^`\n\r]|``)+`/y;
-const symbol = /\/\*\+|\*\/|<=|>=|<>|!=|\|\||=>|\.\.|[(){}[\];.,=<>?:+\-*/%|^'"]/y;
 const blanks = /[ \t\n\r\f]+/y;
-const lineComment = /(?:--|\/\/)[^\n\r]*/y;
 const lineEnd = /\r\n|\r|\n/g;
 
 const keyOf: Partial<Record<TokenKind, string>> = {
@@ -23,14 +16,24 @@ const keyOf: Partial<Record<TokenKind, string>> = {
   fault: "<fault>",
 };
 
+export interface LexerOptions {
+  /** Default: Flink's. */
+  readonly dialect?: Dialect;
+  /** Where the text begins in its script. Default: line 1, column 1. */
+  readonly origin?: { readonly line: number; readonly column: number };
+}
+
 export class Lexer {
   readonly #text: string;
+  readonly #dialect: Dialect;
   #offset = 0;
   #line = 1;
   #lineStart = 0;
 
-  constructor(text: string) {
+  constructor(text: string, { dialect = flinkDialect, origin }: LexerOptions = {}) {
     this.#text = text;
+    this.#dialect = dialect;
+    if (origin !== undefined) [this.#line, this.#lineStart] = [origin.line, 1 - origin.column];
     // A byte order mark at the start of the text is skipped, and does not count as a column of line 1.
     if (text.startsWith("\ufeff")) this.#offset = this.#lineStart = 1;
   }
@@ -40,6 +43,7 @@ export class Lexer {
     if (unclosed !== null) return unclosed;
     const start = this.#offset;
     if (start >= this.#text.length) return this.#end();
+    const { quotedName, stringStart, symbol, word } = this.#dialect;
     const quote = this.#match(stringStart);
     if (quote !== null) return this.#string(start, quote);
     const name = this.#match(word);
@@ -74,7 +78,7 @@ export class Lexer {
       const blank = this.#match(blanks);
       if (blank !== null) {
         this.#countLines(blank, start);
-      } else if (this.#text.startsWith("/*", start) && this.#text[start + 2] !== "+") {
+      } else if (this.#text.startsWith("/*", start) && !(this.#dialect.hasHints && this.#text[start + 2] === "+")) {
         const end = this.#text.indexOf("*/", start + 2);
         if (end < 0) {
           const at = `line ${this.#line}, column ${start - this.#lineStart + 1}`;
@@ -87,7 +91,7 @@ export class Lexer {
           };
         }
         this.skipTo(end + 2);
-      } else if (this.#match(lineComment) === null) {
+      } else if (this.#match(this.#dialect.lineComment) === null) {
         return null;
       }
     }
@@ -160,6 +164,7 @@ function isEscaped(text: string, offset: number): boolean {
 function faultOf(character: string): string {
   const code = `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
   if (character === "`") return "This name has no end: the closing backquote is missing.";
+  if (character === '"') return "This name has no end: the closing double quote is missing.";
   if (/\s/u.test(character)) return `This blank is the character ${code}. Write an ordinary space.`;
   return `The character ${character} (${code}) has no meaning in SQL. In a name it needs backquotes, in a string single quotes.`;
 }

@@ -1,10 +1,10 @@
 // Hands the tokens of a text to the grammar, one after the other. After a syntax error, tells which tokens the grammar would have accepted at that place.
 import { type Place, SqlError } from "../errors.ts";
-import { Lexer } from "./lexer.ts";
+import { type Dialect, flinkDialect } from "./dialect.ts";
+import { Lexer, type LexerOptions } from "./lexer.ts";
 import { nestingMax } from "./limits.ts";
 import { syntaxMessage } from "./syntax-message.ts";
 import { placeOf, type Token } from "./token.ts";
-import { reservedWords } from "./words.ts";
 
 /** Thrown when a token does not fit the grammar. It becomes an `SqlError` once it is known what would have fitted. */
 class Misfit extends Error {
@@ -28,6 +28,7 @@ export interface Name {
 export class Reader {
   readonly text: string;
   readonly #lexer: Lexer;
+  readonly #dialect: Dialect;
   readonly #tokens: Token[] = [];
   #index = 0;
   #depth = 0;
@@ -40,19 +41,20 @@ export class Reader {
   readonly #wanted = new Set<string>();
   #isHushed = false;
 
-  constructor(text: string, watched: number | null = null) {
+  constructor(text: string, watched: number | null = null, options: LexerOptions = {}) {
     this.text = text;
-    this.#lexer = new Lexer(text);
+    this.#lexer = new Lexer(text, options);
+    this.#dialect = options.dialect ?? flinkDialect;
     this.#watched = watched;
   }
 
   /** Parses a text by a rule of the grammar. After a syntax error it is parsed a second time, to learn what would have been right at that place. */
-  static read<T>(text: string, rule: (reader: Reader) => T): T {
+  static read<T>(text: string, rule: (reader: Reader) => T, options: LexerOptions = {}): T {
     try {
-      return rule(new Reader(text));
+      return rule(new Reader(text, null, options));
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
-      const reader = new Reader(text, error.reason);
+      const reader = new Reader(text, error.reason, options);
       try {
         rule(reader);
       } catch (again) {
@@ -61,11 +63,9 @@ export class Reader {
       const start = reader.#at(error.index);
       const token = reader.#at(error.reason);
       const before = text.slice(start.start, token.start).trim();
-      throw new SqlError(
-        "parse",
-        syntaxMessage(token, [...reader.#wanted], before, error.reason === 0 ? null : reader.#at(error.reason - 1)),
-        placeOf(start, start),
-      );
+      const previous = error.reason === 0 ? null : reader.#at(error.reason - 1);
+      const message = syntaxMessage(token, [...reader.#wanted], before, previous, reader.#dialect);
+      throw new SqlError("parse", message, placeOf(start, start));
     }
   }
 
@@ -128,7 +128,7 @@ export class Reader {
   isName(distance = 0): boolean {
     if (distance === 0) this.#want("a name");
     const { kind, key } = this.#at(this.#index + distance);
-    return kind === "quoted" || (kind === "word" && !reservedWords.has(key));
+    return kind === "quoted" || (kind === "word" && !this.#dialect.reservedWords.has(key));
   }
 
   name(): Name {
@@ -196,7 +196,7 @@ export class Reader {
   nested<T>(rule: () => T): T {
     if (this.#depth === nestingMax) {
       this.refuse(
-        `Brackets and queries stand in each other more than ${nestingMax} deep. Put inner parts into views or WITH.`,
+        `Brackets and queries stand in each other more than ${nestingMax} deep. ${this.#dialect.nestingAdvice}`,
         this.token,
       );
     }
@@ -251,6 +251,6 @@ export class Reader {
   }
 }
 
-/** Returns a name without its backquotes. */
-export const nameValue = (token: Token): string =>
-  token.kind === "quoted" ? token.text.slice(1, -1).replaceAll("``", "`") : token.text;
+/** Returns a name without its quotes. */
+export const nameValue = ({ kind, text }: Token): string =>
+  kind === "quoted" ? text.slice(1, -1).replaceAll(text[0]!.repeat(2), text[0]!) : text;

@@ -1,4 +1,5 @@
 // Divides a script into statements at its semicolons without parsing them, for clients that only pass them on.
+import type { Dialect } from "./dialect.ts";
 import { Lexer } from "./lexer.ts";
 
 export interface ScriptPart {
@@ -11,10 +12,13 @@ export interface ScriptPart {
 export const splitScript = (script: string): ScriptPart[] =>
   placedStatements(script).map(({ isComplete, text }) => ({ text, isComplete }));
 
-/** Like `splitScript`, with the index in the script at which each statement begins. */
-export function placedStatements(script: string): (ScriptPart & { readonly start: number })[] {
-  const lexer = new Lexer(script);
-  const parts: (ScriptPart & { readonly start: number })[] = [];
+/** A statement with the index in the script at which it begins. */
+export type PlacedStatement = ScriptPart & { readonly start: number };
+
+/** Like `splitScript`, with the place of each statement. The default dialect is Flink's. */
+export function placedStatements(script: string, dialect?: Dialect): PlacedStatement[] {
+  const lexer = new Lexer(script, { dialect });
+  const parts: PlacedStatement[] = [];
   const recent: string[] = [];
   let start: number | null = null;
   let end = 0;

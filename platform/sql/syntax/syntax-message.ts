@@ -1,6 +1,6 @@
 // Writes the message of a syntax error: what is wrong at this place, and what would be right.
+import type { Dialect } from "./dialect.ts";
 import type { Token } from "./token.ts";
-import { reservedWords } from "./words.ts";
 
 const alternativesMax = 12;
 
@@ -8,7 +8,13 @@ const alternativesMax = 12;
  * `token` is the token that does not fit, and `wanted` lists what would fit. `before`: the text between the reported place of the error and `token`.
  * `previous`: the token before `token`. It may be the real mistake: a misspelt keyword is often taken as a name, and then only the next token does not fit.
  */
-export function syntaxMessage(token: Token, wanted: readonly string[], before: string, previous: Token | null): string {
+export function syntaxMessage(
+  token: Token,
+  wanted: readonly string[],
+  before: string,
+  previous: Token | null,
+  { reservedWords }: Dialect,
+): string {
   if (token.kind === "fault") return token.fault!;
   const where = before === "" ? "here" : `after '${shortened(before)}'`;
   const found =

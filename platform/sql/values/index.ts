@@ -6,3 +6,4 @@ export * from "./print.ts";
 export { sessionZone } from "./session-zone.ts";
 export * from "./value.ts";
 export { parseVariant, Variant } from "./variant.ts";
+export * from "./whole.ts";
