@@ -10,3 +10,4 @@ export { jsonDouble, jsonFloat, plainFromJson, plainToJson } from "./json/plain-
 export { parsed, UnparsedJson } from "./json/unparsed-json.ts";
 export { jsonWriter } from "./json/write-plan.ts";
 export { perSchema } from "./per-schema.ts";
+export { type Field, logicalNames, type Schema } from "./schema.ts";

@@ -26,9 +26,10 @@ export function avroMapping(options: AvroOptions): FormatMapping {
       })),
     writer: (schema, written, { isOlder }) =>
       encoder(written as AvroSchema, avroForm(isOlder ? schema : shaped(schema), options)),
-    writerFor(schema, registered) {
-      const wanted = avroReading((registered as AvroSchema).root, { ...options, namesUnits: true }).schema;
-      const { project } = projection(schema, wanted);
+    writerFor(schema, registered, fitting) {
+      const marks = { namesUnits: true, marksBranches: true };
+      const wanted = avroReading((registered as AvroSchema).root, { ...options, ...marks }).schema;
+      const { project } = projection(schema, wanted, fitting);
       const form = avroForm(keepingNulls(wanted), { changesNames: true });
       return encoder(registered as AvroSchema, (value) => form(project(value)));
     },

@@ -10,6 +10,9 @@ export type NameChange = boolean | "scrub";
 /** If a field's name had to be changed for Avro, this attribute of the Avro field contains the original name. */
 export const fieldNameAttribute = "connect.field.name";
 
+/** A field of the struct for a union has this parameter if it is to be written as a branch. It holds the branch's tag, or "". */
+export const unionTagParameter = "avro.union.tag";
+
 export function avroName(name: string, change: NameChange): string {
   if (change === "scrub") return /^[A-Za-z_]\w*$/.test(name) ? name : scrubbed(name);
   const plain = name.replace(/[^A-Za-z0-9_]/g, "_");

@@ -6,7 +6,7 @@ import { type AvroSchema, branchOf, unionForm } from "@blumfeld/schemas";
 import { DataError } from "../data/data-error.ts";
 import { type Fields, setField } from "../data/fields.ts";
 import { date, decimal, logicalNames, type Schema, type SchemaType, time, timestamp } from "../data/schema.ts";
-import { fieldNameAttribute } from "./avro-names.ts";
+import { fieldNameAttribute, unionTagParameter } from "./avro-names.ts";
 import { type AvroMappingOptions, confluentNamespace, mapEntryName } from "./avro-schema.ts";
 
 type AvroType = AvroSchema["root"];
@@ -156,11 +156,14 @@ class AvroReader {
       const { read, schema } = this.reading(others[0]!, outer);
       return { schema: { ...schema, isOptional }, read: (value) => (value === null ? null : read(value)) };
     }
-    const branches = type.branches.map((branch) =>
-      branch.kind === "null" ? null : { name: this.#fieldFor(branch), ...this.reading(branch, outer) },
-    );
-    const fields = branches.filter((each) => each !== null);
     const form = unionForm(type, true);
+    const branches = type.branches.map((branch, index) => {
+      if (branch.kind === "null") return null;
+      const { read, schema } = this.reading(branch, outer);
+      const marked = { ...schema, parameters: { ...schema.parameters, [unionTagParameter]: form.tags[index] ?? "" } };
+      return { name: this.#fieldFor(branch), read, schema: this.#options.marksBranches === true ? marked : schema };
+    });
+    const fields = branches.filter((each) => each !== null);
     return {
       schema: {
         type: "struct",

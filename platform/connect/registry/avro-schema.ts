@@ -26,6 +26,8 @@ export interface AvroMappingOptions {
   readonly isOlder?: boolean;
   /** Whether Avro's logical types that Connect lacks are read with a name, such as `avro.timestamp-micros`. */
   readonly namesUnits?: boolean;
+  /** Whether the struct for a union says how each of its fields is written as a branch. */
+  readonly marksBranches?: boolean;
 }
 
 type AvroJson = string | number | bigint | boolean | null | readonly AvroJson[] | { readonly [name: string]: AvroJson };

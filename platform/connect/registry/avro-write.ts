@@ -6,7 +6,7 @@ import { isLogical } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
 import { type Fields, fieldReader, isFields, setField } from "../data/fields.ts";
 import { logicalNames, type Schema } from "../data/schema.ts";
-import { avroFieldNames, type NameChange } from "./avro-names.ts";
+import { avroFieldNames, type NameChange, unionTagParameter } from "./avro-names.ts";
 import { isPlainMap } from "./avro-schema.ts";
 
 export type AvroForm = (value: unknown) => unknown;
@@ -60,6 +60,7 @@ function requiredForm(schema: Schema, options: AvroFormOptions): AvroForm {
       };
     }
     case "struct": {
+      if (schema.fields![0]?.schema.parameters?.[unionTagParameter] !== undefined) return branchForm(schema, options);
       const names = avroFieldNames(schema, options.changesNames ?? false);
       const fields = schema.fields!.map(({ name, schema: own }, index) => ({
         name: names[index]!,
@@ -76,6 +77,23 @@ function requiredForm(schema: Schema, options: AvroFormOptions): AvroForm {
     default:
       return same;
   }
+}
+
+/** Writes the struct for a union, in which only one field is not null. */
+function branchForm({ fields = [] }: Schema, options: AvroFormOptions): AvroForm {
+  const branches = fields.map(({ name, schema }) => ({
+    find: fieldReader(name),
+    form: requiredForm(schema, options),
+    tag: schema.parameters![unionTagParameter]!,
+  }));
+  return (value) => {
+    const set = branches.filter(({ find }) => find(value as Fields) !== null);
+    if (set.length === 0) return null;
+    if (set.length > 1) throw new DataError(`a union has ${set.length} values, and may have only one`);
+    const { find, form, tag } = set[0]!;
+    const branch = form(find(value as Fields));
+    return tag === "" ? branch : { [tag]: branch };
+  };
 }
 
 function logicalForm({ name, parameters }: Schema): AvroForm {

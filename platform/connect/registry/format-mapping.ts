@@ -3,6 +3,7 @@ import type { Schema as ParsedSchema, SchemaFormat } from "@blumfeld/schemas";
 import type { SchemaAndValue } from "../api/conversion.ts";
 import { DataError } from "../data/data-error.ts";
 import type { Schema } from "../data/schema.ts";
+import type { ProjectionOptions } from "./projection.ts";
 
 export type Encode = (value: unknown) => Uint8Array;
 
@@ -27,7 +28,7 @@ export interface FormatMapping {
   /** Returns the function that encodes values of this Connect schema with one of its forms. */
   writer(schema: Schema, written: ParsedSchema, form: SchemaForm): Encode;
   /** Returns the function that encodes values of this Connect schema with a schema that somebody else has registered. */
-  writerFor(schema: Schema, registered: ParsedSchema): Encode;
+  writerFor(schema: Schema, registered: ParsedSchema, fitting?: Pick<ProjectionOptions, "fillsNulls">): Encode;
   /** Returns the function that reads what follows the schema's id in a record. */
   reader(written: ParsedSchema): (payload: Buffer) => SchemaAndValue;
   /** The Connect schema that `reader` gives. `name` chooses among several types of one schema. */

@@ -35,9 +35,12 @@ export function jsonSchemaFormatMapping(options: JsonSchemaFormatOptions): Forma
       const write = jsonWriter(schema, { ...options, isNullReplaced: true, hasEntryObjects: !isOlder });
       return encoder(write, options.isValidated === true ? written : null);
     },
-    writerFor(schema, registered) {
+    writerFor(schema, registered, fitting) {
       const json = JSON.parse(registered.text);
-      const fitted = projection(schema, connectSchemaOf(json, { marksMissable: true }), { omitsMissing: true });
+      const fitted = projection(schema, connectSchemaOf(json, { marksMissable: true }), {
+        ...fitting,
+        omitsMissing: true,
+      });
       const write = jsonWriter(keepingNulls(fitted.schema), {
         ...options,
         hasEntryObjects: !hasPairs(json),

@@ -21,6 +21,8 @@ export interface ProjectionOptions {
   readonly dropsFields?: boolean;
   /** Whether fields that only the target has are left out of the result, and not filled with their default or null. */
   readonly omitsMissing?: boolean;
+  /** Whether a null becomes the target's default where the target does not allow null. If not, it is refused. */
+  readonly fillsNulls?: boolean;
 }
 
 /** What the numbers of a type count, by the type's name. `avro.` stands before Avro's logical types. */
@@ -67,6 +69,7 @@ export function projection(from: Schema, to: Schema, options: ProjectionOptions 
       const given = value ?? (from.isOptional ? null : ownDefault);
       if (given !== null) return project(given);
       if (to.isOptional) return null;
+      if (options.fillsNulls === true && to.defaultValue !== undefined) return to.defaultValue;
       throw new DataError(`${path} is null, which the registered schema does not allow`);
     },
   };
