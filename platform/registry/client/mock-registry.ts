@@ -1,5 +1,5 @@
 // A registry in the process's memory, for tests: the address `mock://NAME`. It answers at once, so a serde that uses it
-// never waits. It numbers schemas and keeps their versions, but checks no compatibility and stores no rules.
+// never waits. It numbers schemas and keeps their versions, but registers incompatible ones too and stores no rules.
 import { createHash } from "node:crypto";
 import { hyphenated } from "@blumfeld/core/base";
 import type { ResolvedReference, SchemaReference } from "@blumfeld/schemas";
@@ -17,6 +17,9 @@ export function mockRegistryAt(url: string | readonly string[]): MockRegistry | 
   return registries.get(address)!;
 }
 
+/** Forgets the registry at this address. Clients that exist keep it. */
+export const dropMockRegistry = (url: string): boolean => registries.delete(url.trim());
+
 const notFound = (what: string, code: number) => new RegistryCallError(`${what} not found`, { status: 404, code });
 
 /** Schemas in JSON are the same if they differ only in white space. */
@@ -26,7 +29,12 @@ function identityOf({ references, text, type }: NewSchema): string {
 }
 
 export class MockRegistry {
+  /** Ids that `register` does not choose. */
+  readonly reservedIds = new Set<number>();
+  /** Returns the text with which a schema is stored. A real registry has its own layout. */
+  layout = ({ text }: NewSchema): string => text;
   readonly #schemas = new Map<string, RegisteredSchema>();
+  readonly #byId = new Map<number, RegisteredSchema>();
   readonly #subjects = new Map<string, RegisteredSchema[]>();
 
   subjects(prefix: string): string[] {
@@ -50,24 +58,50 @@ export class MockRegistry {
   }
 
   schema(key: number | string): RegisteredSchema {
-    const found = [...this.#schemas.values()].find(({ guid, id }) => id === key || guid === key);
+    const found = [...this.#byId.values()].find(({ guid, id }) => id === key || guid === key);
     if (found === undefined) throw notFound(`Schema ${key}`, 40403);
     return found;
   }
 
   register(subject: string, given: NewSchema): RegisteredSchema {
+    return this.add(subject, given, undefined);
+  }
+
+  /** With `id`, the schema gets that id, as in a registry's mode IMPORT. */
+  add(subject: string, original: NewSchema, id: number | undefined): RegisteredSchema {
+    const given = this.#laidOut(original);
     this.resolve(given.references);
     const identity = identityOf(given);
     const guid = hyphenated(createHash("sha256").update(identity).digest("hex").slice(0, 32));
-    const schema = this.#schemas.get(identity) ?? { ...given, id: this.#schemas.size + 1, guid, rules: [] };
-    this.#schemas.set(identity, schema);
+    const known = id === undefined ? this.#knownAs(identity, subject) : this.#byId.get(id);
+    if (known !== undefined && identityOf(known) !== identity)
+      throw new RegistryCallError(`another schema has the id ${id}`, { status: 422, code: 42205 });
+    const schema = known ?? { ...given, id: id ?? this.#freeId(), guid, rules: [] };
+    if (!this.#schemas.has(identity)) this.#schemas.set(identity, schema);
+    this.#byId.set(schema.id, schema);
     const versions = this.#subjects.get(subject) ?? [];
     if (!versions.includes(schema)) this.#subjects.set(subject, [...versions, schema]);
     return schema;
   }
 
+  deleteSubject(subject: string): void {
+    this.#subjects.delete(subject);
+  }
+
+  /** The reasons why the schema cannot read what the subject's latest version writes, as at the level BACKWARD. */
+  async incompatibilities(subject: string, given: NewSchema): Promise<string[]> {
+    const latest = this.#subjects.get(subject)?.at(-1);
+    if (latest === undefined) return [];
+    if (latest.type !== given.type) return [`the subject has a schema of the type ${latest.type}`];
+    const format = (await import("@blumfeld/schemas")).schemaFormats[given.type];
+    const parse = ({ references, text }: NewSchema) => format.parse(text, this.resolve(references), { isNew: false });
+    return parse(given)
+      .incompatibilitiesWith(parse(latest))
+      .map(({ description }) => description);
+  }
+
   lookUp(subject: string, given: NewSchema): RegisteredSchema {
-    const found = this.#versionsOf(subject).find((each) => identityOf(each) === identityOf(given));
+    const found = this.#versionsOf(subject).find((each) => identityOf(each) === identityOf(this.#laidOut(given)));
     if (found === undefined) throw notFound(`Schema in the subject '${subject}'`, 40403);
     return found;
   }
@@ -78,6 +112,21 @@ export class MockRegistry {
       return [...this.resolve(schema.references), { ...reference, text: schema.text }];
     });
     return [...new Map(all.map((each) => [`${each.name}\n${each.subject}\n${each.version}`, each])).values()];
+  }
+
+  /** Equal schemas may have been given different ids. The subject's own one counts. */
+  #knownAs(identity: string, subject: string): RegisteredSchema | undefined {
+    return this.#subjects.get(subject)?.find((each) => identityOf(each) === identity) ?? this.#schemas.get(identity);
+  }
+
+  #laidOut(schema: NewSchema): NewSchema {
+    return { ...schema, text: this.layout(schema) };
+  }
+
+  #freeId(): number {
+    let id = this.#byId.size + 1;
+    while (this.#byId.has(id) || this.reservedIds.has(id)) id++;
+    return id;
   }
 
   #versionsOf(subject: string): readonly RegisteredSchema[] {

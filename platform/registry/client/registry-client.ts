@@ -166,7 +166,9 @@ export class RegistryClient {
   }
 
   /** The registry's reasons why the schema is not compatible with the subject's versions. Empty if it is. */
-  async incompatibilities(subject: string, { references, text, type }: NewSchema): Promise<readonly string[]> {
+  async incompatibilities(subject: string, schema: NewSchema): Promise<readonly string[]> {
+    if (this.mock !== null) return this.mock.incompatibilities(subject, schema);
+    const { references, text, type } = schema;
     const path = `/compatibility${pathOf(subject)}/versions?verbose=true`;
     const answer = await this.#http.ask("POST", path, { schema: text, schemaType: type, references });
     const { is_compatible: isCompatible, messages = [] } = answer as { is_compatible: boolean; messages?: string[] };
@@ -193,6 +195,16 @@ export class RegistryClient {
     return (
       this.mock?.lookUp(subject, schema) ?? (await this.#post(subject, `?normalize=${normalize}&deleted=false`, schema))
     );
+  }
+
+  /**
+   * Deletes all versions of the subject softly: their ids stay valid, so old records can still be read. Does nothing if
+   * there is no such subject.
+   */
+  async deleteSubject(subject: string): Promise<void> {
+    if (this.mock !== null) return this.mock.deleteSubject(subject);
+    // 40404: the subject has been deleted already.
+    await this.#unless(40404, this.#unless(40401, this.#http.ask("DELETE", pathOf(subject)), null), null);
   }
 
   /** The schemas that the references lead to, directly or indirectly. Each comes before the first schema that uses it. */

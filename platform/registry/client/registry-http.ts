@@ -89,7 +89,7 @@ export class RegistryHttp {
    * Sends a request to the registry and returns the JSON of its response. Throws a `RegistryCallError` if the registry refuses the request or cannot be
    * reached.
    */
-  async ask(method: "GET" | "POST", path: string, body?: unknown): Promise<unknown> {
+  async ask(method: "GET" | "POST" | "DELETE", path: string, body?: unknown): Promise<unknown> {
     const { retryCount = 3 } = this.#connection;
     for (let count = 0; ; count++) {
       const failures: RegistryCallError[] = [];
