@@ -1,0 +1,114 @@
+// Reads Connect's data as values of ksqlDB's types. The columns need not be those of the writer's schema.
+import { isLogical, logicalNames, type Schema } from "@blumfeld/connect/data";
+import { type Decimal, dayMs, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
+import { whole } from "@blumfeld/sql/formats";
+import type { Value, Whole } from "@blumfeld/sql/values";
+import type { Field } from "../base/columns.ts";
+import { type SqlType, typeText } from "../base/types.ts";
+import type { Format } from "./format.ts";
+import { storedName } from "./mappings.ts";
+import { Misfit, within } from "./misfit.ts";
+import { inRange, readDecimal } from "./scalar-text.ts";
+
+type Read = (value: unknown) => Value;
+
+/** The field of a struct that a column stands for: the one with its name, or else the one with that name in upper case. */
+export const fieldFor = ({ fields = [] }: Schema, name: string) =>
+  fields.find((field) => field.name === name) ?? fields.findLast((field) => field.name.toUpperCase() === name);
+
+export const isDecimal = (schema: Schema): boolean => isLogical(schema) && schema.name === logicalNames.decimal;
+
+/** Returns the function that reads values of the schema. If the types do not fit, it throws for all but null. */
+export function connectReader(format: Format, schema: Schema, type: SqlType): Read {
+  const read =
+    readerOf(format, schema, type) ??
+    (() => {
+      const written = isDecimal(schema) ? "decimal" : schema.type;
+      throw new Misfit(`the record's schema has the type ${written}, which cannot be read as ${typeText(type)}`);
+    });
+  return (value) => (value === null || value === undefined ? null : read(value));
+}
+
+function readerOf(format: Format, schema: Schema, type: SqlType): Read | null {
+  switch (type.kind) {
+    case "BOOLEAN":
+      return schema.type === "boolean" ? (value) => value as boolean : null;
+    case "DOUBLE":
+      return schema.type.startsWith("float") ? Number : null;
+    case "DECIMAL":
+      return isDecimal(schema) ? (value) => readDecimal(String(value), type) : null;
+    case "VARBINARY":
+      if (isDecimal(schema)) return (value) => (value as Decimal).toBytes();
+      return schema.type === "bytes" ? (value) => Buffer.from(value as Uint8Array) : null;
+    case "VARCHAR":
+      return textReader(schema);
+    case "ARRAY": {
+      if (schema.type !== "array") return null;
+      const read = connectReader(format, schema.valueSchema!, type.element);
+      return (value) => (value as readonly unknown[]).map(read);
+    }
+    case "MAP": {
+      if (schema.type !== "map") return null;
+      const readKey = connectReader(format, schema.keySchema!, type.key);
+      const read = connectReader(format, schema.valueSchema!, type.value);
+      return (value) => {
+        const map = value as ReadonlyMap<unknown, unknown>;
+        return { keys: Array.from(map.keys(), readKey), values: Array.from(map.values(), read) };
+      };
+    }
+    case "ROW":
+      return schema.type === "struct" ? structReader(format, schema, type.fields) : null;
+    default:
+      return integerReader(schema, type);
+  }
+}
+
+/** Reads an integer, or the number that a date or a time is stored as. */
+export function storedInteger(schema: Schema): (value: unknown) => Whole {
+  if (!isLogical(schema)) return (value) => (typeof value === "bigint" ? whole(value) : (value as number));
+  const unitMs = schema.name === logicalNames.date ? dayMs : 1;
+  return (value) => {
+    const ms = (value as Date).getTime();
+    if (Number.isNaN(ms)) throw new Misfit("the time is more than 100,000,000 days from 1970");
+    return Math.floor(ms / unitMs);
+  };
+}
+
+/** How many of a schema's units make a millisecond. Avro's finer times are plain integers for Connect. */
+const unitsPerMs = ({ name = "" }: Schema): bigint =>
+  /^avro\..*-micros$/.test(name) ? 1000n : /^avro\..*-nanos$/.test(name) ? 1_000_000n : 1n;
+
+function integerReader(schema: Schema, type: SqlType): Read | null {
+  const isLong = type.kind === "BIGINT" || type.kind === "TIMESTAMP";
+  if (!schema.type.startsWith("int") || (schema.type === "int64" && !isLong)) return null;
+  const read = storedInteger(schema);
+  if (type.kind === "TIME") return (value) => inRange(read(value), type);
+  const units = type.kind === "TIMESTAMP" ? unitsPerMs(schema) : 1n;
+  if (units === 1n) return read;
+  return (value) => whole((value as bigint) / units - ((value as bigint) % units < 0n ? 1n : 0n));
+}
+
+function textReader(schema: Schema): Read | null {
+  if (schema.type === "string" || schema.type === "boolean") return String;
+  if (schema.type === "float32") return (value) => javaFloatText(value as number, "java17");
+  if (schema.type === "float64") return (value) => javaDoubleText(value as number, "java17");
+  if (!schema.type.startsWith("int")) return null;
+  const read = storedInteger(schema);
+  return (value) => String(read(value));
+}
+
+function structReader(format: Format, schema: Schema, fields: readonly Field[]): Read {
+  const readers = fields.map(({ name, type }): ((struct: Record<string, unknown>) => Value) => {
+    const field = fieldFor(schema, storedName(format, name));
+    if (field === undefined) return () => null;
+    const read = connectReader(format, field.schema, type);
+    return (struct) => {
+      try {
+        return read(struct[field.name]);
+      } catch (error) {
+        throw within(name, error);
+      }
+    };
+  });
+  return (struct) => readers.map((read) => read(struct as Record<string, unknown>));
+}

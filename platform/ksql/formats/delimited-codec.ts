@@ -1,0 +1,45 @@
+// The format DELIMITED: one line of CSV, quoted as Apache Commons CSV does it, so that keys have ksqlDB's bytes.
+import { splitLine } from "@blumfeld/sql/formats";
+import type { Field } from "../base/columns.ts";
+import type { Format } from "./format.ts";
+import { within } from "./misfit.ts";
+import type { RowCodec } from "./row-codec.ts";
+import { scalarReader, scalarWriter, utf8Text } from "./scalar-text.ts";
+
+export function delimitedCodec({ delimiter = "," }: Format, fields: readonly Field[]): RowCodec {
+  const style = { delimiter, quote: '"', escape: null, hasComments: false, isTrimmed: false };
+  const readers = fields.map(({ type }) => scalarReader(type));
+  const writers = fields.map(({ type }) => scalarWriter(type));
+  const needsQuotes = (text: string, isFirst: boolean): boolean =>
+    text === ""
+      ? isFirst
+      : (isFirst && /^[^0-9A-Za-z]/.test(text)) ||
+        /^[^$-\uffff]|["\r\n]|[^!-\uffff]$/.test(text) ||
+        text.includes(delimiter);
+  return {
+    serialize: (row) =>
+      writers
+        .map((write, at) => {
+          if (row[at] === null) return "";
+          const text = write(row[at]!);
+          return needsQuotes(text, at === 0) ? `"${text.replaceAll('"', '""')}"` : text;
+        })
+        .join(delimiter),
+    deserialize(bytes) {
+      const text = utf8Text(bytes);
+      const line = splitLine(text, style) ?? { fields: [""], next: text.length };
+      if (line.next < text.length) throw new Error("the record has several lines; write one record for each line");
+      if (line.fields.length !== fields.length)
+        throw new Error(
+          `the line has ${line.fields.length} fields with the delimiter ${JSON.stringify(delimiter)}, and ${fields.length} columns are declared`,
+        );
+      return line.fields.map((field, at) => {
+        try {
+          return field === "" ? null : readers[at]!(field);
+        } catch (error) {
+          throw within(fields[at]!.name, error);
+        }
+      });
+    },
+  };
+}

@@ -1,0 +1,29 @@
+// What every format makes of a list of columns: the functions between a row and the bytes of a key or a value.
+import type { Row, Value } from "@blumfeld/sql/values";
+import type { Field } from "../base/columns.ts";
+import { type Format, isBare } from "./format.ts";
+import { within } from "./misfit.ts";
+
+export interface RowCodec {
+  /** Null: the key or value has no bytes. A string stands for its UTF-8. */
+  serialize(row: Row): Uint8Array | string | null;
+  /** Null: the bytes stand for null. */
+  deserialize(bytes: Buffer): Row | null;
+}
+
+/** Turns a reader of the format's `wholeType` into a reader of rows. */
+export function rowsFrom<Input>(
+  format: Format,
+  fields: readonly Field[],
+  read: (input: Input) => Value,
+): (input: Input) => Row | null {
+  if (!isBare(format, fields)) return read as (input: Input) => Row | null;
+  return (input) => {
+    try {
+      const value = read(input);
+      return value === null ? null : [value];
+    } catch (error) {
+      throw within(fields[0]!.name, error);
+    }
+  };
+}

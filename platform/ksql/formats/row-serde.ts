@@ -1,0 +1,42 @@
+// The serde of a key or a value, for any format.
+import type { Serde } from "@blumfeld/client";
+import type { RegistryClient } from "@blumfeld/registry/client";
+import type { Row } from "@blumfeld/sql/values";
+import type { Field } from "../base/columns.ts";
+import { delimitedCodec } from "./delimited-codec.ts";
+import { type Format, type Part, usesRegistry } from "./format.ts";
+import { jsonCodec } from "./json-codec.ts";
+import { kafkaCodec } from "./kafka-codec.ts";
+import { neededRegistry } from "./registered-schemas.ts";
+import type { RowCodec } from "./row-codec.ts";
+import { protobufCodec, registrySerde } from "./schema-codecs.ts";
+
+export interface RowSerdeOptions {
+  /** For INSERT … VALUES: rows are written with the subject's latest schema, which may be that of another program. */
+  readonly writesLatest?: boolean;
+}
+
+const noColumns: Row = [];
+
+/** Whether the format neither reads nor writes anything for these columns. */
+export const isUnused = ({ name }: Format, part: Part, fields: readonly Field[]): boolean =>
+  fields.length === 0 && (part === "key" || name === "NONE" || name === "KAFKA" || name === "DELIMITED");
+
+/**
+ * The columns must have passed `checkFormat`. Unlike other serdes, this one gives null for a row without bytes, and
+ * for bytes that stand for null.
+ */
+export function rowSerde(
+  format: Format,
+  part: Part,
+  fields: readonly Field[],
+  registry: RegistryClient | null,
+  { writesLatest = false }: RowSerdeOptions = {},
+): Serde<Row> {
+  const named = (codec: RowCodec) => ({ name: format.name, ...codec }) as Serde<Row>;
+  if (isUnused(format, part, fields)) return named({ serialize: () => null, deserialize: () => noColumns });
+  if (usesRegistry(format.name)) return registrySerde(format, fields, neededRegistry(format, registry), writesLatest);
+  if (format.name === "KAFKA") return named(kafkaCodec(fields[0]!));
+  if (format.name === "DELIMITED") return named(delimitedCodec(format, fields));
+  return named(format.name === "JSON" ? jsonCodec(format, fields) : protobufCodec(format, fields));
+}

@@ -1,0 +1,85 @@
+// Numbers, times and bytes as JSON and DELIMITED have them in topics: times are numbers, and bytes are base64.
+import { isUtf8 } from "node:buffer";
+import { dayMs, decimalParts, decimalText, javaDoubleText } from "@blumfeld/core/java";
+import { fitsDecimal, ownText, parseFloating, whole } from "@blumfeld/sql/formats";
+import type { Value, Whole } from "@blumfeld/sql/values";
+import type { SqlType } from "../base/types.ts";
+import { misfit } from "./misfit.ts";
+
+/** Jackson's limit. Converting a number takes time that grows faster than its length. */
+const digitsMax = 1000;
+const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
+
+export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+
+/** Decodes UTF-8 without a byte order mark. Throws if a character would be replaced. */
+export function utf8Text(bytes: Buffer): string {
+  const text = bytes.toString();
+  if (text.includes("\ufffd") && !isUtf8(bytes)) throw new Error("the bytes are not valid UTF-8");
+  return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
+}
+
+/** The lowest and the highest value of a type whose values are integers. */
+export function rangeOf({ kind }: SqlType): readonly [Whole, Whole] {
+  if (kind === "TIME") return [0, dayMs - 1];
+  return kind === "INT" || kind === "DATE" ? [-(2 ** 31), 2 ** 31 - 1] : [-(2n ** 63n), 2n ** 63n - 1n];
+}
+
+export function inRange(value: Whole, type: SqlType): Whole {
+  const [min, max] = rangeOf(type);
+  return value >= min && value <= max ? value : misfit(String(value), type, `it is not between ${min} and ${max}`);
+}
+
+/** The number times 10^`scale`, without its fraction. `isExact`: whether that fraction was 0. */
+export function scaled(text: string, scale: number, type: SqlType): { value: Whole; isExact: boolean } {
+  const parts = decimalParts(text) ?? misfit(JSON.stringify(text), type);
+  const digits = parts.digits.replace(/^0+/, "");
+  const length = digits === "" ? 0 : digits.length + scale + parts.exponent - parts.fractionLength;
+  if (length > Math.max(digitsMax, "precision" in type ? type.precision : 0)) misfit(text, type, "it is too large");
+  const kept = length <= 0 ? "0" : digits.slice(0, length).padEnd(length, "0");
+  const sign = parts.isNegative ? "-" : "";
+  return {
+    value: kept.length <= 15 ? Number(sign + kept) + 0 : whole(BigInt(sign + kept)),
+    isExact: !/[1-9]/.test(digits.slice(Math.max(length, 0))),
+  };
+}
+
+export function readDecimal(text: string, type: SqlType & { readonly kind: "DECIMAL" }): Whole {
+  const { isExact, value } = scaled(text, type.scale, type);
+  if (!isExact) misfit(text, type, "it would have to be rounded");
+  return fitsDecimal(value, type.precision) ? value : misfit(text, type, "it has too many digits before the point");
+}
+
+/** Returns the function that reads a value of a type without members from a string. */
+export function scalarReader(type: SqlType): (text: string) => Value {
+  const refuse = (text: string, why?: string): never => misfit(JSON.stringify(text), type, why);
+  switch (type.kind) {
+    case "VARCHAR":
+      return ownText;
+    case "BOOLEAN":
+      return (text) => /^true$/i.test(text) || (!/^false$/i.test(text) && refuse(text));
+    case "DOUBLE":
+      return (text) => parseFloating(text) ?? refuse(text);
+    case "DECIMAL":
+      return (text) => readDecimal(text, type);
+    case "VARBINARY":
+      return (text) => {
+        const tight = text.replace(/\s+/g, "");
+        const isBase64 = base64Form.test(tight) && tight.replace(/=+$/, "").length % 4 !== 1;
+        return isBase64 ? Buffer.from(tight, "base64") : refuse(text, "it is not base64");
+      };
+    default:
+      return (text) => {
+        if (!/^[+-]?\d+$/.test(text)) refuse(text);
+        return inRange(text.length <= 15 ? Number(text) + 0 : scaled(text, 0, type).value, type);
+      };
+  }
+}
+
+/** Returns the function that writes a value, which is not null, of a type without members. */
+export function scalarWriter(type: SqlType): (value: Value) => string {
+  if (type.kind === "DOUBLE") return (value) => javaDoubleText(value as number, "java17");
+  if (type.kind === "DECIMAL") return (value) => decimalText(value as Whole, type.scale);
+  if (type.kind === "VARBINARY") return (value) => bufferOf(value as Uint8Array).toString("base64");
+  return (value) => `${value}`;
+}

@@ -1,0 +1,78 @@
+// The formats with a schema: AVRO, JSON_SR and PROTOBUF with a Schema Registry, and PROTOBUF_NOSR without one.
+import type { Serde } from "@blumfeld/client";
+import { DataError, perSchema } from "@blumfeld/connect/data";
+import type { RegistryClient } from "@blumfeld/registry/client";
+import { writeIndexes } from "@blumfeld/registry/framing";
+import { schemaSerde } from "@blumfeld/registry/schema-serde";
+import type { Schema as ParsedSchema, ProtobufSchema } from "@blumfeld/schemas";
+import type { Row } from "@blumfeld/sql/values";
+import type { Field } from "../base/columns.ts";
+import { connectReader } from "./connect-values.ts";
+import { type Format, isBare, wholeType } from "./format.ts";
+import { jsonCodec } from "./json-codec.ts";
+import { isProtobuf, mappingOf, messageNamed } from "./mappings.ts";
+import { type EncodeRow, foreignEncoder, ownSchema } from "./own-schema.ts";
+import { type RowCodec, rowsFrom } from "./row-codec.ts";
+
+const noIndexes = Buffer.alloc(0);
+/** The indexes of a file's first message. */
+export const firstMessage = writeIndexes([0]);
+
+/** Returns the function that reads what follows the schema's id. */
+function payloadReader(format: Format, fields: readonly Field[], written: ParsedSchema): (bytes: Buffer) => Row | null {
+  const type = wholeType(format, fields);
+  const readerOf = perSchema((schema) => connectReader(format, schema, type));
+  try {
+    const decode = mappingOf(format).reader(written);
+    return rowsFrom(format, fields, (payload) => {
+      const { schema, value } = decode(payload);
+      return readerOf(schema!)(value);
+    });
+  } catch (error) {
+    // JSON can be read by the columns alone if Connect has no type for a part of its schema.
+    if (format.name === "JSON_SR" && error instanceof DataError) return jsonCodec(format, fields).deserialize;
+    throw error;
+  }
+}
+
+export function protobufCodec(format: Format, fields: readonly Field[]): RowCodec {
+  const own = ownSchema(format, fields);
+  const parsed = mappingOf(format).format.parse(own.text, []);
+  const [encode, read] = [own.encoder(parsed), payloadReader(format, fields, parsed)];
+  return {
+    serialize: (row) => encode(row).subarray(firstMessage.length),
+    deserialize: (bytes) => read(Buffer.concat([firstMessage, bytes])),
+  };
+}
+
+/** `writesLatest`: without a schema id, rows are written with the subject's latest schema, and none is registered. */
+export function registrySerde(
+  format: Format,
+  fields: readonly Field[],
+  registry: RegistryClient,
+  writesLatest: boolean,
+): Serde<Row> {
+  const write = format.schemaId ?? (writesLatest ? "latest" : "register");
+  const own = write === "register" ? ownSchema(format, fields) : null;
+  const withIndexes = (encode: EncodeRow, schema: ParsedSchema) => {
+    if (!isProtobuf(format)) return { encode, indexes: noIndexes };
+    const message = messageNamed(schema, format.schemaFullName)?.typeName;
+    const indexes = writeIndexes((schema as ProtobufSchema).messageIndexes(message));
+    return { encode: (row: Row) => encode(row).subarray(indexes.length), indexes };
+  };
+  const serde = schemaSerde<Row>(
+    format.name,
+    { registry, write, isInService: true, ...(own === null ? {} : { schema: own.text }) },
+    {
+      format: mappingOf(format).format,
+      recordName: () => format.schemaFullName ?? "",
+      writer: (schema) => withIndexes(own?.encoder(schema) ?? foreignEncoder(format, fields, schema), schema),
+      reader(written) {
+        const read = payloadReader(format, fields, written);
+        return (payload, headerRest) => read(headerRest === null ? payload : Buffer.concat([headerRest, payload]))!;
+      },
+    },
+  );
+  if (!isBare(format, fields)) return serde;
+  return { ...serde, serialize: (row, context) => (row[0] === null ? (null as never) : serde.serialize(row, context)) };
+}
