@@ -4,6 +4,7 @@ export * from "./calendar.ts";
 export { dateTimeFormatter, jodaTime, simpleDateFormat } from "./date-dialects.ts";
 export * from "./decimal.ts";
 export { dateFormatter } from "./format-date.ts";
+export * from "./hash-order.ts";
 export * from "./iso-duration.ts";
 export * from "./iso-text.ts";
 export { dateOfDay } from "./julian-calendar.ts";

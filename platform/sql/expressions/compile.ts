@@ -19,7 +19,8 @@ export function compile(expression: TypedExpression, context: RunContext): Compu
   };
 }
 
-function compileUnfitted(expression: TypedExpression, context: RunContext): Compute {
+/** Like `compile`, but results stay as their functions return them. */
+export function compileUnfitted(expression: TypedExpression, context: RunContext): Compute {
   return closureOf(expression, context, compileUnfitted);
 }
 

@@ -1,5 +1,5 @@
 export { columnOf, fieldOf, type NamedColumn, unknownColumn } from "./columns.ts";
-export { compile } from "./compile.ts";
+export { compile, compileUnfitted } from "./compile.ts";
 export { foldConstants } from "./fold.ts";
 export * from "./scope.ts";
 export * from "./type-aggregate.ts";

@@ -1,19 +1,10 @@
 // The order in which Kafka Streams prints the nodes of a topology. Programs compare the printed text, so this order is repeated here. The more paths through
 // the topology begin at a node, the earlier the node is printed. But Java sorts the nodes while it still counts these paths, and it takes the nodes from a hash
 // set. So the result also depends on the hashes of the nodes' names.
-import { javaStringHash } from "@blumfeld/core/java";
+import { inHashOrder, javaStringHash } from "@blumfeld/core/java";
 
 /** Returns the names in the order in which Java's HashSet has them. */
-export function hashOrder(names: readonly string[]): string[] {
-  let capacity = 16;
-  while (names.length > capacity * 0.75) capacity *= 2;
-  const buckets: string[][] = Array.from({ length: capacity }, () => []);
-  for (const name of new Set(names)) {
-    const hash = javaStringHash(name);
-    buckets[(hash ^ (hash >>> 16)) & (capacity - 1)]!.push(name);
-  }
-  return buckets.flat();
-}
+export const hashOrder = (names: readonly string[]): string[] => inHashOrder([...new Set(names)], javaStringHash);
 
 export class DescribedNode {
   readonly name: string;

@@ -1,0 +1,145 @@
+// The operators + - * / %, and the sign.
+import type { Compute, TypedExpression } from "@blumfeld/sql/expressions";
+import {
+  addWhole,
+  divideWhole,
+  multiplyWhole,
+  negateWhole,
+  powerOfTenWhole,
+  remainderWhole,
+  rescale,
+  subtractWhole,
+  wrapLong,
+} from "@blumfeld/sql/kernels";
+import type { Whole } from "@blumfeld/sql/values";
+import { type Place, refusal } from "../base/errors.ts";
+import { decimalType, type SqlType, stringType, typeText } from "../base/types.ts";
+import { checkLength, decimalDigitsMax } from "../functions/base/limits.ts";
+import { asDecimal, type DecimalType, isNumber, widerNumber } from "../functions/values/families.ts";
+import type { ArithmeticOperator } from "../syntax/tree.ts";
+import { converted, operation, placed, rowError } from "./typed.ts";
+
+/** Returns null if the operator has no result for the operands. */
+type Kernel = (left: never, right: never) => Whole | null;
+type Kernels<Operand> = Readonly<Record<ArithmeticOperator, (left: Operand, right: Operand) => Whole | null>>;
+
+const intKernels: Kernels<number> = {
+  "+": (left, right) => (left + right) | 0,
+  "-": (left, right) => (left - right) | 0,
+  "*": Math.imul,
+  "/": (left, right) => (right === 0 ? null : (left / right) | 0),
+  "%": (left, right) => (right === 0 ? null : (left % right) | 0),
+};
+
+const bigintKernels: Kernels<Whole> = {
+  "+": (left, right) => wrapLong(addWhole(left, right)),
+  "-": (left, right) => wrapLong(subtractWhole(left, right)),
+  "*": (left, right) => wrapLong(multiplyWhole(left, right)),
+  "/": (left, right) => (right === 0 ? null : wrapLong(divideWhole(left, right))),
+  "%": (left, right) => (right === 0 ? null : remainderWhole(left, right)),
+};
+
+const doubleKernels: Kernels<number> = {
+  "+": (left, right) => left + right,
+  "-": (left, right) => left - right,
+  "*": (left, right) => left * right,
+  "/": (left, right) => left / right,
+  "%": (left, right) => left % right,
+};
+
+function decimalResult(operator: ArithmeticOperator, left: DecimalType, right: DecimalType): SqlType {
+  const [leftDigits, rightDigits] = [left.precision - left.scale, right.precision - right.scale];
+  if (operator === "*") return decimalType(left.precision + right.precision + 1, left.scale + right.scale);
+  if (operator === "/") {
+    const scale = Math.max(6, left.scale + right.precision + 1);
+    return decimalType(leftDigits + right.scale + scale, scale);
+  }
+  const scale = Math.max(left.scale, right.scale);
+  const digits = operator === "%" ? Math.min(leftDigits, rightDigits) : Math.max(leftDigits, rightDigits) + 1;
+  return decimalType(digits + scale, scale);
+}
+
+function decimalKernel(operator: ArithmeticOperator, leftScale: number, rightScale: number, scale: number): Kernel {
+  if (operator === "*") return multiplyWhole;
+  if (operator === "/") {
+    const factor = powerOfTenWhole(scale + rightScale - leftScale);
+    return (left: Whole, right: Whole) => {
+      const dividend = multiplyWhole(left, factor);
+      return right === 0 || remainderWhole(dividend, right) !== 0 ? null : divideWhole(dividend, right);
+    };
+  }
+  const kernel = { "+": addWhole, "-": subtractWhole, "%": bigintKernels["%"] }[operator];
+  return (left: Whole, right: Whole) => kernel(rescale(left, leftScale, scale), rescale(right, rightScale, scale));
+}
+
+export function arithmetic(
+  operator: ArithmeticOperator,
+  [left, right]: readonly [TypedExpression, TypedExpression],
+  at: Place,
+): TypedExpression {
+  if (operator === "+" && left.type.kind === "VARCHAR" && right.type.kind === "VARCHAR")
+    return operation("+", [left, right], stringType, at, (args) => placed(concatenation(args), "+", at));
+  if (!isNumber(left.type) || !isNumber(right.type)) {
+    const types = `${typeText(left.type)} ${operator} ${typeText(right.type)}`;
+    throw refusal(`${types} cannot be computed; CAST the operands to numbers`, at);
+  }
+  const wider = widerNumber(left.type, right.type);
+  if (wider.kind !== "DECIMAL") {
+    const kernels = wider.kind === "INT" ? intKernels : wider.kind === "BIGINT" ? bigintKernels : doubleKernels;
+    const args = [converted(left, wider, at), converted(right, wider, at)];
+    return operation(operator, args, wider, at, (computes) => binary(operator, kernels[operator], computes, at));
+  }
+  const [one, other] = [asDecimal(left.type), asDecimal(right.type)];
+  const type = decimalResult(operator, one, other) as DecimalType;
+  if (type.precision > decimalDigitsMax)
+    throw refusal(`the result would be ${typeText(type)}; the limit is ${decimalDigitsMax} digits, so CAST first`, at);
+  const kernel = decimalKernel(operator, one.scale, other.scale, type.scale);
+  return operation(operator, [left, right], type, at, (computes) => binary(operator, kernel, computes, at));
+}
+
+/** As in Java, a null is written as `null`. */
+const concatenation =
+  ([left, right]: readonly Compute[]): Compute =>
+  (row) => {
+    const text = `${left!(row)}${right!(row)}`;
+    checkLength(text.length);
+    return text;
+  };
+
+const nullOperand = (operator: string, at: Place) =>
+  rowError(`an operand of ${operator} is null; IFNULL can replace it with a number`, at);
+
+function binary(operator: string, kernel: Kernel, args: readonly Compute[], at: Place): Compute {
+  const [first, second] = args as [Compute, Compute];
+  const ofNull = nullOperand(operator, at);
+  const ofZero = rowError("division by zero", at);
+  const ofRounding = rowError("the quotient would need rounding; CAST an operand to DOUBLE", at);
+  return (row) => {
+    const left = first(row);
+    const right = second(row);
+    if (left === null || right === null) throw ofNull;
+    const result = kernel(left as never, right as never);
+    if (result === null) throw right === 0 ? ofZero : ofRounding;
+    return result;
+  };
+}
+
+const negations: Readonly<Record<string, (value: never) => Whole>> = {
+  INT: (value: number) => -value | 0,
+  BIGINT: (value: Whole) => wrapLong(negateWhole(value)),
+  DECIMAL: negateWhole,
+  DOUBLE: (value: number) => -value,
+};
+
+export function signed(operator: "+" | "-", operand: TypedExpression, at: Place): TypedExpression {
+  const negate = negations[operand.type.kind];
+  if (negate === undefined) throw refusal(`the sign ${operator} needs a number, not ${typeText(operand.type)}`, at);
+  return operation(operator, [operand], operand.type, at, ([compute]) => {
+    const ofNull = nullOperand(operator, at);
+    return (row) => {
+      const value = compute!(row);
+      if (value === null) throw ofNull;
+      return operator === "-" ? negate(value as never) : value;
+    };
+  });
+}

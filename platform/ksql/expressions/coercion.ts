@@ -1,0 +1,130 @@
+// Gives the members of ARRAY[…], MAP(…) and IN (…) one type. The first member that is not NULL leads. Literals, also
+// those in constructors, can be converted further than other expressions.
+import { decimalParts } from "@blumfeld/core/java";
+import type { TypedExpression } from "@blumfeld/sql/expressions";
+import { type Place, refusal } from "../base/errors.ts";
+import {
+  arrayType,
+  bigintType,
+  decimalType,
+  doubleType,
+  intType,
+  isSameType,
+  mapType,
+  nullType,
+  type SqlType,
+  structType,
+  typeText,
+} from "../base/types.ts";
+import { decimalDigitsMax, shown } from "../functions/base/limits.ts";
+import { casterOf, parseBoolean, trimmed } from "../functions/values/cast.ts";
+import { isNumber, isTime, widerNumber } from "../functions/values/families.ts";
+import { construct, membersOf } from "./constructors.ts";
+import type { Scope } from "./scope.ts";
+import { converted, literal, orRefusal } from "./typed.ts";
+
+type StructType = SqlType & { readonly kind: "ROW" };
+
+/** The type that holds the values of `leading` and of `next`. Null: there is none. */
+export function commonType(leading: SqlType, next: SqlType): SqlType | null {
+  if (leading.kind === "NULL") return next;
+  if (next.kind === "NULL" || isSameType(leading, next)) return leading;
+  if (isNumber(leading) && isNumber(next)) return widerNumber(leading, next);
+  if (isTime(leading) && next.kind === "VARCHAR") return leading;
+  if (leading.kind === "ARRAY" && next.kind === "ARRAY") {
+    const element = commonType(leading.element, next.element);
+    return element && arrayType(element);
+  }
+  if (leading.kind === "MAP" && next.kind === "MAP") {
+    const [key, value] = [commonType(leading.key, next.key), commonType(leading.value, next.value)];
+    return key && value && mapType(key, value);
+  }
+  if (leading.kind !== "ROW" || next.kind !== "ROW") return null;
+  return unitedStruct(leading, next, (type, index) => commonType(type, next.fields[index]!.type));
+}
+
+/** `unite` gets the type of a field in `leading`, and its index in `next`. */
+function unitedStruct(leading: StructType, next: StructType, unite: (type: SqlType, index: number) => SqlType | null) {
+  const fields = new Map(leading.fields.map(({ name, type }) => [name, type]));
+  for (const [index, { name }] of next.fields.entries()) {
+    const type = unite(fields.get(name) ?? nullType, index);
+    if (type === null) return null;
+    fields.set(name, type);
+  }
+  return structType(Array.from(fields, ([name, type]) => ({ name, type })));
+}
+
+/** The type that a string would have as a number literal. Null if it is not a number. */
+function numberTypeOf(text: string): SqlType | null {
+  const parts = text.length > decimalDigitsMax ? null : decimalParts(text, decimalDigitsMax);
+  if (parts === null) return null;
+  if (!/[.e]/i.test(text)) {
+    const value = BigInt(text);
+    if (BigInt.asIntN(64, value) === value) return BigInt.asIntN(32, value) === value ? intType : bigintType;
+  }
+  const scale = parts.fractionLength - parts.exponent;
+  const digits = Math.max(1, parts.digits.replace(/^0+/, "").length - scale);
+  const precision = digits + Math.max(0, scale);
+  return precision > decimalDigitsMax ? doubleType : decimalType(precision, Math.max(0, scale));
+}
+
+function typeWithLiteral(leading: SqlType, { type, value }: TypedExpression & { kind: "literal" }): SqlType | null {
+  if (leading.kind === "VARCHAR") return leading;
+  if (typeof value !== "string") return commonType(leading, type);
+  if (leading.kind === "BOOLEAN") return parseBoolean(trimmed(value)) === null ? null : leading;
+  if (!isNumber(leading)) return commonType(leading, type);
+  const own = numberTypeOf(trimmed(value));
+  return own && widerNumber(leading, own);
+}
+
+/** The type that holds the values of `leading`, and that of `next`. Null: there is none. */
+function typeWith(leading: SqlType | null, next: TypedExpression): SqlType | null {
+  if (leading === null) return null;
+  if (next.kind === "literal") return typeWithLiteral(leading, next);
+  const members = membersOf(next);
+  if (members === undefined || leading.kind !== next.type.kind) return commonType(leading, next.type);
+  if (leading.kind === "ROW")
+    return unitedStruct(leading, next.type as StructType, (type, index) => typeWith(type, members[index]!));
+  if (leading.kind === "MAP") {
+    const key = members.filter((_, index) => index % 2 === 0).reduce(typeWith, leading.key);
+    const value = members.filter((_, index) => index % 2 === 1).reduce(typeWith, leading.value);
+    return key && value && mapType(key, value);
+  }
+  const element = members.reduce(typeWith, (leading as SqlType & { kind: "ARRAY" }).element);
+  return element && arrayType(element);
+}
+
+function coerced(typed: TypedExpression, type: SqlType, at: Place, scope: Scope): TypedExpression {
+  if (isSameType(typed.type, type)) return typed;
+  if (typed.kind === "literal") return orRefusal(at, () => literal(casterOf(typed.type, type)!(typed.value), type));
+  const members = membersOf(typed);
+  if (members === undefined) return converted(typed, type, at);
+  if (type.kind === "ROW") {
+    const names = (typed.type as StructType).fields.map(({ name }) => name);
+    const fields = type.fields.map((field) =>
+      coerced(members[names.indexOf(field.name)] ?? literal(null, nullType), field.type, at, scope),
+    );
+    return construct(type, fields, at, scope);
+  }
+  const types = type.kind === "MAP" ? [type.key, type.value] : [(type as SqlType & { kind: "ARRAY" }).element];
+  const elements = members.map((member, index) => coerced(member, types[index % types.length]!, at, scope));
+  return construct(type, elements, at, scope);
+}
+
+/** `nodes` have the places of the members. The type is `nullType` if all are NULL. Throws an SqlError. */
+export function unified(members: readonly TypedExpression[], nodes: readonly { readonly at: Place }[], scope: Scope) {
+  let type = nullType;
+  for (const [index, member] of members.entries()) {
+    const wider = typeWith(type, member);
+    if (wider === null) {
+      const isString = member.kind === "literal" && typeof member.value === "string";
+      const what = isString ? shown(member.value as string) : `a member of type ${typeText(member.type)}`;
+      throw refusal(
+        `${what} does not fit ${typeText(type)}, the type of what stands before it; use CAST`,
+        nodes[index]!.at,
+      );
+    }
+    type = wider;
+  }
+  return { type, members: members.map((member, index) => coerced(member, type, nodes[index]!.at, scope)) };
+}

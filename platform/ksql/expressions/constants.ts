@@ -1,0 +1,55 @@
+// Evaluates the expressions of INSERT … VALUES, and converts them for their columns without changing a value.
+import { cutScale, rescale } from "@blumfeld/sql/kernels";
+import type { MapValue, Row, Value, Whole } from "@blumfeld/sql/values";
+import { refusal } from "../base/errors.ts";
+import { isSameType, type SqlType, typeText } from "../base/types.ts";
+import { casterOf } from "../functions/values/cast.ts";
+import { isTime, numberRank } from "../functions/values/families.ts";
+import { entriesOf, mapFrom } from "../functions/values/maps.ts";
+import { valueText } from "../functions/values/print.ts";
+import type { Expression } from "../syntax/tree.ts";
+import type { RowContext, Scope } from "./scope.ts";
+import { typeExpression } from "./type-expression.ts";
+import { computeOf, orRefusal } from "./typed.ts";
+
+/** Throws an SqlError if the expression fails, or its value does not fit the type. */
+export function constantOf(node: Expression, type: SqlType, scope: Scope, context: RowContext): Value {
+  const column: Scope["column"] = ({ at, name }) => {
+    throw refusal(`a constant cannot use the column ${name}; write a string in single quotes`, at);
+  };
+  const { functions, settings } = scope;
+  const typed = typeExpression(node, { column, functions, settings, type: (each) => scope.type(each) });
+  return orRefusal(node.at, () => assigned(computeOf(typed, context)([]), typed.type, type, context));
+}
+
+function assigned(value: Value, from: SqlType, to: SqlType, context: RowContext): Value {
+  if (value === null || isSameType(from, to)) return value;
+  if (from.kind === "ARRAY" && to.kind === "ARRAY")
+    return (value as Row).map((element) => assigned(element, from.element, to.element, context));
+  if (from.kind === "MAP" && to.kind === "MAP") {
+    const entries = entriesOf(value as MapValue).map(
+      ([key, member]) =>
+        [assigned(key, from.key, to.key, context), assigned(member, from.value, to.value, context)] as const,
+    );
+    return mapFrom(entries, to.key);
+  }
+  if (from.kind === "ROW" && to.kind === "ROW") {
+    for (const { name } of from.fields)
+      if (!to.fields.some((field) => field.name === name))
+        context.report(new Error(`the field ${name} was dropped, because ${typeText(to)} does not have it`));
+    return to.fields.map(({ name, type }) => {
+      const index = from.fields.findIndex((field) => field.name === name);
+      return index < 0 ? null : assigned((value as Row)[index]!, from.fields[index]!.type, type, context);
+    });
+  }
+  if (!isAssignable(value, from, to))
+    throw new Error(`the ${typeText(from)} ${valueText(value, from)} does not fit ${typeText(to)}; use CAST`);
+  return casterOf(from, to)!(value);
+}
+
+function isAssignable(value: Value, from: SqlType, to: SqlType): boolean {
+  if (from.kind === "VARCHAR") return isTime(to) || to.kind === "VARBINARY";
+  if (from.kind === "DECIMAL" && to.kind === "DECIMAL")
+    return rescale(cutScale(value as Whole, from.scale, to.scale), to.scale, from.scale) === value;
+  return numberRank(from) >= 0 && numberRank(from) <= numberRank(to);
+}

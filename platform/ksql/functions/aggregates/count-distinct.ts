@@ -1,0 +1,83 @@
+// COUNT_DISTINCT, by HyperLogLog. The state is stored after every row, so it is kept short: while few registers are
+// set, it lists them as `register * 32 + rank` in rising order. Later it has all ranks, six to an INT.
+import { murmur2 } from "@blumfeld/core/protocol";
+import { keyOf } from "@blumfeld/sql/values";
+import { arrayType, bigintType, intType, type SqlType } from "../../base/types.ts";
+import { type Aggregator, aggregate, aggregating } from "../base/definition.ts";
+import { anyType } from "../base/signature.ts";
+
+type Sketch = readonly number[];
+
+const registerBits = 14;
+const registerCount = 2 ** registerBits;
+const denseLength = Math.ceil(registerCount / 6);
+
+const shiftOf = (register: number): number => (register % 6) * 5;
+const rankIn = (dense: Sketch, register: number): number =>
+  (dense[Math.floor(register / 6)]! >> shiftOf(register)) & 31;
+
+function raise(dense: number[], register: number, rank: number): number[] {
+  dense[Math.floor(register / 6)]! += Math.max(0, rank - rankIn(dense, register)) << shiftOf(register);
+  return dense;
+}
+
+const denseOf = (entries: Sketch): number[] =>
+  entries.reduce((dense, entry) => raise(dense, entry >> 5, entry & 31), new Array<number>(denseLength).fill(0));
+
+function entriesOf(sketch: Sketch): Sketch {
+  if (sketch.length < denseLength) return sketch;
+  const entries: number[] = [];
+  for (let register = 0; register < registerCount; register++) {
+    const rank = rankIn(sketch, register);
+    if (rank > 0) entries.push(register * 32 + rank);
+  }
+  return entries;
+}
+
+function withRank(sketch: Sketch, register: number, rank: number): Sketch {
+  if (sketch.length === denseLength)
+    return rankIn(sketch, register) >= rank ? sketch : raise([...sketch], register, rank);
+  const entry = register * 32 + rank;
+  const index = sketch.findLastIndex((each) => each >> 5 <= register);
+  if (index >= 0 && sketch[index]! >> 5 === register)
+    return sketch[index]! >= entry ? sketch : sketch.with(index, entry);
+  const entries = sketch.toSpliced(index + 1, 0, entry);
+  return entries.length < denseLength ? entries : denseOf(entries);
+}
+
+function merged(one: Sketch, other: Sketch): Sketch {
+  const dense = denseOf([...entriesOf(one), ...entriesOf(other)]);
+  const entries = entriesOf(dense);
+  return entries.length < denseLength ? entries : dense;
+}
+
+function estimate(sketch: Sketch): number {
+  const entries = entriesOf(sketch);
+  const empty = registerCount - entries.length;
+  const sum = entries.reduce((total, entry) => total + 1 / (1 << (entry & 31)), empty);
+  const raw = ((0.7213 / (1 + 1.079 / registerCount)) * registerCount ** 2) / sum;
+  return Math.round(raw <= 2.5 * registerCount && empty > 0 ? registerCount * Math.log(registerCount / empty) : raw);
+}
+
+function countDistinct(type: SqlType): Aggregator {
+  const key = keyOf(type);
+  return {
+    accumulatorType: arrayType(intType),
+    create: () => [],
+    add(state, args) {
+      if (args[0] === null) return state;
+      const hash = murmur2(Buffer.from(String(key(args[0]!))));
+      const rank = Math.clz32((hash << registerBits) | (1 << (registerBits - 1))) + 1;
+      return withRank(state as Sketch, hash >>> (32 - registerBits), rank);
+    },
+    retract: null,
+    merge: (one, other) => merged(one as Sketch, other as Sketch),
+    result: (state) => estimate(state as Sketch),
+  };
+}
+
+export const countDistinctAggregate = aggregate(
+  "COUNT_DISTINCT",
+  "An estimate of the number of distinct values that are not null. Its standard error is 0.8 %.",
+  aggregating({ value: anyType }, bigintType, ({ types }) => countDistinct(types[0]!)),
+);

@@ -1,0 +1,158 @@
+// Aggregates that count and add. All of them can take a row back.
+import { addWhole, multiplyWhole, subtractWhole, wrapLong } from "@blumfeld/sql/kernels";
+import type { Row, Value, Whole } from "@blumfeld/sql/values";
+import { bigintType, doubleType, intType, type SqlType, structType } from "../../base/types.ts";
+import { type Aggregator, aggregate, aggregating } from "../base/definition.ts";
+import { anyDecimal, anyType, arrayOf } from "../base/signature.ts";
+import { fitted, wrapInt } from "../values/numbers.ts";
+
+const plainNumbers = [intType, bigintType, doubleType];
+
+/** Adds `value` to `sum` if the sign is 1, and subtracts it if it is −1. */
+type Adder = (sum: Whole, value: Whole, sign: number) => Whole;
+
+function adderOf(type: SqlType): Adder {
+  if (type.kind === "DOUBLE") return (sum, value, sign) => (sum as number) + (value as number) * sign;
+  const fit = type.kind === "DECIMAL" ? (sum: Whole) => fitted(sum, type) : type.kind === "INT" ? wrapInt : wrapLong;
+  return (sum, value, sign) => fit(sign > 0 ? addWhole(sum, value) : subtractWhole(sum, value));
+}
+
+interface Reversible<State extends Value> {
+  readonly type: SqlType;
+  readonly empty: State;
+  /** Adds a row if the sign is 1, and takes it back if it is −1. Not called if the first argument is null. */
+  change(state: State, args: Row, sign: number): State;
+  merge(one: State, other: State): State;
+  result(state: State): Value;
+}
+
+function reversible<State extends Value>({ change, empty, merge, result, type }: Reversible<State>): Aggregator {
+  return {
+    accumulatorType: type,
+    create: () => empty,
+    add: (state, args) => (args[0] === null ? state : change(state as State, args, 1)),
+    retract: (state, args) => (args[0] === null ? state : change(state as State, args, -1)),
+    merge: merge as Aggregator["merge"],
+    result: result as Aggregator["result"],
+  };
+}
+
+const count: Aggregator = {
+  accumulatorType: bigintType,
+  create: () => 0,
+  add: (state, args) => (args[0] === null ? state : addWhole(state as Whole, 1)),
+  retract: (state, args) => (args[0] === null ? state : subtractWhole(state as Whole, 1)),
+  merge: (one, other) => addWhole(one as Whole, other as Whole),
+  result: (state) => state,
+};
+
+function sum(type: SqlType, isOfLists: boolean): Aggregator {
+  const add = adderOf(type);
+  const totalOf = (list: Row) => list.reduce<Whole>((total, each) => add(total, (each ?? 0) as Whole, 1), 0);
+  return reversible<Whole>({
+    type,
+    empty: 0,
+    change: (state, args, sign) => add(state, isOfLists ? totalOf(args[0] as Row) : (args[0] as Whole), sign),
+    merge: (one, other) => add(one, other, 1),
+    result: (state) => state,
+  });
+}
+
+const stateType = (fields: Record<string, SqlType>): SqlType =>
+  structType(Object.entries(fields).map(([name, type]) => ({ name, type })));
+
+function average(type: SqlType): Aggregator {
+  const add = adderOf(type);
+  return reversible<readonly [sum: Whole, count: number]>({
+    type: stateType({ SUM: type, COUNT: bigintType }),
+    empty: [0, 0],
+    change: (state, args, sign) => [add(state[0], args[0] as Whole, sign), state[1] + sign],
+    merge: (one, other) => [add(one[0], other[0], 1), one[1] + other[1]],
+    result: (state) => (state[1] === 0 ? 0 : Number(state[0]) / state[1]),
+  });
+}
+
+/** M2 is the sum of the squared distances from the mean, updated as by Youngs and Cramer. */
+function variance(type: SqlType, finish: (variance: number) => number): Aggregator {
+  const add = adderOf(type);
+  const distance = (value: Whole, total: Whole, rows: number): number =>
+    type.kind === "DOUBLE"
+      ? (value as number) * (rows + 1) - ((total as number) + (value as number))
+      : Number(wrapLong(subtractWhole(multiplyWhole(value, rows), total)));
+  return reversible<readonly [sum: Whole, count: number, m2: number]>({
+    type: stateType({ SUM: type, COUNT: bigintType, M2: doubleType }),
+    empty: [0, 0, 0],
+    change([total, rows, m2], args, sign) {
+      const pairs = rows * (rows + sign);
+      const step = pairs === 0 ? 0 : distance(args[0] as Whole, total, rows) ** 2 / pairs;
+      return [add(total, args[0] as Whole, sign), rows + sign, rows + sign < 2 ? 0 : Math.max(0, m2 + sign * step)];
+    },
+    merge([total, rows, m2], [otherTotal, otherRows, otherM2]) {
+      const gap = rows === 0 || otherRows === 0 ? 0 : Number(total) / rows - Number(otherTotal) / otherRows;
+      const between = gap === 0 ? 0 : (rows * otherRows * gap * gap) / (rows + otherRows);
+      return [add(total, otherTotal, 1), rows + otherRows, m2 + otherM2 + between];
+    },
+    result: ([, rows, m2]) => (rows < 2 ? 0 : finish(m2 / (rows - 1))),
+  });
+}
+
+const correlation = reversible<readonly number[]>({
+  type: stateType({
+    X_SUM: doubleType,
+    Y_SUM: doubleType,
+    X_SQUARED_SUM: doubleType,
+    Y_SQUARED_SUM: doubleType,
+    XY_SUM: doubleType,
+    COUNT: bigintType,
+  }),
+  empty: [0, 0, 0, 0, 0, 0],
+  change(state, args, sign) {
+    if (args[1] === null) return state;
+    const [x, y] = [Number(args[0]), Number(args[1])];
+    return [x, y, x * x, y * y, x * y, 1].map((term, index) => state[index]! + sign * term);
+  },
+  merge: (one, other) => one.map((term, index) => term + other[index]!),
+  result(state) {
+    const [x, y, xx, yy, xy, rows] = state as [number, number, number, number, number, number];
+    return rows < 2 ? Number.NaN : (rows * xy - x * y) / Math.sqrt((rows * xx - x * x) * (rows * yy - y * y));
+  },
+});
+
+const ofNumbers = (make: (type: SqlType) => Aggregator) =>
+  plainNumbers.map((type) => aggregating({ value: type }, doubleType, () => make(type)));
+
+export const numberAggregates = [
+  aggregate(
+    "COUNT",
+    "The number of values that are not null. `COUNT(*)` counts rows. Works on tables.",
+    aggregating({ value: anyType }, bigintType, () => count),
+  ),
+  aggregate(
+    "SUM",
+    "The sum, starting at 0. Whole numbers wrap around; a DECIMAL that overflows fails the query. Works on tables.",
+    ...[...plainNumbers, anyDecimal].map((type) =>
+      aggregating({ value: type }, type, ({ result }) => sum(result, false)),
+    ),
+  ),
+  aggregate(
+    "SUM_LIST",
+    "The sum of the elements of all arrays. Works on tables.",
+    ...plainNumbers.map((type) => aggregating({ values: arrayOf(type) }, type, () => sum(type, true))),
+  ),
+  aggregate("AVG", "The mean, or 0 if all values are null. Works on tables.", ...ofNumbers(average)),
+  aggregate(
+    "STDDEV_SAMPLE",
+    "The standard deviation of a sample, or 0 for fewer than two values. Works on tables.",
+    ...ofNumbers((type) => variance(type, Math.sqrt)),
+  ),
+  aggregate(
+    "STDDEV_SAMP",
+    "Despite its name, the variance of a sample, as in ksqlDB. STDDEV_SAMPLE is its square root. Works on tables.",
+    ...ofNumbers((type) => variance(type, (value) => value)),
+  ),
+  aggregate(
+    "CORRELATION",
+    "Pearson's coefficient of the pairs without a null, or NaN for fewer than two. Works on tables.",
+    ...plainNumbers.map((type) => aggregating({ x: type, y: type }, doubleType, () => correlation)),
+  ),
+];

@@ -1,0 +1,86 @@
+// EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. Each value is stored with a sequence number, by which sessions are merged.
+import type { Value } from "@blumfeld/sql/values";
+import { arrayType, bigintType, booleanType, intType, structType } from "../../base/types.ts";
+import { type AggregateCall, type Aggregator, aggregate, aggregating } from "../base/definition.ts";
+import { arrayOf, T } from "../base/signature.ts";
+
+type Stamped = readonly [sequence: number, value: Value];
+
+/**
+ * Sequence numbers follow the clock in microseconds, so that they keep rising after a restart or on another server.
+ * They also exceed those of the group's state, in case the clock is behind.
+ */
+class Sequence {
+  readonly #now: () => number;
+  #last = 0;
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  stamp(value: Value, after: Stamped | null | undefined): Stamped {
+    this.#last = Math.max(this.#last + 1, (after?.[0] ?? 0) + 1, Math.floor(this.#now() * 1000));
+    return [this.#last, value];
+  }
+}
+
+const stampedType = ({ types }: AggregateCall) =>
+  structType([
+    { name: "SEQ", type: bigintType },
+    { name: "VAL", type: types[0]! },
+  ]);
+
+function single(call: AggregateCall, isLatest: boolean): Aggregator {
+  const sequence = new Sequence(() => call.context.now());
+  const ignoresNulls = call.literals.ignoreNulls !== false;
+  const isEmpty = (state: Value) => state === null || (ignoresNulls && (state as Stamped)[1] === null);
+  return {
+    accumulatorType: stampedType(call),
+    create: () => null,
+    add(state, args) {
+      if ((ignoresNulls && args[0] === null) || !(isLatest || isEmpty(state))) return state;
+      return sequence.stamp(args[0]!, state as Stamped | null);
+    },
+    retract: null,
+    merge(one, other) {
+      if (isEmpty(one) || isEmpty(other)) return isEmpty(one) ? other : one;
+      return (one as Stamped)[0] < (other as Stamped)[0] === isLatest ? other : one;
+    },
+    result: (state) => (state === null ? null : (state as Stamped)[1]),
+  };
+}
+
+function several(call: AggregateCall, isLatest: boolean): Aggregator {
+  const sequence = new Sequence(() => call.context.now());
+  const ignoresNulls = call.literals.ignoreNulls !== false;
+  const n = call.literals.n as number;
+  const kept = (all: Stamped[]) => (isLatest ? all.slice(-n) : all.slice(0, n));
+  return {
+    accumulatorType: arrayType(stampedType(call)),
+    create: () => [],
+    add(state, args) {
+      const all = state as readonly Stamped[];
+      if ((ignoresNulls && args[0] === null) || (!isLatest && all.length >= n)) return state;
+      return kept([...all, sequence.stamp(args[0]!, all.at(-1))]);
+    },
+    retract: null,
+    merge: (one, other) =>
+      kept([...(one as Stamped[]), ...(other as Stamped[])].sort(([left], [right]) => left - right)),
+    result: (state) => (state as Stamped[]).map(([, value]) => value),
+  };
+}
+
+const byOffset = (name: string, which: string, isLatest: boolean) =>
+  aggregate(
+    name,
+    `The value that arrived ${which}, or the ${which} \`n\` in the order of their arrival. Nulls are ignored unless \`ignoreNulls\` is false. Both are literals.`,
+    ...[
+      aggregating({ value: T, "ignoreNulls?": booleanType }, T, (call) => single(call, isLatest)),
+      aggregating({ value: T, n: intType, "ignoreNulls?": booleanType }, arrayOf(T), (call) => several(call, isLatest)),
+    ].map((variant) => ({ ...variant, literals: ["n", "ignoreNulls"] })),
+  );
+
+export const offsetAggregates = [
+  byOffset("EARLIEST_BY_OFFSET", "first", false),
+  byOffset("LATEST_BY_OFFSET", "last", true),
+];

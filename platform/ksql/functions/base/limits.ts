@@ -1,0 +1,19 @@
+// The bounds on what an expression may compute for one row.
+
+/** UTF-16 units of a STRING, or bytes of BYTES. */
+export const lengthMax = 16 * 1024 * 1024;
+export const elementsMax = 1_000_000;
+export const decimalDigitsMax = 1000;
+/** Calls of lambdas, and elements of the values that are computed in them. */
+export const lambdaStepsMax = 20_000_000;
+
+export function checkLength(length: number): void {
+  if (length > lengthMax) throw new Error(`the result would have a length of ${length}; the limit is ${lengthMax}`);
+}
+
+export function checkElements(count: number): void {
+  if (count > elementsMax) throw new Error(`the result would have ${count} elements; the limit is ${elementsMax}`);
+}
+
+/** A string from a row as an error message shows it. */
+export const shown = (text: string): string => `'${text.length > 80 ? `${text.slice(0, 80)}…` : text}'`;

@@ -1,0 +1,3 @@
+export type { RowContext } from "./base/definition.ts";
+export { builtInFunctions } from "./built-in.ts";
+export { type FunctionDescription, type FunctionKind, Functions } from "./functions.ts";

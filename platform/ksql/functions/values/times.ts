@@ -1,0 +1,56 @@
+// Dates and times as strings, in the forms that CAST reads and writes.
+import { clockText, dayMs, dayOf, daysOfMonth, hourMs, isDate, isoDate, minuteMs, timeZone } from "@blumfeld/core/java";
+import { distanceMsMax } from "@blumfeld/sql/kernels";
+import type { Whole } from "@blumfeld/sql/values";
+import { shown } from "../base/limits.ts";
+
+/** Throws if a calendar cannot show the time. */
+export function calendarMs(ms: Whole): number {
+  if (ms > distanceMsMax || ms < -distanceMsMax)
+    throw new Error(`the time ${ms} is more than ${distanceMsMax} milliseconds away from 1970`);
+  return ms as number;
+}
+
+export const dateText = (days: number): string => isoDate(days);
+
+/** Like Java's LocalTime, it omits seconds that are 0. */
+export const timeText = (ms: number): string => clockText(ms).replace(/:00$/, "");
+
+export function timestampText(value: Whole): string {
+  const days = Math.floor(calendarMs(value) / dayMs);
+  const ms = (value as number) - days * dayMs;
+  return `${isoDate(days)}T${clockText(ms)}.${String(ms % 1000).padStart(3, "0")}`;
+}
+
+export function parseDate(text: string): number {
+  const [, year, month = 1, day = 1] = /^(\d{4})(?:-(\d\d)(?:-(\d\d))?)?$/.exec(text) ?? [];
+  if (year === undefined || !isDate(+year, +month, +day))
+    throw new Error(`${shown(text)} is not a DATE; write yyyy-MM-dd`);
+  return dayOf(+year, +month, +day);
+}
+
+function clockMs(hour = "0", minute = "0", second = "0", fraction = ""): number | null {
+  if (+hour > 23 || +minute > 59 || +second > 59) return null;
+  return +hour * hourMs + +minute * minuteMs + +second * 1000 + +fraction.padEnd(3, "0").slice(0, 3);
+}
+
+export function parseTime(text: string): number {
+  const found = /^(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{0,9}))?)?$/.exec(text);
+  const ms = found && clockMs(...found.slice(1));
+  if (ms === null) throw new Error(`${shown(text)} is not a TIME; write HH:mm:ss.SSS`);
+  return ms;
+}
+
+const timestampForm =
+  /^(\d{4})(?:-(\d\d)(?:-(\d\d)(?:T(?:(\d\d)(?::(\d\d)(?::(\d\d)(?:\.(\d{0,3}))?)?)?)?(Z|[+-][\d:]+)?)?)?)?$/;
+
+/** The string may stop after any field. A day that the month lacks, up to 31, is the month's last. */
+export function parseTimestamp(text: string): number {
+  const [, year, month = 1, day = 1, hour, minute, second, fraction, offset = "Z"] = timestampForm.exec(text) ?? [];
+  const [ms, zone] = [clockMs(hour, minute, second, fraction), timeZone(offset)];
+  if (year === undefined || ms === null || zone === null || !isDate(+year, +month, 1) || !isDate(+year, 1, +day))
+    throw new Error(
+      `${shown(text)} is not a TIMESTAMP; write yyyy-MM-ddTHH:mm:ss.SSS, with an offset if it is not UTC`,
+    );
+  return zone.fromLocal(dayOf(+year, +month, Math.min(+day, daysOfMonth(+year, +month))) * dayMs + ms);
+}
