@@ -1,6 +1,9 @@
 // Tests the HTTP server with small limits: slow and silent clients are disconnected, connections beyond the limits are refused, and a stop ends in time.
+import { once } from "node:events";
+import { connect as connectHttp2, constants } from "node:http2";
 import { connect, type Socket } from "node:net";
-import { afterEach, expect, test } from "vitest";
+import { text as textOf } from "node:stream/consumers";
+import { afterEach, describe, expect, test } from "vitest";
 import { type HttpHandler, HttpServer, type HttpServerLimits } from "./http-server.ts";
 
 let server: HttpServer;
@@ -11,6 +14,7 @@ async function serve(handler: HttpHandler, limits: Partial<HttpServerLimits> = {
   const usual = { headersMsMax: 300, idleMsMax: 300, unreadMsMax: 300, headerBytesMax: 1_000 };
   const counts = { connectionCountMax: 3, connectionCountPerPeerMax: 3 };
   server = new HttpServer({ ...usual, ...counts, ...limits }, handler);
+  server.acceptHttp2();
   port = (await server.listen({ host: "127.0.0.1", port: 0, tls: null })).port;
 }
 
@@ -95,4 +99,100 @@ test("a WebSocket belongs to the protocol that it names, or else to the handler;
   expect(await ask("websocket", "sec-websocket-protocol: other, frames\r\n")).toMatch(/^HTTP\/1.1 101 /);
   expect(await ask("websocket", "sec-websocket-protocol: other\r\n")).toMatch(/^HTTP\/1.1 418 /);
   expect(await ask("h2c")).toMatch(/^HTTP\/1.1 200 [\s\S]*plain/);
+});
+
+describe("HTTP/2", { timeout: 20_000 }, () => {
+  const patient = { headersMsMax: 60_000, idleMsMax: 60_000, unreadMsMax: 60_000 };
+  const open = () => connectHttp2(`http://127.0.0.1:${port}`).on("error", () => {});
+  const closeOf = (emitter: NodeJS.EventEmitter) =>
+    new Promise((resolve) => emitter.on("error", () => {}).on("close", resolve));
+
+  test.each([
+    [["P", "RI * HT", "TP/2.0\r\n\r\nSM\r\n\r\n"], "\x04\x00\x00\x00\x00\x00"],
+    [["P", "UT / HTTP/1.1\r\nhost: a\r\n\r\n"], "HTTP/1.1 200"],
+  ])("the first bytes may arrive in pieces: %j", async (pieces, expected) => {
+    await serve((_request, response) => response.end(), patient);
+    const socket = connect({ port, host: "127.0.0.1", noDelay: true });
+    for (const piece of pieces) {
+      await new Promise((resolve) => socket.write(piece, resolve));
+      await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+    }
+    expect(String((await once(socket, "data"))[0])).toContain(expected);
+    socket.destroy();
+  });
+
+  test("an idle connection is told to go away", async () => {
+    await serve(() => {}, { ...patient, idleMsMax: 50 });
+    const session = open();
+    expect((await once(session, "goaway"))[0]).toBe(constants.NGHTTP2_NO_ERROR);
+    await expect.poll(() => server.connectionCount).toBe(0);
+  });
+
+  test("a response that is not read or is broken off is reset, and a quiet one stays", async () => {
+    const quiet: (() => void)[] = [];
+    const ended: string[] = [];
+    await serve(
+      ({ url }, response) => {
+        response.on("close", () => ended.push(`${url} ${response.writableFinished}`));
+        if (url === "/quiet") quiet.push(() => response.writeHead(200, { connection: "close" }).end("late"));
+        else if (url === "/large") response.end(Buffer.alloc(1_000_000));
+        else response.write("half", () => response.destroy());
+      },
+      { ...patient, unreadMsMax: 200 },
+    );
+    const session = open();
+    const [waiting, ...failing] = ["/quiet", "/large", "/broken"].map((path) => session.request({ ":path": path }));
+    await Promise.all(failing.map(closeOf));
+    expect(failing.map(({ rstCode }) => rstCode)).toEqual(Array(2).fill(constants.NGHTTP2_INTERNAL_ERROR));
+    quiet[0]!();
+    expect(await textOf(waiting!)).toBe("late");
+    await expect.poll(() => ended.sort()).toEqual(["/broken false", "/large false", "/quiet true"]);
+  });
+
+  test.each(["stream", "connection"])(
+    "a body that is cut off with its %s does not end like a whole one",
+    async (what) => {
+      const events: string[] = [];
+      await serve((request) => {
+        for (const name of ["data", "end", "close"]) request.on(name, () => events.push(name));
+      }, patient);
+      const session = open();
+      const stream = session.request({ ":method": "POST" }).on("error", () => {});
+      stream.write("half");
+      await expect.poll(() => events).toContain("data");
+      (what === "stream" ? stream : session).destroy();
+      await expect.poll(() => events).toContain("close");
+      expect(events).not.toContain("end");
+    },
+  );
+
+  test("a response that waits to be sent ends when its stream is reset without an error code", async () => {
+    let isWhole: boolean | undefined;
+    await serve((_request, response) => {
+      response.on("close", () => {
+        isWhole = response.writableFinished;
+      });
+      response.end(Buffer.alloc(1_000_000));
+    }, patient);
+    const stream = open().request();
+    await once(stream, "response");
+    stream.destroy();
+    await expect.poll(() => isWhole).toBe(false);
+  });
+
+  test("a stop ends idle connections, and lets a running request end", async () => {
+    let finish: (() => void) | null = null;
+    await serve((_request, response) => {
+      finish = () => response.end("done");
+    }, patient);
+    const [idle, busy] = [open(), open()];
+    const response = textOf(busy.request());
+    await once(idle, "remoteSettings");
+    await expect.poll(() => finish).not.toBeNull();
+    const stopped = server.stop(60_000);
+    await Promise.all([closeOf(idle), once(busy, "goaway")]);
+    finish!();
+    expect(await response).toBe("done");
+    await stopped;
+  });
 });

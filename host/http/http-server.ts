@@ -8,7 +8,12 @@ import { listenOn } from "../transport/listening.ts";
 import { TlsAcceptor } from "../transport/tls-acceptor.ts";
 import { peerOf } from "../transport/tls-context.ts";
 import { type ByteChannel, type ByteChannelHandler, SocketChannel, WebSocketChannel } from "./byte-channel.ts";
+import { chooseProtocol, readFirstBytes } from "./first-bytes.ts";
+import { type HttpHandler, type HttpServerLimits, requestsPerConnectionMax } from "./http-limits.ts";
+import type { Http2Connection } from "./http2-connection.ts";
 import { refusableUpgrade, withoutUpgrade } from "./upgraded.ts";
+
+export { type HttpHandler, type HttpServerLimits, restMsMax } from "./http-limits.ts";
 
 /**
  * A protocol other than HTTP that is served at the same addresses. The server recognises it by the first byte of a connection. Clients can also send it inside
@@ -27,21 +32,6 @@ export interface OtherProtocol {
 /** If a connection's peer has sent nothing for this long, the operating system asks it whether it is still there. */
 const silentPeerMsMax = 60_000;
 
-export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => void;
-
-export interface HttpServerLimits {
-  /** How long an HTTP client may take to send a request's headers. */
-  readonly headersMsMax: number;
-  /** How long a connection may be open without a request. */
-  readonly idleMsMax: number;
-  /** How long an HTTP client may read nothing while a part of a response is waiting to be sent to it. */
-  readonly unreadMsMax: number;
-  readonly headerBytesMax: number;
-  /** The most connections on all addresses together. Further clients are disconnected at once. */
-  readonly connectionCountMax: number;
-  readonly connectionCountPerPeerMax: number;
-}
-
 export interface HttpPlace {
   readonly host: string;
   /** The port to bind; 0 for any free port. */
@@ -59,8 +49,6 @@ export interface BoundPlace {
 const slowPeerCheckMs = 1_000;
 /** How long a TLS handshake may take. */
 const handshakeMsMax = 10_000;
-/** The most requests on one connection. The connection ends then, so that clients spread over the instances behind one address. */
-const requestsPerConnectionMax = 100_000;
 
 class Peer implements RosterMember {
   rosterAt = -1;
@@ -68,6 +56,8 @@ class Peer implements RosterMember {
   stream: Socket;
   /** The number of unfinished responses. More than one if the client sends further requests without waiting for the response. */
   runningCount = 0;
+  /** Null unless the connection speaks HTTP/2, which counts its requests itself. */
+  http2: Http2Connection | null = null;
 
   constructor(socket: Socket) {
     this.stream = socket;
@@ -88,6 +78,7 @@ export class HttpServer {
   private openOther: ((request: IncomingMessage, socket: Socket, first: Buffer) => void) | null = null;
   /** Handles requests to open a WebSocket, except those that `openOther` handles. Null: such requests are refused. */
   private upgradeHandler: HttpHandler | null = null;
+  private hasHttp2 = false;
   private isStopping = false;
   private onEmpty: (() => void) | null = null;
 
@@ -125,6 +116,11 @@ export class HttpServer {
     this.handler = handler;
   }
 
+  /** Also accepts HTTP/2: by ALPN with TLS, and else from clients that begin with it. Call this before `listen`. */
+  acceptHttp2(): void {
+    this.hasHttp2 = true;
+  }
+
   /** From now on, accepts another protocol besides HTTP. `refusalOf`: why a request may not open a WebSocket for it. */
   async serve(other: OtherProtocol, refusalOf?: (request: IncomingMessage) => string | null): Promise<void> {
     const { WebSocketServer } = await import("ws");
@@ -160,7 +156,8 @@ export class HttpServer {
 
   /** Binds every address that the host name resolves to. Rejects with the system's error code (`EADDRINUSE` and so on). */
   async listen({ host, port, tls }: HttpPlace): Promise<BoundPlace> {
-    const acceptor = tls === null ? null : new TlsAcceptor(tls, handshakeMsMax);
+    const acceptor =
+      tls === null ? null : new TlsAcceptor(tls, handshakeMsMax, this.hasHttp2 ? chooseProtocol : undefined);
     const bound = await listenOn({ host, port }, () =>
       createNetServer(
         // Without keep-alive, the server would not notice that a client has vanished, and its streamed request would stay open for as long as a request may
@@ -179,7 +176,10 @@ export class HttpServer {
     for (const listener of this.listeners.splice(0)) listener.close();
     // Wait until requests that have already arrived have been read.
     await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
-    for (const { runningCount, stream } of this.peers.all()) if (runningCount === 0) stream.destroy();
+    for (const { http2, runningCount, stream } of this.peers.all()) {
+      if (http2 !== null) http2.close();
+      else if (runningCount === 0) stream.destroy();
+    }
     if (this.peers.size > 0) {
       const deadline = setTimeout(() => {
         for (const { stream } of this.peers.all()) stream.destroy();
@@ -237,23 +237,30 @@ export class HttpServer {
 
   private begin(stream: Socket, peer: Peer): void {
     peer.stream = stream;
-    if (this.other === null) return this.beginHttp(stream, peer);
     const { other } = this;
-    const deadline = setTimeout(() => stream.destroy(), this.limits.headersMsMax);
+    const isEncrypted = stream instanceof TLSSocket;
     stream.on("error", () => stream.destroy());
-    stream.on("close", () => clearTimeout(deadline));
-    stream.once("data", (first: Buffer) => {
-      clearTimeout(deadline);
-      if (first[0] === other.firstByte) {
+    if (isEncrypted && stream.alpnProtocol === "h2") return void this.beginHttp2(stream, peer);
+    const hasHttp2 = this.hasHttp2 && !isEncrypted;
+    if (other === null && !hasHttp2) return this.beginHttp(stream, peer);
+    const expected = { otherByte: other?.firstByte, hasHttp2, waitMsMax: this.limits.headersMsMax };
+    readFirstBytes(stream, expected, (protocol, first) => {
+      if (protocol === "other") {
         const channel = new SocketChannel(stream);
-        return channel.open(other.accept(channel), first);
+        return channel.open(other!.accept(channel), first);
       }
       stream.pause();
       stream.unshift(first);
+      if (protocol === "http2") return void this.beginHttp2(stream, peer);
       this.beginHttp(stream, peer);
       stream.resume();
     });
-    stream.once("end", () => stream.end());
+  }
+
+  private async beginHttp2(stream: Socket, peer: Peer): Promise<void> {
+    const { Http2Connection } = await import("./http2-connection.ts");
+    if (stream.destroyed || stream.readableEnded || this.isStopping) return void stream.destroy();
+    peer.http2 = new Http2Connection(stream, this.limits, (request, response) => this.handler(request, response));
   }
 
   private beginHttp(stream: Socket, peer: Peer): void {

@@ -25,9 +25,13 @@ interface Pending {
   stall: NodeJS.Timeout | undefined;
 }
 
+/** Chooses one of the protocols that a client offers (ALPN). */
+type ChooseProtocol = (offered: readonly string[]) => string | undefined;
+
 export class TlsAcceptor {
   private readonly material: () => TlsMaterial;
   private readonly handshakeMsMax: number;
+  private readonly chooseProtocol: ChooseProtocol | undefined;
   private served: TlsMaterial | null = null;
   private server!: tls.Server;
   /** The handshakes in progress, by the peer's address and port, which are the same on both of a connection's sockets (plain and TLS). Oldest first. */
@@ -37,7 +41,8 @@ export class TlsAcceptor {
   private readonly late = new Map<Pending, string>();
   private isScheduled = false;
 
-  constructor(material: () => TlsMaterial, handshakeMsMax: number) {
+  constructor(material: () => TlsMaterial, handshakeMsMax: number, chooseProtocol?: ChooseProtocol) {
+    this.chooseProtocol = chooseProtocol;
     this.material = material;
     this.handshakeMsMax = handshakeMsMax;
   }
@@ -153,10 +158,12 @@ export class TlsAcceptor {
     if (material === this.served) return this.server;
     const { clientAuth, identities } = material;
     const options = contextOptions(material, identities[0] ?? null);
+    const { chooseProtocol } = this;
     const server = tls.createServer({
       ...options,
       requestCert: clientAuth !== "none",
       rejectUnauthorized: clientAuth === "required",
+      ALPNCallback: chooseProtocol && (({ protocols }) => chooseProtocol(protocols)),
       SNICallback: (name, callback) => callback(null, contextFor(material, name)),
     });
     // Node.js makes a context for clients that request no server name, but without the option `allowPartialTrustChain`. Replace it with one that has the

@@ -18,7 +18,7 @@ export {
   type SocketHandler,
 } from "./http/route.ts";
 export { ServiceRefused } from "./http/service-refused.ts";
-export type { TextSocket } from "./http/text-socket.ts";
+export { closeCodes, type TextSocket } from "./http/text-socket.ts";
 export { type Leader, LeaderElection, type LeaderElectionOptions } from "./leader-election/leader-election.ts";
 export type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
 export { RecentAnswer } from "./login/recent-answer.ts";

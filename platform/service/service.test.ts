@@ -1,14 +1,19 @@
 // Tests a small service through real sockets: clients get what its author declared, and bad input gets quick and clear responses.
+import { once } from "node:events";
+import { type ClientHttp2Session, connect as connectHttp2, type OutgoingHttpHeaders } from "node:http2";
 import { connect, type Socket } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { Consumer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import {
+  duplexSignals,
   echoService,
   endlessStreams,
   keptRoute,
   slowRequests,
 } from "@blumfeld/testing/support/service/echo-service.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { WebSocket } from "ws";
 import { type RunningService, startService } from "./index.ts";
 
 let broker: Subject;
@@ -193,6 +198,90 @@ test("a name that is not the service's is refused, also for an answer that is ke
   expect([await statusOf("/live", "other.example"), await statusOf("/health", "other.example")]).toEqual([200, 200]);
 });
 
+test.each([1000, 1003, 1011])("a WebSocket's handler closes with the code %i and a reason", async (code) => {
+  const socket = new WebSocket(`${echo.url.replace("http", "ws")}/closing?code=${code}`);
+  const [message, closed] = await Promise.all([once(socket, "message"), once(socket, "close")]);
+  expect([String(message[0]), closed[0], String(closed[1])]).toEqual(["last", code, "done"]);
+});
+
+describe("HTTP/2", () => {
+  let session: ClientHttp2Session;
+  beforeAll(() => {
+    session = connectHttp2(echo.url);
+  });
+  afterAll(() => session.destroy());
+  const post = (path: string) => ({ ":method": "POST", ":path": path });
+
+  test.each<[string, OutgoingHttpHeaders, string | undefined, object, string]>([
+    ["JSON", post("/echo"), "[1]", { ":status": 200 }, '{"body":[1],"repeat":2}'],
+    ["the origin", { ":path": "/who", ":authority": "proxy.example" }, undefined, {}, '"http://proxy.example"'],
+    [
+      "a foreign name",
+      { ":path": "/who", ":authority": "a.example", host: "localhost" },
+      undefined,
+      { ":status": 403 },
+      "",
+    ],
+    ["no content", { ":method": "DELETE", ":path": "/nothing" }, undefined, { ":status": 204 }, ""],
+    ["HEAD of a stream", { ":method": "HEAD", ":path": "/endless" }, undefined, { ":status": 200 }, ""],
+    ["a large body", post("/bytes"), "x".repeat(1_000_001), { ":status": 413 }, "larger than"],
+    ["large headers", { ":path": "/who", x: "y".repeat(20_000) }, undefined, { ":status": 431 }, ""],
+    [
+      "CORS",
+      { ":path": "/refused", origin: "https://pages.example" },
+      undefined,
+      { ":status": 404, "access-control-allow-origin": "https://pages.example" },
+      "40407",
+    ],
+    ["metrics", { ":path": "/metrics" }, undefined, {}, 'route="/bytes",status="413"'],
+  ])("%s", async (_name, headers, body, expectedHeaders, expectedText) => {
+    const stream = session.request(headers);
+    if (body !== undefined) stream.end(body);
+    expect((await once(stream, "response"))[0]).toMatchObject(expectedHeaders);
+    expect(await textOf(stream)).toContain(expectedText);
+  });
+
+  test.each([
+    ["ends", false],
+    ["resets", true],
+  ])("headers and parts arrive while the request is open, until the client %s it", async (_name, isReset) => {
+    const leaving = new AbortController();
+    const stream = session.request(post("/duplex"), { signal: leaving.signal }).on("error", () => {});
+    expect((await once(stream, "response"))[0]).toMatchObject({ ":status": 200, "x-version": "2.0" });
+    for (const word of ["one", "two"]) {
+      stream.write(word);
+      expect(String((await once(stream, "data"))[0])).toBe(word.toUpperCase());
+    }
+    const signal = duplexSignals.at(-1)!;
+    if (isReset) {
+      leaving.abort();
+      await once(signal, "abort");
+    } else await once(stream.end(), "close");
+    await textOf(session.request({ ":path": "/who" }));
+    expect(signal.aborted).toBe(isReset);
+  });
+
+  test("a client that reads nothing holds up only its own stream, which ends with the connection", async () => {
+    const own = connectHttp2(echo.url);
+    const before = endlessStreams.bytes;
+    await once(
+      own.request({ ":path": "/endless" }).on("error", () => {}),
+      "response",
+    );
+    for (let round = 0; round < 10; round++) await textOf(own.request({ ":path": "/who" }));
+    expect(endlessStreams.bytes - before).toBeLessThanOrEqual(4 * 64 * 1024);
+    own.destroy();
+    await expect.poll(() => endlessStreams.count).toBe(0);
+  });
+
+  test("a request for an upgrade gets its response in HTTP/1.1", async () => {
+    const upgrade = "connection: Upgrade, HTTP2-Settings\r\nupgrade: h2c\r\nhttp2-settings: AAMAAABk";
+    const request = `POST /duplex HTTP/1.1\r\nhost: localhost\r\n${upgrade}\r\ncontent-length: 2\r\n\r\nab`;
+    const response = await raw(request, (socket) => socket.on("data", (chunk) => chunk.includes("AB") && socket.end()));
+    expect(response).toMatch(/^HTTP\/1.1 200 [\s\S]*x-version: 1.1[\s\S]*AB/);
+  });
+});
+
 describe("a service without CORS", () => {
   let second: RunningService;
   beforeAll(async () => {
@@ -218,6 +307,11 @@ describe("a service without CORS", () => {
       expect(keptRoute.calls).toBe(calls + 2);
     }
     expect((await get("", "other.example"))[0]).toContain(" 403 ");
+    const session = connectHttp2(second.url);
+    const calls = keptRoute.calls;
+    expect(await textOf(session.request({ ":path": "/kept" }))).toContain('"kept":"ä"');
+    expect(keptRoute.calls).toBe(calls);
+    session.close();
   });
 
   test("a stop lets a running request end, and refuses new ones", async () => {

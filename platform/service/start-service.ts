@@ -155,6 +155,7 @@ export async function startService<D extends ServiceDefinitions>(
         JSON.stringify((service.errorBody ?? errorBody)(new HttpError(503, `${service.title} is starting`))),
       );
     });
+    if (http.get("http2.enabled")) server.acceptHttp2();
     const routes = new HttpService({
       server,
       logger,

@@ -15,6 +15,8 @@ Values may have placeholders, such as \`\${file:/run/secrets/login:password}\`, 
 service uses (\`bootstrap.servers\`, \`security.protocol\`, \`sasl.…\`, \`ssl.…\`) have the prefix that the service's section names.
 `;
 
+const versions = "Each address serves HTTP/1.1 and HTTP/2 ([how, and with which limits](design/service.md#http2)).";
+
 function table(definitions: ServiceDefinitions): string {
   const lines = Object.entries(definitions).map(([name, definition]) => {
     const type = `${definition.type.toLowerCase()}${definition.type === "PASSWORD" ? " (secret)" : ""}`;
@@ -27,7 +29,7 @@ function table(definitions: ServiceDefinitions): string {
 }
 
 export async function servicesDocument(): Promise<string> {
-  const sections = [`${opening}\n## HTTP, of every service\n\n${table(httpSettings)}`];
+  const sections = [`${opening}\n## HTTP, of every service\n\n${versions}\n\n${table(httpSettings)}`];
   for (const row of serviceTable) {
     const { clusterPrefix, environmentPrefix, port, settings, title } = await row.load();
     const prefix =

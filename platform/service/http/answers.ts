@@ -6,7 +6,7 @@ import { type BodyStream, sendStream } from "./streamed-answer.ts";
 /** Sends an answer. Returns a promise only if the answer is a stream: it settles when the stream has ended. */
 export function sendAnswer(
   reply: FastifyReply,
-  { body, headers, status }: Answer,
+  { beginsAtOnce = false, body, headers, status }: Answer,
   jsonType: string,
 ): FastifyReply | Promise<FastifyReply> {
   if (isStream(body)) {
@@ -14,7 +14,7 @@ export function sendAnswer(
       reply.hijack();
       reply.raw.writeHead(status, { ...(reply.getHeaders() as object), "content-type": jsonType, ...headers });
     };
-    return sendStream(reply.raw, body, begin).then(() => reply);
+    return sendStream(reply.raw, body, begin, beginsAtOnce).then(() => reply);
   }
   // Writes the response without fastify, which would add a charset to the content type of JSON. The programs that these services replace, such as Confluent's
   // Schema Registry, send no charset. A text is not converted to bytes here, because Node.js sends a text and the headers with one system call.

@@ -31,6 +31,10 @@ export class AskedRequest implements HttpRequest<string> {
     return this.#request.method;
   }
 
+  get httpVersion(): string {
+    return this.#request.raw.httpVersion;
+  }
+
   get path(): string {
     return pathOf(this.#request.url);
   }

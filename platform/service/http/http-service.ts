@@ -2,7 +2,7 @@
 // sockets; host/http does.
 import type { Clock, Logger, Meter, Timers } from "@blumfeld/core/base";
 import type { HttpHandler, IncomingMessage, ServerResponse } from "@blumfeld/host/http";
-import { clientCertificateOf, type HttpServer, type PageGuard } from "@blumfeld/host/http";
+import { clientCertificateOf, type HttpServer, type PageGuard, restMsMax } from "@blumfeld/host/http";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import type { Credentials } from "../login/logins.ts";
 import type { User } from "../login/user.ts";
@@ -51,11 +51,6 @@ export interface HttpServiceParts {
 
 /** The most characters that one part of a path may have, between two slashes. */
 const pathPartCharsMax = 8_192;
-/**
- * How long the rest of a request's body may take to arrive after the response was sent. The rest is read, so that a client that is still sending can receive
- * the response.
- */
-const restMsMax = 5_000;
 const methods: readonly HttpMethod[] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 
 /** The part of a request that arrives before its body. */

@@ -14,6 +14,8 @@ export type PathNames<Path extends string> = Path extends `${infer Segment}/${in
 
 export interface HttpRequest<Path extends string = string, Body = unknown> {
   readonly method: string;
+  /** "1.0", "1.1" or "2.0". */
+  readonly httpVersion: string;
   /** The path as it was sent, without the query. */
   readonly path: string;
   /** The values of the variable parts of the path. They are unescaped, so a value may contain a slash. */
@@ -25,7 +27,7 @@ export interface HttpRequest<Path extends string = string, Body = unknown> {
   readonly user: User;
   /** The service's address as the client wrote it, such as `http://127.0.0.1:8081`. It comes from the Host header, so do not trust it. */
   readonly origin: string;
-  /** Aborts if the client disconnects before the response has been sent. */
+  /** Aborts if the client disconnects or resets its stream before the response has been sent. */
   readonly signal: AbortSignal;
   /** For an open route that checks logins itself: what the client has shown. Nothing has checked its `Authorization`. */
   readonly credentials: Credentials;
@@ -94,13 +96,24 @@ export interface Answer {
   readonly body: unknown;
   /** False keeps the request out of the audit log: it has changed nothing, or the instance that answered has logged it. */
   readonly isAudited?: boolean;
+  /**
+   * Only for a stream: sends the status and the headers at once. By default they wait for the first part, so that a
+   * stream that fails before it still gets the status of its error.
+   */
+  readonly beginsAtOnce?: boolean;
 }
 
 const answers = new WeakSet<object>();
 
 /** Makes an answer for a handler to return. By default, the status is 200, and there are no headers and no body. */
-export function answer({ body = null, headers = {}, isAudited = true, status = 200 }: Partial<Answer>): Answer {
-  const made = { status, headers, body, isAudited };
+export function answer({
+  beginsAtOnce = false,
+  body = null,
+  headers = {},
+  isAudited = true,
+  status = 200,
+}: Partial<Answer>): Answer {
+  const made = { status, headers, body, isAudited, beginsAtOnce };
   answers.add(made);
   return made;
 }

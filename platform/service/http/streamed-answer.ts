@@ -5,10 +5,16 @@ import type { ServerResponse } from "@blumfeld/host/http";
 export type BodyStream = AsyncIterable<string | Uint8Array>;
 
 /**
- * Sends the stream. `begin` writes the head of the response; it is called when the stream has its first part. Rejects if the stream fails; if a part was sent
- * already, the connection is then closed, so that the client does not take the response for complete. Ends the stream if the client disconnects.
+ * Sends the stream. `begin` writes the head of the response; it is called at once or when the stream has its first
+ * part. Rejects if the stream fails; if the head was sent already, the response is then broken off, so that the client
+ * does not take it for complete. Ends the stream if the client disconnects.
  */
-export async function sendStream(response: ServerResponse, body: BodyStream, begin: () => void): Promise<void> {
+export async function sendStream(
+  response: ServerResponse,
+  body: BodyStream,
+  begin: () => void,
+  beginsAtOnce: boolean,
+): Promise<void> {
   const parts = body[Symbol.asyncIterator]();
   let isClosed = response.destroyed;
   let giveUp = (): void => {};
@@ -25,12 +31,21 @@ export async function sendStream(response: ServerResponse, body: BodyStream, beg
     });
   let hasBegun = false;
   try {
+    if (beginsAtOnce) {
+      begin();
+      hasBegun = true;
+      response.flushHeaders();
+    }
     for (;;) {
       const next = await unlessClosed(parts.next());
       if (next === null || isClosed) break;
       if (!hasBegun) begin();
       hasBegun = true;
       if (next.done === true) return void response.end();
+      if (response.req.method === "HEAD") {
+        response.end();
+        break;
+      }
       await unlessClosed(new Promise<void>((resolve) => void response.write(next.value, () => resolve())));
     }
     await parts.return?.();

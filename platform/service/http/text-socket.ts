@@ -2,7 +2,7 @@
 // not answer any more is disconnected.
 
 /** WebSocket's codes for the end of a connection. */
-export const closeCodes = { done: 1000, goingAway: 1001, refused: 1008, failed: 1011 } as const;
+export const closeCodes = { done: 1000, goingAway: 1001, unsupported: 1003, refused: 1008, failed: 1011 } as const;
 
 export interface TextSocket {
   /** Aborts when the WebSocket's connection has ended. */
@@ -11,5 +11,6 @@ export interface TextSocket {
   onText(callback: (text: string) => void): void;
   /** Resolves when the client's system has taken the text, or when the connection has ended. */
   send(text: string | Buffer): Promise<void>;
+  /** Ends the connection after what was sent. The reason is cut to 120 bytes. Only the first call counts. */
   close(code: number, reason: string): void;
 }

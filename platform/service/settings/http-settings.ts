@@ -66,6 +66,10 @@ export const httpSettings = defineServiceSettings({
   ),
   "access.control.allow.methods": setting(string("", low), "The methods that these pages may use. Empty: all."),
   "access.control.allow.headers": setting(string("", low), "The headers that these pages may send. Empty: all."),
+  "http2.enabled": setting(
+    bool(true, low),
+    "Whether clients may use HTTP/2 besides HTTP/1.1: by ALPN with TLS, else by prior knowledge. A connection runs up to 128 requests at once.",
+  ),
   "idle.timeout.ms": setting(long(30_000, low, atLeast(1)), "How long a connection may be open without a request."),
   "max.request.header.size": setting(
     int(16_384, low, between(1_024, 1_048_576)),
@@ -114,7 +118,6 @@ export const httpSettings = defineServiceSettings({
   "authentication.roles": setting(list(["*"], low), needless),
   "compression.enable": setting(bool(true, low), needless),
   debug: setting(bool(false, low), needless),
-  "http2.enabled": setting(bool(true, low), needless),
   "metrics.jmx.prefix": setting(string(null, low), needless),
   "request.logger.name": setting(string(null, low), needless),
   "response.mediatype.default": setting(string(null, low), needless),

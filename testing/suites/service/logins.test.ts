@@ -1,6 +1,10 @@
 // Tests logins to a service, checked by a broker with users and ACLs: a password, a certificate, and everything that can be wrong about them.
+import { once } from "node:events";
+import { connect as connectHttp2 } from "node:http2";
 import { request } from "node:https";
 import { connect } from "node:net";
+import { json } from "node:stream/consumers";
+import { connect as connectTls } from "node:tls";
 import { type RunningService, startService } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -135,6 +139,22 @@ describe("a certificate", () => {
     expect(await get("/who", alice)).toMatchObject({ status: 200, body: { user: "alice" } });
     expect(await get("/topics", alice)).toEqual({ status: 200, body: [] });
     expect((await get("/topics", await root.issue({ name: "CN=echo", use: "client" }))).body).toContain("lines");
+  });
+
+  test("ALPN chooses HTTP/2, with the same user, and refuses no client for the protocols that it offers", async () => {
+    const { certificateChain: cert, privateKey: key } = await root.issue({ name: "CN=ALICE", use: "client" });
+    const options = { cert, key, ca: root.certificateChain, servername: "echo", checkServerIdentity: () => undefined };
+    const session = connectHttp2(byCertificate.url, options);
+    const who = await json(session.request({ ":path": "/who", ":authority": "localhost" }));
+    expect(who).toEqual({ user: "alice", origin: "https://localhost" });
+    session.close();
+    const port = Number(new URL(byCertificate.url).port);
+    for (const name of ["http/1.1", "mqtt"]) {
+      const socket = connectTls({ ...options, host: "127.0.0.1", port, ALPNProtocols: [name] });
+      await once(socket, "secureConnect");
+      expect(socket.alpnProtocol).toBe(name);
+      socket.destroy();
+    }
   });
 
   test("without one, with a stranger's, and with plain text there is no answer", async () => {

@@ -1,7 +1,15 @@
 // A small service for tests: it returns the name of the user who calls it, echoes what it gets, keeps lines in a topic and counts them.
 import { Producer } from "@blumfeld/client";
 import { atLeast, high, int, string } from "@blumfeld/core/model/settings";
-import { answer, defineService, defineServiceSettings, HttpError, setting } from "@blumfeld/service";
+import {
+  answer,
+  defineService,
+  defineServiceSettings,
+  HttpError,
+  type HttpRequest,
+  setting,
+  type TextSocket,
+} from "@blumfeld/service";
 
 export const echoService = defineService({
   name: "echo",
@@ -29,6 +37,11 @@ export const echoService = defineService({
       answer({ headers: { "content-type": headers["content-type"] ?? "none" }, body }),
     );
     http.route("POST", "/stream", { body: "stream" }, ({ body }) => answer({ body: upperCased(body) }));
+    http.route("POST", "/duplex", { body: "stream" }, ({ body, httpVersion, signal }) => {
+      duplexSignals.push(signal);
+      return answer({ beginsAtOnce: true, headers: { "x-version": httpVersion }, body: upperCased(body) });
+    });
+    http.route("GET", "/closing", { webSocket: closeAsAsked }, () => undefined);
     http.route("GET", "/endless", ({ signal }) => answer({ body: endless(signal) }));
     http.route("POST", "/lines", { body: "bytes" }, async ({ body }) => {
       const { offset } = await producer.send({ topic, value: body });
@@ -53,6 +66,14 @@ export const echoService = defineService({
     return { close: () => producer.close() };
   },
 });
+
+/** The signals of the requests to the route /duplex. */
+export const duplexSignals: AbortSignal[] = [];
+
+async function closeAsAsked({ query }: HttpRequest, socket: TextSocket): Promise<void> {
+  await socket.send("last");
+  socket.close(Number(query.get("code")), "done");
+}
 
 /** How many requests to the route /slow have begun. */
 export const slowRequests = { count: 0 };
