@@ -20,9 +20,9 @@ export function javaDoubleText(value: number, rule: DigitRule = "java19"): strin
   if (!Number.isFinite(value) || value === 0) return specialText(value);
   const size = Math.abs(value);
   if (size >= 1e-3 && size < 1e7) {
+    // Without an exponent, all versions of Java print the same digits as JavaScript.
     const plain = String(value);
-    // Java 17 and JavaScript print the same digits if there are few of them.
-    if (rule !== "java17" || plain.length <= 16) return plain.includes(".") ? plain : `${plain}.0`;
+    return plain.includes(".") ? plain : `${plain}.0`;
   }
   if (rule !== "java17") {
     const shortest = value.toExponential();
