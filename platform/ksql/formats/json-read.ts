@@ -11,14 +11,14 @@ import {
 } from "@blumfeld/core/json";
 import { ownText } from "@blumfeld/sql/formats";
 import type { MapValue, Value } from "@blumfeld/sql/values";
-import type { Field } from "../base/columns.ts";
 import type { SqlType } from "../base/types.ts";
-import { misfit, within } from "./misfit.ts";
+import { choiceReader, isChoice, type Read, structReader } from "./json-structs.ts";
+import { misfit } from "./misfit.ts";
 import { inRange, rangeOf, scalarReader, scaled } from "./scalar-text.ts";
 
-type Read = (cursor: JsonCursor) => Value;
-
 const [quote, openBracket, openBrace] = [0x22, 0x5b, 0x7b];
+/** A string keeps the text of its record in memory. Up to this length, that costs less than a copy does. */
+const sharedLengthMax = 512;
 const isNumberStart = (code: number): boolean => code === 0x2d || (code >= 0x30 && code <= 0x39);
 
 /** Returns the function that reads a JSON text. It throws a JsonProblem or a Misfit. */
@@ -38,7 +38,8 @@ function readerOf(type: SqlType): Read {
   switch (type.kind) {
     case "VARCHAR":
       return (cursor) => {
-        if (cursor.peek() === quote) return ownText(cursor.string());
+        if (cursor.peek() === quote)
+          return cursor.text.length > sharedLengthMax ? ownText(cursor.string()) : cursor.string();
         return cursor.takeNull() ? null : ownText(asText(readJson(cursor) as Json));
       };
     case "BOOLEAN":
@@ -52,8 +53,12 @@ function readerOf(type: SqlType): Read {
       return arrayReader(readerOf(type.element), other);
     case "MAP":
       return mapReader(type.value, other);
-    case "ROW":
-      return structReader(type.fields, other);
+    case "ROW": {
+      const { fields } = type;
+      const readers = fields.map((field) => readerOf(field.type));
+      const read = structReader(fields, readers, other);
+      return fields.length > 1 && fields.every(isChoice) ? choiceReader(fields, readers, read) : read;
+    }
     case "VARBINARY": {
       const parse = scalarReader(type);
       return (cursor) => (cursor.peek() === quote ? parse(cursor.string()) : other(cursor));
@@ -71,17 +76,47 @@ function asText(json: Json): string {
   return writeJson(json);
 }
 
+/** A double holds every integer with this many digits, and its powers of ten, exactly. */
+const shortDigitsMax = 15;
+const powersOfTen = Array.from({ length: shortDigitsMax + 1 }, (_, exponent) => Number(`1e${exponent}`));
+
+/** The number that the cursor has just passed, times 10^`scale`. NaN if it has an exponent or many digits. */
+function shortNumber({ at: end, text }: JsonCursor, start: number, scale: number): number {
+  if (end - start > shortDigitsMax || scale > shortDigitsMax) return Number.NaN;
+  const isNegative = text.charCodeAt(start) === 0x2d;
+  let digits = 0;
+  let shift = scale;
+  for (let at = isNegative ? start + 1 : start; at < end; at++) {
+    const code = text.charCodeAt(at);
+    if (code > 0x39) return Number.NaN;
+    if (code === 0x2e) shift -= end - at - 1;
+    else digits = digits * 10 + code - 0x30;
+  }
+  const size = shift < 0 ? digits / powersOfTen[-shift]! : digits * powersOfTen[shift]!;
+  return isNegative ? -size : size;
+}
+
 function numberReader(type: SqlType, other: Read): Read {
   const parse = scalarReader(type);
   const notPlain: Read = (cursor) => (cursor.peek() === quote ? parse(cursor.string()) : other(cursor));
-  if (type.kind === "DECIMAL")
-    return (cursor) => (isNumberStart(cursor.peek()) ? parse(cursor.raw()) : notPlain(cursor));
+  if (type.kind === "DECIMAL") {
+    const limit = 10 ** Math.min(type.precision, shortDigitsMax);
+    return (cursor) => {
+      if (!isNumberStart(cursor.peek())) return notPlain(cursor);
+      const start = cursor.skip();
+      const value = shortNumber(cursor, start, type.scale);
+      return Number.isInteger(value) && Math.abs(value) < limit
+        ? value + 0
+        : parse(cursor.text.slice(start, cursor.at));
+    };
+  }
   if (type.kind === "DOUBLE")
     return (cursor) => {
       if (!isNumberStart(cursor.peek())) return notPlain(cursor);
-      const text = cursor.raw();
-      const number = Number(text);
-      return Number.isFinite(number) ? number : misfit(text, type, "it is too large");
+      const start = cursor.skip();
+      const short = shortNumber(cursor, start, 0);
+      const number = Number.isNaN(short) ? Number(cursor.text.slice(start, cursor.at)) : short;
+      return Number.isFinite(number) ? number : misfit(cursor.text.slice(start, cursor.at), type, "it is too large");
     };
   const [min, max] = rangeOf(type).map(Number) as [number, number];
   return (cursor) => {
@@ -109,62 +144,5 @@ function mapReader(valueType: SqlType, other: Read): Read {
     for (let hasNext = cursor.firstMember(); hasNext; hasNext = cursor.nextMember())
       members.set(ownText(cursor.key()), read(cursor));
     return { keys: [...members.keys()], values: [...members.values()] };
-  };
-}
-
-/** A member of an object, and the fields that it is for. -1: there is no such field. */
-interface Member {
-  readonly quoted: string;
-  /** The field with exactly the member's name. */
-  readonly exact: number;
-  /** The field whose name is the member's in upper case, if that is another name. */
-  readonly folded: number;
-}
-
-/** The members of an object are remembered up to this place, and with names up to this length. */
-const rememberedMax = 256;
-
-function structReader(fields: readonly Field[], other: Read): Read {
-  const readers = fields.map(({ type }) => readerOf(type));
-  const places = new Map(fields.map(({ name }, at) => [name, at]));
-  const nulls = fields.map((): Value => null);
-  // The records of a topic mostly have the same members in the same order, so those of the last one are tried first.
-  const usual: Member[] = [];
-  const memberAt = (place: number, key: string): Member => {
-    const upper = key.toUpperCase();
-    const folded = upper === key ? -1 : (places.get(upper) ?? -1);
-    const member = { quoted: JSON.stringify(key), exact: places.get(key) ?? -1, folded };
-    if (place < rememberedMax && key.length < rememberedMax) usual[place] = member;
-    return member;
-  };
-  /** For each field, the number of the last object that had a member with exactly its name. */
-  const exactIn = new Float64Array(fields.length);
-  let objectCount = 0;
-  return (cursor) => {
-    if (cursor.peek() !== openBrace) return other(cursor);
-    const row = nulls.slice();
-    const object = ++objectCount;
-    let field = -1;
-    try {
-      for (let place = 0, hasNext = cursor.firstMember(); hasNext; hasNext = cursor.nextMember(), place++) {
-        const expected = usual[place];
-        const { exact, folded } =
-          expected !== undefined && cursor.takesKey(expected.quoted) ? expected : memberAt(place, cursor.key());
-        const start = cursor.at;
-        if (exact >= 0) {
-          field = exact;
-          row[field] = readers[field]!(cursor);
-          exactIn[field] = object;
-        }
-        if (folded >= 0 && exactIn[folded] !== object) {
-          field = folded;
-          cursor.at = start;
-          row[field] = readers[field]!(cursor);
-        } else if (exact < 0) cursor.skip();
-      }
-    } catch (error) {
-      throw field < 0 ? error : within(fields[field]!.name, error);
-    }
-    return row;
   };
 }

@@ -2,12 +2,15 @@
 import { avroMapping, type FormatMapping, jsonSchemaFormatMapping, protobufMapping } from "@blumfeld/connect/mappings";
 import type { Schema as ParsedSchema, ProtobufSchema } from "@blumfeld/schemas";
 import type { Format } from "./format.ts";
+import { withForeignSchemas } from "./json-schemas.ts";
 
 /** The mapping of AVRO, JSON_SR, PROTOBUF or PROTOBUF_NOSR. */
 export function mappingOf({ name, nullableRepresentation }: Format): FormatMapping {
   if (name === "AVRO") return avroMapping({ hasMetaData: true, isEnhanced: false, namesUnits: true });
   if (name === "JSON_SR")
-    return jsonSchemaFormatMapping({ decimalFormat: "NUMERIC", isNullReplaced: false, isExact: true });
+    return withForeignSchemas(
+      jsonSchemaFormatMapping({ decimalFormat: "NUMERIC", isNullReplaced: false, isExact: true }),
+    );
   return protobufMapping({
     isEnhanced: false,
     isScrubbed: false,

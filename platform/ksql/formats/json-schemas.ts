@@ -1,0 +1,80 @@
+// JSON Schemas that no converter has written. Their references, enums and choices are brought into the form that
+// Connect's mapping knows.
+import { DataError } from "@blumfeld/connect/data";
+import type { FormatMapping } from "@blumfeld/connect/mappings";
+import { isJsonArray, isJsonObject, type Json, type JsonObject, writeJson } from "@blumfeld/core/json";
+import type { JsonSchema, Schema as ParsedSchema } from "@blumfeld/schemas";
+
+type Resource = JsonSchema["resources"]["root"];
+
+/** A choice of several types is a struct with a field for each. Their names are this and a number, as in ksqlDB. */
+export const choicePrefix = "io.confluent.connect.json.OneOf.field.";
+/** References can multiply a schema's size. */
+const partCountMax = 20_000;
+const depthMax = 100;
+
+/** Wraps the mapping of JSON Schema. Its `reader` and `writerFor` throw a DataError for a choice of several types. */
+export function withForeignSchemas(mapping: FormatMapping): FormatMapping {
+  const plain = (schema: ParsedSchema, hasChoices: boolean): ParsedSchema =>
+    mapping.format.parse(writeJson(plainJson(schema as JsonSchema, hasChoices)), [], { isNew: false });
+  return {
+    ...mapping,
+    schemaOf: (schema, name) => mapping.schemaOf(plain(schema, true), name),
+    reader: (schema) => mapping.reader(plain(schema, false)),
+    writerFor: (own, schema, fitting) => mapping.writerFor(own, plain(schema, false), fitting),
+  };
+}
+
+const isNullType = (json: Json): boolean => isJsonObject(json) && json.get("type") === "null";
+const objectOf = (members: Readonly<Record<string, Json>>): JsonObject => new Map(Object.entries(members));
+const orNull = (json: Json): Json => objectOf({ oneOf: [objectOf({ type: "null" }), json] });
+
+function plainJson({ json: root, resources }: JsonSchema, hasChoices: boolean): Json {
+  let partCount = 0;
+  const visit = (json: Json, outer: Resource, depth: number): Json => {
+    if (!isJsonObject(json)) return json;
+    if (depth > depthMax) throw new DataError(`it contains itself, or has more than ${depthMax} levels`);
+    if (++partCount > partCountMax) throw new DataError(`it has more than ${partCountMax} parts`);
+    const { resource } = resources.placeOf(json, outer);
+    const inner = (part: Json): Json => visit(part, resource, depth + 1);
+    const members = new Map(json);
+    for (const key of ["$ref", "$id", "definitions", "$defs"]) members.delete(key);
+    for (const [key, part] of members) {
+      if (key === "properties" && isJsonObject(part))
+        members.set(key, new Map([...part].map(([name, each]) => [name, inner(each)])));
+      else if (["items", "additionalProperties", "oneOf", "anyOf", "allOf"].includes(key))
+        members.set(key, isJsonArray(part) ? part.map(inner) : inner(part));
+    }
+    const reference = json.get("$ref");
+    if (typeof reference !== "string") return withType(members, hasChoices);
+    const target = resources.resolve(reference, resource);
+    const referred = visit(target.schema, target.resource, depth + 1);
+    return isJsonObject(referred) ? new Map([...referred, ...members]) : referred;
+  };
+  return visit(root, resources.root, 0);
+}
+
+/** Says the type of a schema that only implies it. */
+function withType(members: Map<string, Json>, hasChoices: boolean): Json {
+  const [symbols, parts] = [members.get("enum"), members.get("allOf")];
+  if (
+    !members.has("type") &&
+    isJsonArray(symbols) &&
+    symbols.every((each) => each === null || typeof each === "string")
+  )
+    members.set("type", symbols.includes(null) ? ["string", "null"] : "string");
+  if (isJsonArray(parts)) {
+    const all = [...parts.filter(isJsonObject), members];
+    const properties = all.flatMap((part) =>
+      [part.get("properties")].filter(isJsonObject).flatMap((each) => [...each]),
+    );
+    const united = new Map(all.flatMap((part) => [...part]));
+    return properties.length === 0 ? united : united.set("properties", new Map(properties));
+  }
+  const choices = members.get("oneOf") ?? members.get("anyOf");
+  const others = isJsonArray(choices) ? choices.filter((choice) => !isNullType(choice)) : [];
+  if (others.length < 2 || !hasChoices) return members;
+  const fields = others.map((choice, at): [string, Json] => [`${choicePrefix}${at}`, orNull(choice)]);
+  const index = members.get("connect.index");
+  return objectOf({ type: "object", properties: new Map(fields), ...(index ? { "connect.index": index } : {}) });
+}

@@ -1,0 +1,107 @@
+// Reads JSON into structs: finds the field for each member of an object, or for the value of a choice.
+import {
+  isIntegerText,
+  isJsonArray,
+  isJsonObject,
+  type Json,
+  type JsonCursor,
+  JsonNumber,
+  readJson,
+} from "@blumfeld/core/json";
+import type { Value } from "@blumfeld/sql/values";
+import type { Field } from "../base/columns.ts";
+import { type SqlType, structType } from "../base/types.ts";
+import { choicePrefix } from "./json-schemas.ts";
+import { misfit, within } from "./misfit.ts";
+
+export type Read = (cursor: JsonCursor) => Value;
+
+/** A member of an object, and the fields that it is for. -1: there is no such field. */
+interface Member {
+  readonly quoted: string;
+  /** The field with exactly the member's name. */
+  readonly exact: number;
+  /** The field whose name is the member's in upper case, if that is another name. */
+  readonly folded: number;
+}
+
+/** The members of an object are remembered up to this place, and with names up to this length. */
+const rememberedMax = 256;
+
+/** `readers` has one for each field. `other` reads what is not an object. */
+export function structReader(fields: readonly Field[], readers: readonly Read[], other: Read): Read {
+  const places = new Map(fields.map(({ name }, at) => [name, at]));
+  const nulls = fields.map((): Value => null);
+  // The records of a topic mostly have the same members in the same order, so those of the last one are tried first.
+  const usual: Member[] = [];
+  const memberAt = (place: number, key: string): Member => {
+    const upper = key.toUpperCase();
+    const folded = upper === key ? -1 : (places.get(upper) ?? -1);
+    const member = { quoted: JSON.stringify(key), exact: places.get(key) ?? -1, folded };
+    if (place < rememberedMax && key.length < rememberedMax) usual[place] = member;
+    return member;
+  };
+  /** For each field, the number of the last object that had a member with exactly its name. */
+  const exactIn = new Float64Array(fields.length);
+  let objectCount = 0;
+  return (cursor) => {
+    if (cursor.peek() !== 0x7b) return other(cursor);
+    const row = nulls.slice();
+    const object = ++objectCount;
+    let field = -1;
+    try {
+      for (let place = 0, hasNext = cursor.firstMember(); hasNext; hasNext = cursor.nextMember(), place++) {
+        const expected = usual[place];
+        const { exact, folded } =
+          expected !== undefined && cursor.takesKey(expected.quoted) ? expected : memberAt(place, cursor.key());
+        const start = cursor.at;
+        if (exact >= 0) {
+          field = exact;
+          row[field] = readers[field]!(cursor);
+          exactIn[field] = object;
+        }
+        if (folded >= 0 && exactIn[folded] !== object) {
+          field = folded;
+          cursor.at = start;
+          row[field] = readers[field]!(cursor);
+        } else if (exact < 0) cursor.skip();
+      }
+    } catch (error) {
+      throw field < 0 ? error : within(fields[field]!.name, error);
+    }
+    return row;
+  };
+}
+
+export const isChoice = ({ name }: Pick<Field, "name">): boolean =>
+  name.toUpperCase().startsWith(choicePrefix.toUpperCase());
+
+/** Whether a JSON value is of the type as it stands, without a conversion. */
+function isOfKind(json: Json, type: SqlType): boolean {
+  if (typeof json === "string") return type.kind === "VARCHAR" || type.kind === "VARBINARY";
+  if (typeof json === "boolean") return type.kind === "BOOLEAN";
+  if (isJsonArray(json)) return type.kind === "ARRAY";
+  if (json instanceof JsonNumber)
+    return /^(DOUBLE|DECIMAL)$/.test(type.kind) || (/INT$|^DATE|^TIME/.test(type.kind) && isIntegerText(json.text));
+  return type.kind === "MAP" || type.kind === "ROW";
+}
+
+/** Reads a value into the struct for a JSON Schema's choice: into the field that has most of it, or else the first. */
+export function choiceReader(fields: readonly Field[], readers: readonly Read[], asStruct: Read): Read {
+  const names = fields.map(({ type }) =>
+    type.kind === "ROW" ? type.fields.map(({ name }) => name.toUpperCase()) : [],
+  );
+  return (cursor) => {
+    const start = cursor.at;
+    const json = readJson(cursor) as Json;
+    const keys = isJsonObject(json) ? [...json.keys()].map((key) => key.toUpperCase()) : [];
+    cursor.at = start;
+    if (json === null || keys.some((name) => isChoice({ name }))) return asStruct(cursor);
+    const scores = fields.map(({ type }, at) =>
+      isOfKind(json, type) ? keys.filter((key) => type.kind === "MAP" || names[at]!.includes(key)).length : -1,
+    );
+    const chosen = scores.indexOf(Math.max(0, ...scores));
+    if (chosen < 0) return misfit(cursor.raw(), structType(fields));
+    return readers.map((read, at) => (at === chosen ? read(cursor) : null));
+  };
+}
