@@ -1,7 +1,9 @@
 // Rows as the REST API sends and receives them. Unlike in topics, dates and times are strings.
-import { clockText, dayMs, isoDate } from "@blumfeld/core/java";
+import { clockText, isoDate } from "@blumfeld/core/java";
+import { distanceMsMax } from "@blumfeld/sql/kernels";
 import type { Row, Whole } from "@blumfeld/sql/values";
 import type { Field } from "../base/columns.ts";
+import { timestampText } from "../functions/values/times.ts";
 import { checkFormat } from "./check-format.ts";
 import { jsonWriter, type OwnWriters } from "./json-write.ts";
 import { mappingOf } from "./mappings.ts";
@@ -10,16 +12,13 @@ import { protobufCodec } from "./schema-codecs.ts";
 
 const msText = (ms: number): string => `.${String(ms % 1000).padStart(3, "0")}`;
 
-/** `2020-05-26T23:59:58.000` */
-export function timestampText(ms: Whole): string {
-  const [all, day] = [BigInt(ms), BigInt(dayMs)];
-  const ofDay = ((all % day) + day) % day;
-  return `${isoDate(Number((all - ofDay) / day))}T${clockText(Number(ofDay))}${msText(Number(ofDay))}`;
-}
+/** A time that no calendar shows stays a number. */
+export const timestampOrNumber = (ms: Whole): string =>
+  Math.abs(Number(ms)) > distanceMsMax ? String(ms) : timestampText(ms);
 
 const timeWriters: OwnWriters = ({ kind }) => {
   if (kind === "DATE") return (days) => `"${isoDate(days as number)}"`;
-  if (kind === "TIMESTAMP") return (ms) => `"${timestampText(ms as Whole)}"`;
+  if (kind === "TIMESTAMP") return (ms) => `"${timestampOrNumber(ms as Whole)}"`;
   if (kind !== "TIME") return null;
   return (ms) => `"${clockText(ms as number)}${(ms as number) % 1000 === 0 ? "" : msText(ms as number)}"`;
 };

@@ -1,15 +1,18 @@
 // Reads the rows that clients send to /inserts-stream. Unlike a topic's JSON, they must fit their columns exactly.
-import { dayMs, dayOf, isDate } from "@blumfeld/core/java";
 import { isJsonArray, isJsonObject, type Json, JsonNumber, type JsonObject, writeJson } from "@blumfeld/core/json";
 import type { Value } from "@blumfeld/sql/values";
 import type { Field } from "../base/columns.ts";
 import { refusal } from "../base/errors.ts";
 import { quotedName, type SqlType } from "../base/types.ts";
+import { parseDate, parseTime, parseTimestamp } from "../functions/values/times.ts";
 import { Misfit, misfit, within } from "./misfit.ts";
 import { inRange, scalarReader, scaled } from "./scalar-text.ts";
 
-const timeForm = /^([01]\d|2[0-3])(?::([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,3})0*)?)?)?$/;
-const timestampForm = /^(\d{4})(?:-(\d\d)(?:-(\d\d)(?:T([\d:.]+)(?:Z|([+-])(\d\d):?(\d\d)?)?)?)?)?$/;
+const timeParsers: Readonly<Record<string, (text: string) => number>> = {
+  DATE: parseDate,
+  TIME: parseTime,
+  TIMESTAMP: parseTimestamp,
+};
 
 /** Returns the function that reads an object as a row. A column that the object lacks is undefined. */
 export function rowReader(fields: readonly Field[]): (object: JsonObject) => (Value | undefined)[] {
@@ -79,19 +82,10 @@ function readPresent(json: Json, type: SqlType): Value | undefined {
   return isExact ? inRange(value, type) : undefined;
 }
 
-function timeOfDay(text: string): number | undefined {
-  const [, hours, minutes = "0", seconds = "0", fraction = ""] = timeForm.exec(text) ?? [];
-  if (hours === undefined) return undefined;
-  return ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000 + Number(fraction.padEnd(3, "0"));
-}
-
 function readTime(text: string, { kind }: SqlType): number | undefined {
-  if (kind === "TIME") return timeOfDay(text);
-  const [, year, month = "1", day = "1", time, sign, hours = "0", minutes = "0"] = timestampForm.exec(text) ?? [];
-  if (year === undefined || !isDate(Number(year), Number(month), Number(day))) return undefined;
-  const days = dayOf(Number(year), Number(month), Number(day));
-  if (kind === "DATE") return time === undefined ? days : undefined;
-  const ms = timeOfDay(time ?? "00");
-  const offsetMs = (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  return kind === "TIMESTAMP" && ms !== undefined ? days * dayMs + ms - offsetMs : undefined;
+  try {
+    return timeParsers[kind]?.(text);
+  } catch (error) {
+    throw new Misfit((error as Error).message);
+  }
 }

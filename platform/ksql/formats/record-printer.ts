@@ -6,7 +6,7 @@ import { JsonCursor } from "@blumfeld/core/json";
 import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
 import { prefixBytes, readFrame } from "@blumfeld/registry/framing";
 import { bigintType, doubleType, intType, type SqlType } from "../base/types.ts";
-import { timestampText } from "./api-rows.ts";
+import { timestampOrNumber } from "./api-rows.ts";
 import type { Part } from "./format.ts";
 import { kafkaCodec } from "./kafka-codec.ts";
 import { scalarWriter, utf8Text } from "./scalar-text.ts";
@@ -44,7 +44,7 @@ export function recordPrinter(
   const keys = new Guesser("Key", guessesFor("key").flatMap(withWindows));
   const values = new Guesser("Value", guessesFor("value"));
   return async ({ key, partition, timestamp, value }) => {
-    const time = timestamp < 0 ? "N/A" : `${timestampText(timestamp).replaceAll("-", "/").replace("T", " ")} Z`;
+    const time = timestamp < 0 ? "N/A" : `${timestampOrNumber(timestamp).replaceAll("-", "/").replace("T", " ")} Z`;
     const line = `rowtime: ${time}, key: ${await keys.show(key)}, value: ${await values.show(value)}, partition: ${partition}`;
     return [...keys.news(), ...values.news(), line];
   };

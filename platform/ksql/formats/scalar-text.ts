@@ -4,13 +4,11 @@ import { dayMs, decimalParts, decimalText, javaDoubleText } from "@blumfeld/core
 import { fitsDecimal, ownText, parseFloating, whole } from "@blumfeld/sql/formats";
 import type { Value, Whole } from "@blumfeld/sql/values";
 import type { SqlType } from "../base/types.ts";
+import { bufferOf, parseBase64 } from "../functions/values/bytes.ts";
 import { misfit } from "./misfit.ts";
 
 /** Jackson's limit. Converting a number takes time that grows faster than its length. */
 const digitsMax = 1000;
-const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
-
-export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
 /** Decodes UTF-8 without a byte order mark. Throws if a character would be replaced. */
 export function utf8Text(bytes: Buffer): string {
@@ -64,9 +62,11 @@ export function scalarReader(type: SqlType): (text: string) => Value {
       return (text) => readDecimal(text, type);
     case "VARBINARY":
       return (text) => {
-        const tight = text.replace(/\s+/g, "");
-        const isBase64 = base64Form.test(tight) && tight.replace(/=+$/, "").length % 4 !== 1;
-        return isBase64 ? Buffer.from(tight, "base64") : refuse(text, "it is not base64");
+        try {
+          return parseBase64(text);
+        } catch {
+          return refuse(text, "it is not base64");
+        }
       };
     default:
       return (text) => {

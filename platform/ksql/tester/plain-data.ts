@@ -14,8 +14,9 @@ import { kafkaCodec } from "../formats/kafka-codec.ts";
 import { mappingOf } from "../formats/mappings.ts";
 import { ownSchema } from "../formats/own-schema.ts";
 import { neededRegistry } from "../formats/registered-schemas.ts";
-import { bufferOf, scalarReader, scaled } from "../formats/scalar-text.ts";
+import { scalarReader, scaled } from "../formats/scalar-text.ts";
 import { firstMessage } from "../formats/schema-codecs.ts";
+import { bufferOf } from "../functions/values/bytes.ts";
 
 export interface PlainCodec {
   encode(json: Json): Promise<Buffer | null>;

@@ -99,3 +99,16 @@ test("what cannot change is asked for once; a failure is forgotten", async () =>
   expect(await Promise.all(both)).toEqual([schema, schema]);
   expect(asked).toEqual(Array(2).fill("/schemas/ids/7?subject=orders-value"));
 });
+
+test("deleting a subject succeeds if the subject is gone, and fails otherwise", async () => {
+  const asked: string[] = [];
+  const codes = [200, 40401, 40404, 42206];
+  const url = await serve((request, response) => {
+    const code = codes[asked.push(`${request.method} ${request.url}`) - 1]!;
+    json(Number(String(code).slice(0, 3)), code === 200 ? [1] : { error_code: code, message: "no" })(request, response);
+  });
+  const client = new RegistryClient({ url, retryCount: 0 });
+  for (let count = 0; count < 3; count++) await client.deleteSubject("a/b-value");
+  await expect(client.deleteSubject("a/b-value")).rejects.toMatchObject({ code: 42206 });
+  expect(asked).toEqual(Array(4).fill("DELETE /subjects/a%2Fb-value"));
+});
