@@ -5,7 +5,7 @@ import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "./calendar.ts";
 import { dateTimeFormatter, dayNames, eraNames, monthNames } from "./date-dialects.ts";
 import { type Field, type PatternPart, parseDatePattern } from "./date-pattern.ts";
 import type { TimeZone } from "./time-zone.ts";
-import { isZoneLetter, readZoneField } from "./zone-text.ts";
+import { isZoneLetter, type ReadingRules, readZoneField } from "./zone-text.ts";
 
 export interface LocalTime {
   readonly ms: number;
@@ -18,13 +18,19 @@ export interface LocalTime {
 interface Fields {
   values: Map<string, number>;
   zone: TimeZone | undefined;
+  readonly rules: ReadingRules;
+}
+
+function standsAt(expected: string, text: string, at: number, { ignoresCase }: ReadingRules): boolean {
+  if (text.startsWith(expected, at)) return true;
+  return ignoresCase === true && text.slice(at, at + expected.length).toLowerCase() === expected.toLowerCase();
 }
 
 /** Makes the function that reads texts by this pattern. It returns null for a text that does not fit. Throws if the pattern is wrong. */
-export function dateTimeReader(pattern: string): (text: string) => LocalTime | null {
+export function dateTimeReader(pattern: string, rules: ReadingRules = {}): (text: string) => LocalTime | null {
   const elements = parseDatePattern(pattern, dateTimeFormatter);
   return (text) => {
-    const fields: Fields = { values: new Map(), zone: undefined };
+    const fields: Fields = { values: new Map(), zone: undefined, rules };
     return readAll(elements, text, 0, fields) === text.length ? resolved(fields) : null;
   };
 }
@@ -37,22 +43,22 @@ function readAll(elements: readonly PatternPart[], text: string, from: number, f
   let at = from;
   for (const [index, element] of elements.entries()) {
     if (element.kind === "text") {
-      if (!text.startsWith(element.text, at)) return -1;
+      if (!standsAt(element.text, text, at, fields.rules)) return -1;
       at += element.text.length;
     } else if (element.kind === "optional") {
-      const own = { values: new Map(fields.values), zone: fields.zone };
+      const own = { values: new Map(fields.values), zone: fields.zone, rules: fields.rules };
       const end = readAll(element.parts, text, at, own);
       if (end < 0) continue;
       Object.assign(fields, own);
       at = end;
     } else if (isZoneLetter(element.letter)) {
-      const found = readZoneField(element.letter, text, at);
+      const found = readZoneField(element.letter, text, at, fields.rules);
       if (found === null) return -1;
       // In `+01:00[Europe/Paris]`, the offset is the more exact of the two.
       fields.zone ??= found.zone;
       at = found.end;
     } else {
-      at = readField(element.letter, element.count, text, at, fields.values, widthBehind(elements, index));
+      at = readField(element.letter, element.count, text, at, fields, widthBehind(elements, index));
       if (at < 0) return -1;
     }
   }
@@ -94,12 +100,12 @@ function readField(
   count: number,
   text: string,
   at: number,
-  values: Map<string, number>,
+  { rules, values }: Fields,
   reserved: number,
 ): number {
   const names = namesOf(letter, count);
   if (names !== null) {
-    const found = names.findIndex((name) => text.startsWith(name, at));
+    const found = names.findIndex((name) => standsAt(name, text, at, rules));
     if (found < 0) return -1;
     values.set(letter === "L" ? "M" : letter, "ML".includes(letter) ? found + 1 : found);
     return at + names[found]!.length;

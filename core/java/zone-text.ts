@@ -62,13 +62,34 @@ export function offsetText(offsetMs: number, letters: string): string {
 
 export const isZoneLetter = (letter: string): boolean => "XxZOzV".includes(letter);
 
+export interface ReadingRules {
+  /** Whether letters match in any case, as after Java's `parseCaseInsensitive`. */
+  readonly ignoresCase?: boolean;
+  /** Whether an abbreviation such as PST stands for its region, with daylight saving time, and not for one offset. */
+  readonly hasRegions?: boolean;
+}
+
+const regions: readonly (readonly [abbreviations: RegExp, zone: string])[] = [
+  [/^P[SD]T$/i, "America/Los_Angeles"],
+  [/^M[SD]T$/i, "America/Denver"],
+  [/^C[SD]T$/i, "America/Chicago"],
+  [/^E[SD]T$/i, "America/New_York"],
+  [/^AK[SD]T$/i, "America/Anchorage"],
+  [/^BST$/i, "Europe/London"],
+  [/^WES?T$/i, "Europe/Lisbon"],
+  [/^CES?T$/i, "Europe/Paris"],
+  [/^EES?T$/i, "Europe/Bucharest"],
+];
+
 /** Reads the zone that begins at `at`. Every usual spelling of an offset is accepted, whatever the letter is. */
-export function readZoneField(letter: string, text: string, at: number): { zone: TimeZone; end: number } | null {
+export function readZoneField(letter: string, text: string, at: number, rules: ReadingRules = {}): { zone: TimeZone; end: number } | null {
   const rest = text.slice(at, at + 64);
   const isNamed = letter === "z" || letter === "V";
-  const offset = /^(?:(?:GMT|UTC|UT)?[+-]\d\d?(?::?\d\d){0,2}|GMT|UTC|Z(?![a-z]))/.exec(rest)?.[0];
+  const offset = /^(?:(?:GMT|UTC|UT)?[+-]\d\d?(?::?\d\d){0,2}|GMT|UTC|Z(?![a-z]))/.exec(rules.ignoresCase ? rest.replace(/^(?:z|gmt|utc)/i, (word) => word.toUpperCase()) : rest)?.[0];
   const name = offset ?? (isNamed ? /^[A-Za-z]+(?:\/[\w+-]+)*/.exec(rest)?.[0] : undefined);
   if (name === undefined) return null;
+  const region = rules.hasRegions ? regions.find(([abbreviations]) => abbreviations.test(name)) : undefined;
+  if (region !== undefined) return { zone: timeZone(region[1])!, end: at + name.length };
   // An abbreviation stands for one offset: PST is 8 hours behind UTC in summer too.
   const abbreviation = offset === undefined ? readZone(name, false) : null;
   const zone = timeZone(abbreviation?.length === name.length ? offsetText(abbreviation.offsetMs, "xxx") : name);
@@ -83,10 +104,20 @@ export function zoneFieldText(letters: string, zone: TimeZone, ms: number): stri
   if (!letters.startsWith("z")) return offsetText(zone.offsetAt(ms), letters);
   if (zone.name === "UTC" && letters.length > 3) return "Coordinated Universal Time";
   if (!zone.name.includes("/")) return zone.name;
-  const timeZoneName = letters.length > 3 ? "long" : "short";
-  const key = `${timeZoneName} ${zone.name}`;
-  if (!nameFormats.has(key))
-    nameFormats.set(key, new Intl.DateTimeFormat("en-US", { timeZone: zone.name, timeZoneName }));
+  if (letters.length > 3) return zoneName(zone, ms, "long", "en-US");
+  for (const locale of abbreviatingLocales) {
+    const name = zoneName(zone, ms, "short", locale);
+    if (!/^(?:GMT|UTC)[^A-Z]/.test(name)) return name;
+  }
+  return zoneName(zone, ms, "short", "en-US");
+}
+
+/** Java has abbreviations for the whole world. Each locale of Intl has only those that its readers know. */
+const abbreviatingLocales = ["en-US", "en-GB", "en-AU", "en-IN", "en-ZA", "en-SG", "ja-JP"];
+
+function zoneName(zone: TimeZone, ms: number, timeZoneName: "long" | "short", locale: string): string {
+  const key = `${timeZoneName} ${locale} ${zone.name}`;
+  if (!nameFormats.has(key)) nameFormats.set(key, new Intl.DateTimeFormat(locale, { timeZone: zone.name, timeZoneName }));
   const parts = nameFormats.get(key)!.formatToParts(ms);
   return parts.find(({ type }) => type === "timeZoneName")!.value;
 }

@@ -6,6 +6,7 @@ import { cliDocument } from "./cli.ts";
 import { compatibilityDocument } from "./compatibility.ts";
 import { configurationDocument } from "./configuration.ts";
 import { errorsDocument } from "./errors.ts";
+import { ksqlFunctionsDocument } from "./ksql-functions.ts";
 import { metricsDocument } from "./metrics.ts";
 import { servicesDocument } from "./services.ts";
 import { sqlFunctionsDocument } from "./sql-functions.ts";
@@ -17,6 +18,7 @@ const documents: Readonly<Record<string, string>> = {
   "compatibility.md": compatibilityDocument(root),
   "configuration.md": configurationDocument(),
   "errors.md": errorsDocument(),
+  "ksql/functions.md": ksqlFunctionsDocument(),
   "metrics.md": metricsDocument(root),
   "services.md": await servicesDocument(),
   "sql/functions.md": sqlFunctionsDocument(),

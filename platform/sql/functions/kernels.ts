@@ -6,3 +6,4 @@ export * from "../values/whole.ts";
 export * from "./base/strict.ts";
 export { likeMatcher } from "./text/like.ts";
 export { type Pattern, patternOf } from "./text/pattern.ts";
+export { isUserFunction } from "./user/functions.ts";

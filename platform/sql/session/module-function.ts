@@ -5,7 +5,7 @@ import { dirname, resolve } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
 import type { ModuleRights } from "../catalog/catalogs.ts";
 import { SqlError } from "../errors.ts";
-import type { AnyUserFunction } from "../functions/user/index.ts";
+import { type AnyUserFunction, isUserFunction } from "../functions/user/functions.ts";
 
 const form = "Write the file and its export: './functions.mjs#discount'.";
 
@@ -68,10 +68,3 @@ function missingPackageText(message: string, path: string): string | null {
 }
 
 const hashOf = (path: string): string => createHash("sha256").update(new FileDisk().readFile(path)).digest("hex");
-
-const isUserFunction = (value: unknown): value is AnyUserFunction =>
-  typeof value === "object" &&
-  value !== null &&
-  ["scalar", "table", "aggregate", "tableAggregate", "process"].includes(
-    (value as { readonly kind?: string }).kind ?? "",
-  );

@@ -100,6 +100,13 @@ export interface UserAggregate<Takes = AnyTypes, Returns = AnyType> extends Typi
 
 export type AnyUserFunction = UserScalar | UserTable | UserAggregate | UserProcess;
 
+export const isUserFunction = (value: unknown): value is AnyUserFunction =>
+  typeof value === "object" &&
+  value !== null &&
+  ["scalar", "table", "aggregate", "tableAggregate", "process"].includes(
+    (value as { readonly kind?: string }).kind ?? "",
+  );
+
 /** Checks the arguments and converts them to the types that the function takes. */
 export function fitted(
   takes: readonly AnyType[],

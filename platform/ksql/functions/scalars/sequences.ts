@@ -1,0 +1,96 @@
+// Functions that do the same with STRING and with BYTES. Strings are measured and cut in UTF-16 units.
+import type { Value } from "@blumfeld/sql/values";
+import { arrayType, bytesType, intType, type SqlType, stringType } from "../../base/types.ts";
+import { loose, type ScalarVariant, scalarsOf, strict } from "../base/definition.ts";
+import { checkElements, checkLength, elementsMax } from "../base/limits.ts";
+import type { Takes } from "../base/signature.ts";
+import { bufferOf } from "../values/bytes.ts";
+import { joined } from "../values/print.ts";
+
+const scalar = scalarsOf("STRING");
+
+/** BYTES are handled as strings that have one character for each byte. */
+const asText = (value: Value): Value => (value instanceof Uint8Array ? bufferOf(value).toString("latin1") : value);
+
+function asBytes(value: Value): Value {
+  if (Array.isArray(value)) return value.map(asBytes);
+  return typeof value === "string" ? Buffer.from(value, "latin1") : value;
+}
+
+function forBoth(
+  variant: typeof strict,
+  takes: (type: SqlType) => Takes,
+  compute: (...args: never[]) => Value,
+  result = (type: SqlType) => type,
+): ScalarVariant[] {
+  const ofBytes = (...args: Value[]) => asBytes(compute(...(args.map(asText) as never[])));
+  return [variant(takes(stringType), result(stringType), compute), variant(takes(bytesType), result(bytesType), ofBytes)];
+}
+
+function substring(text: string, from: number, length = text.length): string {
+  const start = from < 0 ? Math.max(text.length + from, 0) : Math.max(from - 1, 0);
+  return text.slice(start, start + Math.max(length, 0));
+}
+
+function concatWith(separator: string | null, ...parts: (string | null)[]): string | null {
+  if (separator === null) return null;
+  return joined(
+    parts.filter((part) => part !== null),
+    separator,
+  );
+}
+
+const padding = (side: "padStart" | "padEnd") =>
+  forBoth(
+    strict,
+    (type) => ({ value: type, length: intType, padding: type }),
+    (text: string, length: number, filler: string) => {
+      if (filler === "" || length < 0) return null;
+      checkLength(length);
+      return text.slice(0, length)[side](length, filler);
+    },
+  );
+
+export function split(text: string, delimiter: string): string[] {
+  const pieces = text === "" ? [""] : text.split(delimiter, elementsMax + 1);
+  checkElements(pieces.length);
+  return pieces;
+}
+
+export const sequenceFunctions = [
+  scalar(
+    "LEN",
+    "The number of UTF-16 units, or of bytes.",
+    ...[stringType, bytesType].map((type) => strict({ value: type }, intType, (value: string) => value.length)),
+  ),
+  scalar(
+    "SUBSTRING",
+    "The part that begins at `from`. The first position is 1, and a negative one counts from the end.",
+    ...forBoth(strict, (type) => ({ value: type, from: intType, "length?": intType }), substring),
+  ),
+  scalar(
+    "CONCAT",
+    "Joins the arguments that are not null. `a || b` does the same.",
+    ...forBoth(
+      loose,
+      (type) => ({ "values...": type }),
+      (...parts: (string | null)[]) => concatWith("", ...parts),
+    ),
+  ),
+  scalar(
+    "CONCAT_WS",
+    "Joins the values that are not null, with the separator between them.",
+    ...forBoth(loose, (type) => ({ separator: type, "values...": type }), concatWith),
+  ),
+  scalar(
+    "LPAD",
+    "Pads the value on the left to the length, or cuts its end off. Null for empty padding or a negative length.",
+    ...padding("padStart"),
+  ),
+  scalar("RPAD", "Like LPAD, but pads on the right.", ...padding("padEnd")),
+  scalar(
+    "SPLIT",
+    "The pieces between the delimiters, empty ones too. An empty delimiter gives each character or byte.",
+    ...forBoth(strict, (type) => ({ value: type, delimiter: type }), split, arrayType),
+  ),
+];

@@ -1,0 +1,145 @@
+// Functions of dates and times. The default time zone is UTC, whatever the server's is.
+import { dayMs, utc } from "@blumfeld/core/java";
+import { addWhole, divideWhole, floorRemainderWhole, multiplyWhole, rememberLast, wrapLong } from "@blumfeld/sql/kernels";
+import type { Value, Whole } from "@blumfeld/sql/values";
+import { bigintType, dateType, intType, type SqlType, stringType, timestampType, timeType } from "../../base/types.ts";
+import { perCall, scalarsOf, strict } from "../base/definition.ts";
+import { unitType } from "../base/signature.ts";
+import { fittedDays } from "../values/cast.ts";
+import { patternFor, patternWithHour, timestampReader, timestampWriter, zoneOf } from "../values/time-patterns.ts";
+import { calendarMs } from "../values/times.ts";
+
+const scalar = scalarsOf("DATE / TIME");
+
+const same = (value: Value): Value => value;
+
+/** `make` is called again only when the pattern or the zone changes. */
+const byPattern = (make: (pattern: string, zone: string) => (value: never) => Value, defaultZone = "UTC") =>
+  perCall(() => {
+    const remembered = rememberLast((zone) => rememberLast((pattern) => make(pattern, zone)));
+    return (value: never, pattern: string, zone = defaultZone) => remembered(zone)(pattern)(value);
+  });
+
+const formatTimestamp = (type: SqlType, defaultZone: string) =>
+  strict(
+    { timestamp: type, pattern: stringType, "zone?": stringType },
+    stringType,
+    byPattern((pattern, zone) => timestampWriter(pattern, zoneOf(zone)), defaultZone),
+  );
+
+const parseTimestamp = (type: SqlType) =>
+  strict(
+    { string: stringType, pattern: stringType, "zone?": stringType },
+    type,
+    byPattern((pattern, zone) => timestampReader(pattern, zoneOf(zone))),
+  );
+
+const formatDate = (type: SqlType) =>
+  strict(
+    { date: type, pattern: stringType },
+    stringType,
+    byPattern((pattern) => {
+      const write = timestampWriter(patternFor("DATE", pattern), utc);
+      return (days: number) => write(days * dayMs);
+    }),
+  );
+
+const parseDate = (type: SqlType, checked: (pattern: string) => string) =>
+  strict(
+    { string: stringType, pattern: stringType },
+    type,
+    byPattern((pattern) => {
+      const read = timestampReader(checked(pattern), null);
+      return (text: string) => Math.floor(read(text) / dayMs);
+    }),
+  );
+
+function shifts(prefix: string, type: SqlType, remark: string, shift: (value: Whole, ms: Whole) => Value) {
+  const variant = (sign: number) =>
+    strict({ unit: unitType, count: intType, value: type }, type, (unitMs: number, count: number, value: Whole) =>
+      shift(value, multiplyWhole(unitMs, sign * count)),
+    );
+  return [
+    scalar(`${prefix}ADD`, `Adds MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS.${remark}`, variant(1)),
+    scalar(`${prefix}SUB`, `Like ${prefix}ADD, but subtracts.`, variant(-1)),
+  ];
+}
+
+/** As in ksqlDB, both offsets are those at the timestamp read as UTC. */
+const convertZone = (ms: Whole, from: string, to: string): number =>
+  zoneOf(to).toLocal(calendarMs(ms)) - zoneOf(from).offsetAt(ms as number);
+
+export const timeFunctions = [
+  scalar("FROM_UNIXTIME", "The timestamp of milliseconds since 1970.", strict({ ms: bigintType }, timestampType, same)),
+  scalar("FROM_DAYS", "The date of days since 1970.", strict({ days: intType }, dateType, same)),
+  scalar(
+    "UNIX_TIMESTAMP",
+    "The milliseconds since 1970, of the timestamp or of now.",
+    strict(
+      {},
+      bigintType,
+      perCall(({ context }) => () => Math.floor(context.now())),
+    ),
+    strict({ timestamp: timestampType }, bigintType, same),
+  ),
+  scalar(
+    "UNIX_DATE",
+    "The days since 1970, of the date or of today.",
+    strict(
+      {},
+      intType,
+      perCall(({ context }) => () => Math.floor(context.now() / dayMs)),
+    ),
+    strict({ date: dateType }, intType, same),
+  ),
+  scalar("FORMAT_TIMESTAMP", "Writes the timestamp by the pattern, in UTC or the zone.", formatTimestamp(timestampType, "GMT")),
+  scalar(
+    "PARSE_TIMESTAMP",
+    "Reads a timestamp by the pattern. A zone in the string goes before the argument, whose default is UTC.",
+    parseTimestamp(timestampType),
+  ),
+  scalar("FORMAT_DATE", "Writes the date by the pattern.", formatDate(dateType)),
+  scalar(
+    "PARSE_DATE",
+    "Reads a date by a pattern that has no fields of a time.",
+    parseDate(dateType, (pattern) => patternFor("DATE", pattern)),
+  ),
+  scalar(
+    "FORMAT_TIME",
+    "Writes the time by the pattern.",
+    strict(
+      { time: timeType, pattern: stringType },
+      stringType,
+      byPattern((pattern) => timestampWriter(patternFor("TIME", pattern), utc)),
+    ),
+  ),
+  scalar(
+    "PARSE_TIME",
+    "Reads a time by a pattern that has no fields of a date.",
+    strict(
+      { string: stringType, pattern: stringType },
+      timeType,
+      byPattern((pattern) => timestampReader(patternWithHour(patternFor("TIME", pattern)), null)),
+    ),
+  ),
+  ...shifts("TIMESTAMP", timestampType, "", (value, ms) => wrapLong(addWhole(value, ms))),
+  ...shifts("DATE", dateType, " A part of a day is cut off, towards 1970.", (days, ms) =>
+    fittedDays(divideWhole(addWhole(multiplyWhole(days, dayMs), ms), dayMs)),
+  ),
+  ...shifts("TIME", timeType, " The time wraps around at midnight.", (value, ms) =>
+    floorRemainderWhole(addWhole(value, ms), dayMs),
+  ),
+  scalar(
+    "CONVERT_TZ",
+    "Shifts the timestamp by the difference between the zones.",
+    strict({ timestamp: timestampType, from: stringType, to: stringType }, timestampType, convertZone),
+  ),
+  scalar("TIMESTAMPTOSTRING", "Deprecated: FORMAT_TIMESTAMP for milliseconds since 1970.", formatTimestamp(bigintType, "UTC")),
+  scalar("STRINGTOTIMESTAMP", "Deprecated: PARSE_TIMESTAMP that returns milliseconds since 1970.", parseTimestamp(bigintType)),
+  scalar("DATETOSTRING", "Deprecated: FORMAT_DATE for days since 1970.", formatDate(intType)),
+  scalar(
+    "STRINGTODATE",
+    "Deprecated: PARSE_DATE that returns days since 1970, and ignores a time.",
+    parseDate(intType, (pattern) => pattern),
+  ),
+];
