@@ -82,10 +82,17 @@ const regions: readonly (readonly [abbreviations: RegExp, zone: string])[] = [
 ];
 
 /** Reads the zone that begins at `at`. Every usual spelling of an offset is accepted, whatever the letter is. */
-export function readZoneField(letter: string, text: string, at: number, rules: ReadingRules = {}): { zone: TimeZone; end: number } | null {
+export function readZoneField(
+  letter: string,
+  text: string,
+  at: number,
+  rules: ReadingRules = {},
+): { zone: TimeZone; end: number } | null {
   const rest = text.slice(at, at + 64);
   const isNamed = letter === "z" || letter === "V";
-  const offset = /^(?:(?:GMT|UTC|UT)?[+-]\d\d?(?::?\d\d){0,2}|GMT|UTC|Z(?![a-z]))/.exec(rules.ignoresCase ? rest.replace(/^(?:z|gmt|utc)/i, (word) => word.toUpperCase()) : rest)?.[0];
+  const offset = /^(?:(?:GMT|UTC|UT)?[+-]\d\d?(?::?\d\d){0,2}|GMT|UTC|Z(?![a-z]))/.exec(
+    rules.ignoresCase ? rest.replace(/^(?:z|gmt|utc)/i, (word) => word.toUpperCase()) : rest,
+  )?.[0];
   const name = offset ?? (isNamed ? /^[A-Za-z]+(?:\/[\w+-]+)*/.exec(rest)?.[0] : undefined);
   if (name === undefined) return null;
   const region = rules.hasRegions ? regions.find(([abbreviations]) => abbreviations.test(name)) : undefined;
@@ -117,7 +124,8 @@ const abbreviatingLocales = ["en-US", "en-GB", "en-AU", "en-IN", "en-ZA", "en-SG
 
 function zoneName(zone: TimeZone, ms: number, timeZoneName: "long" | "short", locale: string): string {
   const key = `${timeZoneName} ${locale} ${zone.name}`;
-  if (!nameFormats.has(key)) nameFormats.set(key, new Intl.DateTimeFormat(locale, { timeZone: zone.name, timeZoneName }));
+  if (!nameFormats.has(key))
+    nameFormats.set(key, new Intl.DateTimeFormat(locale, { timeZone: zone.name, timeZoneName }));
   const parts = nameFormats.get(key)!.formatToParts(ms);
   return parts.find(({ type }) => type === "timeZoneName")!.value;
 }

@@ -1,8 +1,8 @@
 // Generates docs/ksql/functions.md from the table of ksqlDB's built-in functions.
 import type { Category, Definition } from "@blumfeld/ksql/functions/base/definition.ts";
-import { decimalDigitsMax, elementsMax, lambdaStepsMax, lengthMax } from "@blumfeld/ksql/functions/base/limits.ts";
 import { callText, patternText } from "@blumfeld/ksql/functions/base/signature.ts";
 import { builtInFunctions } from "@blumfeld/ksql/functions/built-in.ts";
+import { decimalDigitsMax, elementsMax, lambdaStepsMax, lengthMax } from "@blumfeld/ksql/functions/values/limits.ts";
 import { escaped } from "./configuration.ts";
 
 const count = (value: number): string => value.toLocaleString("en-US");

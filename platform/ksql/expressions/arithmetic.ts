@@ -14,8 +14,8 @@ import {
 import type { Whole } from "@blumfeld/sql/values";
 import { type Place, refusal } from "../base/errors.ts";
 import { decimalType, type SqlType, stringType, typeText } from "../base/types.ts";
-import { checkLength, decimalDigitsMax } from "../functions/base/limits.ts";
 import { asDecimal, type DecimalType, isNumber, widerNumber } from "../functions/values/families.ts";
+import { checkLength, decimalDigitsMax } from "../functions/values/limits.ts";
 import type { ArithmeticOperator } from "../syntax/tree.ts";
 import { converted, operation, placed, rowError } from "./typed.ts";
 

@@ -16,9 +16,9 @@ import {
   structType,
   typeText,
 } from "../base/types.ts";
-import { decimalDigitsMax, shown } from "../functions/base/limits.ts";
 import { casterOf, parseBoolean, trimmed } from "../functions/values/cast.ts";
 import { isNumber, isTime, widerNumber } from "../functions/values/families.ts";
+import { decimalDigitsMax, shown } from "../functions/values/limits.ts";
 import { construct, membersOf } from "./constructors.ts";
 import type { Scope } from "./scope.ts";
 import { converted, literal, orRefusal } from "./typed.ts";

@@ -1,4 +1,4 @@
-export type { Compute, TypedExpression } from "@blumfeld/sql/expressions";
+export type { AggregateFunction, Compute, TypedExpression } from "@blumfeld/sql/expressions";
 export { orderOf } from "../functions/values/order.ts";
 export type { TypedAggregate } from "./calls.ts";
 export { constantOf } from "./constants.ts";

@@ -1,9 +1,8 @@
 // Lambdas. The value of one is a JavaScript function, which puts its arguments where the body's parameters read them.
 import type { TypedExpression } from "@blumfeld/sql/expressions";
 import type { MapValue, Value } from "@blumfeld/sql/values";
-import { refusal } from "../base/errors.ts";
 import type { SqlType } from "../base/types.ts";
-import { lambdaStepsMax } from "../functions/base/limits.ts";
+import { lambdaStepsMax } from "../functions/values/limits.ts";
 import type { ExpressionOf } from "../syntax/tree.ts";
 import { operation, type Typing } from "./typed.ts";
 
@@ -39,7 +38,6 @@ export function typeLambda(
   const values: Value[] = [null, null, null];
   const parameters = new Map(outer.parameters);
   for (const [index, name] of names.entries()) {
-    if (parameters.has(name)) throw refusal(`${name} is a parameter of a lambda already; choose another name`, at);
     parameters.set(
       name,
       operation(name, [], types[index]!, at, () => () => values[index]!),

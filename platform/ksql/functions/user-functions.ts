@@ -1,8 +1,7 @@
 // Adds the functions that users write with @blumfeld/sql/functions.
 import type { TypedExpression } from "@blumfeld/sql/expressions";
 import type { AnyUserFunction, UserAggregate, UserScalar, UserTable } from "@blumfeld/sql/functions";
-import { loosely } from "@blumfeld/sql/kernels";
-import { isUserFunction } from "@blumfeld/sql/kernels";
+import { isUserFunction, loosely } from "@blumfeld/sql/kernels";
 import { orNull, typeText as sqlTypeText } from "@blumfeld/sql/types";
 import type { Value } from "@blumfeld/sql/values";
 import { refusal } from "../base/errors.ts";
@@ -65,7 +64,8 @@ function definitionOf(name: string, user: AnyUserFunction): Definition {
   const takes = user.takes.map(({ type }, index) => [`arg${index + 1}`, ownType(type, name)] as const);
   const signature = { parameters: parametersOf(Object.fromEntries(takes)), result: ownType(user.returns.type, name) };
   const described = { name, category: "OTHER", description: "A user's function." } as const;
-  if (user.kind === "aggregate") return { ...described, kind: user.kind, variants: [aggregateOf(name, user, signature)] };
+  if (user.kind === "aggregate")
+    return { ...described, kind: user.kind, variants: [aggregateOf(name, user, signature)] };
   const compile = user.kind === "scalar" ? scalarCompiler(name, user) : tableCompiler(name, user);
   return { ...described, kind: user.kind, variants: [{ ...signature, compile }] };
 }
@@ -81,7 +81,8 @@ function tableCompiler(name: string, user: UserTable): ScalarVariant["compile"] 
   const call = user.call(columnsOf(user), nowhere);
   if (call.later !== undefined) throw unusable(name, notSynchronous);
   const isStruct = user.returns.type.kind === "ROW";
-  return (args) => loosely((...values: Value[]) => Array.from(call.rows(values), (row) => (isStruct ? row : row[0]!)), args);
+  return (args) =>
+    loosely((...values: Value[]) => Array.from(call.rows(values), (row) => (isStruct ? row : row[0]!)), args);
 }
 
 function aggregateOf(name: string, user: UserAggregate, signature: Signature): AggregateVariant {

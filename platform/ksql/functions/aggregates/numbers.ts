@@ -129,7 +129,7 @@ export const numberAggregates = [
   ),
   aggregate(
     "SUM",
-    "The sum, starting at 0. Whole numbers wrap around; a DECIMAL that overflows fails the query. Works on tables.",
+    "The sum, starting at 0. Integers wrap around; a DECIMAL that overflows fails the query. Works on tables.",
     ...[...plainNumbers, anyDecimal].map((type) =>
       aggregating({ value: type }, type, ({ result }) => sum(result, false)),
     ),

@@ -3,9 +3,9 @@ import { addWhole, divideWhole, multiplyWhole, subtractWhole } from "@blumfeld/s
 import { keyOf, type Row, type Value, type Whole } from "@blumfeld/sql/values";
 import { bigintType, booleanType, intType, type SqlType, stringType } from "../../base/types.ts";
 import { loose, perCall, scalarsOf, strict } from "../base/definition.ts";
-import { checkElements, shown } from "../base/limits.ts";
 import { arrayOf, T, type TypePattern } from "../base/signature.ts";
 import { isNested } from "../values/families.ts";
+import { checkElements, shown } from "../values/limits.ts";
 import { distinctOf, orderOf, sameOf } from "../values/order.ts";
 import { joined, memberText } from "../values/print.ts";
 
@@ -127,7 +127,11 @@ export const arrayFunctions = [
   ),
   scalar("ARRAY_INTERSECT", "The distinct elements that the other array has too.", filteredBy(true)),
   scalar("ARRAY_EXCEPT", "The distinct elements that the other array does not have.", filteredBy(false)),
-  scalar("ARRAY_CONCAT", "The elements of both arrays. A null array is ignored.", loose({ array, other: array }, array, concat)),
+  scalar(
+    "ARRAY_CONCAT",
+    "The elements of both arrays. A null array is ignored.",
+    loose({ array, other: array }, array, concat),
+  ),
   scalar(
     "ARRAY_REMOVE",
     "The array without the elements that equal the value, which may be null.",

@@ -4,8 +4,8 @@ import { whole } from "@blumfeld/sql/kernels";
 import type { Value } from "@blumfeld/sql/values";
 import { bigintType, bytesType, doubleType, intType, type SqlType, stringType, typeText } from "../../base/types.ts";
 import { loose, scalarsOf, strict } from "../base/definition.ts";
-import { checkLength, shown } from "../base/limits.ts";
 import { bufferOf, parseBase64, parseHex } from "../values/bytes.ts";
+import { checkLength, shown } from "../values/limits.ts";
 
 const scalar = scalarsOf("STRING");
 
@@ -29,7 +29,8 @@ const encodings: ReadonlyMap<string, Encoding> = new Map<string, Encoding>([
 
 function encodingOf(name: string): Encoding {
   const encoding = encodings.get(name.toLowerCase());
-  if (encoding === undefined) throw new Error(`the encoding ${shown(name)} is unknown; write hex, utf8, ascii or base64`);
+  if (encoding === undefined)
+    throw new Error(`the encoding ${shown(name)} is unknown; write hex, utf8, ascii or base64`);
   return encoding;
 }
 

@@ -16,9 +16,9 @@ import { rememberLast } from "@blumfeld/sql/kernels";
 import type { MapValue, Row, Value } from "@blumfeld/sql/values";
 import { arrayType, booleanType, intType, mapType, type SqlType, stringType } from "../../base/types.ts";
 import { loose, perCall, scalarsOf, strict } from "../base/definition.ts";
-import { checkLength, shown } from "../base/limits.ts";
 import { anyType } from "../base/signature.ts";
 import { isNumber } from "../values/families.ts";
+import { checkLength, shown } from "../values/limits.ts";
 import { hashedEntriesOf } from "../values/maps.ts";
 import { joined, memberText, valueText } from "../values/print.ts";
 
@@ -97,7 +97,9 @@ function toJson(value: Value, type: SqlType): string {
         ),
       );
     case "ROW":
-      return object(type.fields.map((field, at) => `${jsonString(field.name)}:${toJson((value as Row)[at]!, field.type)}`));
+      return object(
+        type.fields.map((field, at) => `${jsonString(field.name)}:${toJson((value as Row)[at]!, field.type)}`),
+      );
     default: {
       const isBare = type.kind === "DOUBLE" ? Number.isFinite(value) : isNumber(type) || type.kind === "BOOLEAN";
       const text = isBare ? valueText(value, type) : jsonString(valueText(value, type));
@@ -170,7 +172,11 @@ export const jsonFunctions = [
     loose(
       { value: anyType },
       stringType,
-      perCall(({ types }) => (value: Value) => toJson(value, types[0]!)),
+      perCall(
+        ({ types }) =>
+          (value: Value) =>
+            toJson(value, types[0]!),
+      ),
     ),
   ),
 ];

@@ -2,8 +2,8 @@
 import type { MapValue, Row, Value } from "@blumfeld/sql/values";
 import { booleanType, stringType } from "../../base/types.ts";
 import { loose, perCall, scalarsOf, strict } from "../base/definition.ts";
-import { checkElements } from "../base/limits.ts";
 import { arrayOf, K, lambda, mapOf, structOf, T, U, V, variable } from "../base/signature.ts";
+import { checkElements } from "../values/limits.ts";
 import { type Entry, entriesOf, hashedEntriesOf, type MapType, mapFrom } from "../values/maps.ts";
 
 const scalar = scalarsOf("MAP");

@@ -13,9 +13,9 @@ import {
 import type { Whole } from "@blumfeld/sql/values";
 import { bigintType, decimalType, doubleType, intType, type SqlType, stringType } from "../../base/types.ts";
 import { loose, perCall, type ScalarVariant, scalarsOf, strict } from "../base/definition.ts";
-import { shown } from "../base/limits.ts";
 import { anyDecimal } from "../base/signature.ts";
 import { asDecimal, type DecimalType } from "../values/families.ts";
+import { shown } from "../values/limits.ts";
 import { doubleToLong, fitted } from "../values/numbers.ts";
 
 const scalar = scalarsOf("MATHEMATICAL");
@@ -123,8 +123,8 @@ export const mathFunctions = [
     strict({ value: doubleType }, doubleType, Math.abs),
     strict({ value: anyDecimal }, anyDecimal, absolute),
   ),
-  scalar("CEIL", "Rounds up to a whole number.", ...toWhole(up, Math.ceil)),
-  scalar("FLOOR", "Rounds down to a whole number.", ...toWhole(down, Math.floor)),
+  scalar("CEIL", "Rounds up to an integer.", ...toWhole(up, Math.ceil)),
+  scalar("FLOOR", "Rounds down to an integer.", ...toWhole(down, Math.floor)),
   scalar(
     "ROUND",
     "Rounds to `places` digits after the point, or before it if negative. A half is rounded towards positive infinity.",

@@ -4,7 +4,7 @@ import { type Pattern, patternOf, rememberLast } from "@blumfeld/sql/kernels";
 import type { Value } from "@blumfeld/sql/values";
 import { arrayType, intType, stringType } from "../../base/types.ts";
 import { perCall, scalarsOf, strict } from "../base/definition.ts";
-import { checkElements, checkLength } from "../base/limits.ts";
+import { checkElements, checkLength } from "../values/limits.ts";
 
 const scalar = scalarsOf("REGULAR EXPRESSION");
 const strings = arrayType(stringType);
@@ -59,7 +59,11 @@ export const patternFunctions = [
     strict(
       { pattern: stringType, string: stringType, "group?": intType },
       stringType,
-      withPatterns((compiled) => (source: string, text: string, group = 0) => compiled(source).first(text)?.[group] ?? null),
+      withPatterns(
+        (compiled) =>
+          (source: string, text: string, group = 0) =>
+            compiled(source).first(text)?.[group] ?? null,
+      ),
     ),
   ),
   scalar(
@@ -68,7 +72,11 @@ export const patternFunctions = [
     strict(
       { pattern: stringType, string: stringType, "group?": intType },
       strings,
-      withPatterns((compiled) => (source: string, text: string, group = 0) => extractAll(compiled(source), text, group)),
+      withPatterns(
+        (compiled) =>
+          (source: string, text: string, group = 0) =>
+            extractAll(compiled(source), text, group),
+      ),
     ),
   ),
   scalar(

@@ -2,9 +2,9 @@
 import type { Value } from "@blumfeld/sql/values";
 import { arrayType, bytesType, intType, type SqlType, stringType } from "../../base/types.ts";
 import { loose, type ScalarVariant, scalarsOf, strict } from "../base/definition.ts";
-import { checkElements, checkLength, elementsMax } from "../base/limits.ts";
 import type { Takes } from "../base/signature.ts";
 import { bufferOf } from "../values/bytes.ts";
+import { checkElements, checkLength, elementsMax } from "../values/limits.ts";
 import { joined } from "../values/print.ts";
 
 const scalar = scalarsOf("STRING");
@@ -24,7 +24,10 @@ function forBoth(
   result = (type: SqlType) => type,
 ): ScalarVariant[] {
   const ofBytes = (...args: Value[]) => asBytes(compute(...(args.map(asText) as never[])));
-  return [variant(takes(stringType), result(stringType), compute), variant(takes(bytesType), result(bytesType), ofBytes)];
+  return [
+    variant(takes(stringType), result(stringType), compute),
+    variant(takes(bytesType), result(bytesType), ofBytes),
+  ];
 }
 
 function substring(text: string, from: number, length = text.length): string {

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { intType, mapType, stringType } from "../../base/types.ts";
 import { loose, scalarsOf, strict } from "../base/definition.ts";
-import { checkLength } from "../base/limits.ts";
 import { trimmed } from "../values/cast.ts";
+import { checkLength } from "../values/limits.ts";
 import { mapFrom } from "../values/maps.ts";
 import { split } from "./sequences.ts";
 

@@ -1,6 +1,13 @@
 // Functions of dates and times. The default time zone is UTC, whatever the server's is.
 import { dayMs, utc } from "@blumfeld/core/java";
-import { addWhole, divideWhole, floorRemainderWhole, multiplyWhole, rememberLast, wrapLong } from "@blumfeld/sql/kernels";
+import {
+  addWhole,
+  divideWhole,
+  floorRemainderWhole,
+  multiplyWhole,
+  rememberLast,
+  wrapLong,
+} from "@blumfeld/sql/kernels";
 import type { Value, Whole } from "@blumfeld/sql/values";
 import { bigintType, dateType, intType, type SqlType, stringType, timestampType, timeType } from "../../base/types.ts";
 import { perCall, scalarsOf, strict } from "../base/definition.ts";
@@ -78,7 +85,11 @@ export const timeFunctions = [
     strict(
       {},
       bigintType,
-      perCall(({ context }) => () => Math.floor(context.now())),
+      perCall(
+        ({ context }) =>
+          () =>
+            Math.floor(context.now()),
+      ),
     ),
     strict({ timestamp: timestampType }, bigintType, same),
   ),
@@ -88,11 +99,19 @@ export const timeFunctions = [
     strict(
       {},
       intType,
-      perCall(({ context }) => () => Math.floor(context.now() / dayMs)),
+      perCall(
+        ({ context }) =>
+          () =>
+            Math.floor(context.now() / dayMs),
+      ),
     ),
     strict({ date: dateType }, intType, same),
   ),
-  scalar("FORMAT_TIMESTAMP", "Writes the timestamp by the pattern, in UTC or the zone.", formatTimestamp(timestampType, "GMT")),
+  scalar(
+    "FORMAT_TIMESTAMP",
+    "Writes the timestamp by the pattern, in UTC or the zone.",
+    formatTimestamp(timestampType, "GMT"),
+  ),
   scalar(
     "PARSE_TIMESTAMP",
     "Reads a timestamp by the pattern. A zone in the string goes before the argument, whose default is UTC.",
@@ -134,8 +153,16 @@ export const timeFunctions = [
     "Shifts the timestamp by the difference between the zones.",
     strict({ timestamp: timestampType, from: stringType, to: stringType }, timestampType, convertZone),
   ),
-  scalar("TIMESTAMPTOSTRING", "Deprecated: FORMAT_TIMESTAMP for milliseconds since 1970.", formatTimestamp(bigintType, "UTC")),
-  scalar("STRINGTOTIMESTAMP", "Deprecated: PARSE_TIMESTAMP that returns milliseconds since 1970.", parseTimestamp(bigintType)),
+  scalar(
+    "TIMESTAMPTOSTRING",
+    "Deprecated: FORMAT_TIMESTAMP for milliseconds since 1970.",
+    formatTimestamp(bigintType, "UTC"),
+  ),
+  scalar(
+    "STRINGTOTIMESTAMP",
+    "Deprecated: PARSE_TIMESTAMP that returns milliseconds since 1970.",
+    parseTimestamp(bigintType),
+  ),
   scalar("DATETOSTRING", "Deprecated: FORMAT_DATE for days since 1970.", formatDate(intType)),
   scalar(
     "STRINGTODATE",

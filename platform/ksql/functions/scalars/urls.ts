@@ -1,9 +1,8 @@
 // Functions of URLs. They are parsed as by java.net.URI (RFC 2396), which normalizes nothing, unlike JavaScript's URL.
-import { isIPv6 } from "node:net";
 import type { Value } from "@blumfeld/sql/values";
 import { intType, stringType } from "../../base/types.ts";
 import { scalarsOf, strict } from "../base/definition.ts";
-import { checkLength, shown } from "../base/limits.ts";
+import { checkLength, shown } from "../values/limits.ts";
 
 const scalar = scalarsOf("URL");
 
@@ -14,7 +13,7 @@ const illegal = /[\p{Cc}\p{Z}"<>\\^`{|}]|%(?![\da-f]{2})/iu;
 const parts = /^(?:([^:/?#]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#([^#]*))?$/;
 
 function isHost(host: string): boolean {
-  if (host.startsWith("[")) return isIPv6(host.slice(1, -1));
+  if (host.startsWith("[")) return URL.canParse(`http://${host.replace(/%\w+]$/, "]")}`);
   const labels = host.replace(/\.$/, "").split(".");
   if (/^\d+(?:\.\d+){3}$/.test(host)) return labels.every((label) => Number(label) < 256);
   const isName = labels.every((label) => /^[a-z\d-]+$/i.test(label) && !label.startsWith("-") && !label.endsWith("-"));

@@ -1,5 +1,5 @@
 // Reads BYTES from strings.
-import { shown } from "../base/limits.ts";
+import { shown } from "./limits.ts";
 
 /** A view, not a copy. */
 export const bufferOf = ({ buffer, byteLength, byteOffset }: Uint8Array): Buffer =>

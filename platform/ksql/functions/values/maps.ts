@@ -19,7 +19,7 @@ export function mapFrom(entries: Iterable<Entry>, keyType: SqlType): MapValue {
 
 export const entriesOf = ({ keys, values }: MapValue): Entry[] => keys.map((key, index) => [key, values[index]!]);
 
-/** Keys other than strings and whole numbers stay in the order of their insertion. */
+/** Keys other than strings and integers stay in the order of their insertion. */
 export const hashedEntriesOf = (map: MapValue): Entry[] => inHashOrder(entriesOf(map), ([key]) => hashOf(key));
 
 function hashOf(key: Value): number {

@@ -3,8 +3,8 @@ import { decimalText } from "@blumfeld/core/java";
 import { fitsDecimal, int64Max, int64Min, parseDecimal, parseFloating, whole } from "@blumfeld/sql/kernels";
 import type { Whole } from "@blumfeld/sql/values";
 import { type SqlType, typeText } from "../../base/types.ts";
-import { decimalDigitsMax, shown } from "../base/limits.ts";
 import type { DecimalType } from "./families.ts";
+import { decimalDigitsMax, shown } from "./limits.ts";
 
 const notA = (text: string, type: SqlType): Error => new Error(`${shown(text)} is not a valid ${typeText(type)}`);
 

@@ -2,8 +2,8 @@
 import { clockText, Decimal, decimalText, javaDoubleText } from "@blumfeld/core/java";
 import type { MapValue, Row, Value, Whole } from "@blumfeld/sql/values";
 import type { SqlType } from "../../base/types.ts";
-import { checkLength } from "../base/limits.ts";
 import { bufferOf } from "./bytes.ts";
+import { checkLength } from "./limits.ts";
 import { hashedEntriesOf } from "./maps.ts";
 import { dateText, timestampText, timeText } from "./times.ts";
 

@@ -1,7 +1,7 @@
 // Reads and writes times by the patterns of Java's DateTimeFormatter.
 import { dateFormatter, dateTimeFormatter, dateTimeReader, type TimeZone, timeZone } from "@blumfeld/core/java";
 import type { Whole } from "@blumfeld/sql/values";
-import { shown } from "../base/limits.ts";
+import { shown } from "./limits.ts";
 import { calendarMs } from "./times.ts";
 
 /** The names of three letters that Java's ZoneId knows. It refuses the others, such as PST, as ambiguous. */
@@ -10,7 +10,8 @@ const shortZones: ReadonlySet<string> = new Set("UTC GMT UCT CET EET MET WET PRC
 /** Throws if there is no such zone. */
 export function zoneOf(name: string): TimeZone {
   const zone = /^[a-z]{3}$/i.test(name) && !shortZones.has(name) ? null : timeZone(name);
-  if (zone === null) throw new Error(`the time zone ${shown(name)} is unknown; write one such as Europe/Paris or +01:00`);
+  if (zone === null)
+    throw new Error(`the time zone ${shown(name)} is unknown; write one such as Europe/Paris or +01:00`);
   return zone;
 }
 
@@ -21,7 +22,8 @@ const foreignLetters = { DATE: /[ahKkHmsSAnN]/, TIME: /[GuyDMLdQqYwWEecF]/ };
 /** Throws if the pattern has a field that the type lacks. */
 export function patternFor(type: "DATE" | "TIME", pattern: string): string {
   const letter = foreignLetters[type].exec(lettersOf(pattern))?.[0];
-  if (letter !== undefined) throw new Error(`the pattern ${shown(pattern)} has ${letter}, which is no field of a ${type}`);
+  if (letter !== undefined)
+    throw new Error(`the pattern ${shown(pattern)} has ${letter}, which is not a field of a ${type}`);
   return pattern;
 }
 

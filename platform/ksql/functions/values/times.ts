@@ -2,7 +2,7 @@
 import { clockText, dayMs, dayOf, daysOfMonth, hourMs, isDate, isoDate, minuteMs, timeZone } from "@blumfeld/core/java";
 import { distanceMsMax } from "@blumfeld/sql/kernels";
 import type { Whole } from "@blumfeld/sql/values";
-import { shown } from "../base/limits.ts";
+import { shown } from "./limits.ts";
 
 /** Throws if a calendar cannot show the time. */
 export function calendarMs(ms: Whole): number {
