@@ -117,6 +117,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/sql.ts")).createSqlCommand(io),
   },
   {
+    name: "ksql",
+    summary: "run ksqlDB's SQL: a prompt, tests, migrations, and moving from ksqlDB",
+    load: async (io) => (await import("./commands/ksql.ts")).createKsqlCommand(io),
+  },
+  {
     name: "mirror",
     summary: "copy topics and groups from one cluster to another",
     load: async (io) => (await import("./commands/mirror.ts")).createMirrorCommand(io),

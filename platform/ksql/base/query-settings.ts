@@ -1,6 +1,7 @@
 // The settings that a request may change with SET. The server's own values are their defaults.
 import {
   atLeast,
+  between,
   bool,
   int,
   long,
@@ -21,6 +22,14 @@ export const querySettings = defineServiceSettings({
   "blumfeld.ksql.emit.final.idle.ms": setting(
     long(10_000, medium, atLeast(0)),
     "If a query with EMIT FINAL gets no record for this long, its windows close by the wall clock. With 0, only a later record closes a window, as in ksqlDB.",
+  ),
+  "blumfeld.ksql.start.time": setting(
+    string(null, medium),
+    "New queries begin with the first record at or after this time, such as 2026-01-31T08:00:00Z. A table that a stream is joined with is still read from its start.",
+  ),
+  "blumfeld.ksql.pull.rows.max": setting(
+    int(200_000, low, between(1, 5_000_000)),
+    "The most rows that a pull query holds in memory for GROUP BY or ORDER BY.",
   ),
   "ksql.persistence.default.format.key": setting(string("KAFKA", medium), "The key format if WITH names none."),
   "ksql.persistence.default.format.value": setting(string(null, medium), "The value format if WITH names none."),

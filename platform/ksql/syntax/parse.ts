@@ -13,6 +13,8 @@ import { type } from "./types.ts";
 export const parseStatement = (text: string, origin?: LexerOptions["origin"]): Statement =>
   parseWhole(text, statement, origin);
 export const parseExpression = (text: string): Expression => parseWhole(text, expression);
+/** The milliseconds of a duration such as `10 SECONDS`. */
+export const parseDuration = (text: string): number => parseWhole(text, duration);
 export const parseType = (text: string): TypeNode => parseWhole(text, type);
 
 function parseWhole<Node>(text: string, rule: (reader: Reader) => Node, origin?: LexerOptions["origin"]): Node {

@@ -47,6 +47,8 @@ export interface BatchOptions {
 export interface RestartOptions {
   /** Whether the files in `stateDirectory` are lost, as when the task moves to another machine. Default: false. */
   readonly losesFiles?: boolean;
+  /** A new version of the program, which gets the offsets and the state of the old one. Its global stores must be the same. */
+  readonly topology?: Topology;
 }
 
 /** Something that the test has asked for. Returns what it has to wait for, or null when it is done. */
@@ -64,14 +66,14 @@ type Step = () => Missing;
  * The whole topology is one task, and each topic has one partition.
  */
 export class TopologyTestDriver {
-  readonly #definition: TopologyDefinition;
+  #definition: TopologyDefinition;
   readonly #streams: StreamsOptions;
   readonly #files: Pick<TopologyTestDriverOptions, "disk" | "stateDirectory">;
   #task: Task;
   /** Fills the global tables. Null if there are none. */
   readonly #globalTask: Task | null;
   readonly #topics = new DriverTopics();
-  readonly #schemas: DriverSchemas;
+  #schemas: DriverSchemas;
   readonly #outputs = new Set<TestOutputTopic<unknown, unknown>>();
   /** The records that the task has written since the previous record was processed. */
   #sent: TopicRecord[] = [];
@@ -180,12 +182,16 @@ export class TopologyTestDriver {
    * Closes the task and opens it again, as a restart of the application does. Stores without files are restored from their
    * changelogs. Stores that `getStateStore` has returned before are closed.
    */
-  async restart({ losesFiles = false }: RestartOptions = {}): Promise<void> {
+  async restart({ losesFiles = false, topology }: RestartOptions = {}): Promise<void> {
     await this.settled();
     this.#commit();
     this.#take(() => null);
     await this.settled();
     this.#droppedBefore.push(...this.#task.droppedRecords());
+    if (topology !== undefined) {
+      this.#definition = topology.definition;
+      this.#schemas = new DriverSchemas(topology.definition, this.#streams);
+    }
     await this.#reopen(losesFiles);
   }
 

@@ -1,0 +1,53 @@
+// A command is an accepted statement with all that was looked up for it. It is plain JSON, and applying it needs
+// neither the cluster nor the registry. So every server builds the same catalog from the same commands.
+import type { Column } from "../base/columns.ts";
+import type { Properties } from "../base/query-settings.ts";
+import { typeText } from "../base/types.ts";
+import { parseType } from "../syntax/parse.ts";
+import type { Source } from "./source.ts";
+import { resolveType } from "./types.ts";
+
+/** A source whose types are written as in SQL. */
+export type StoredSource = Omit<Source, "columns"> & {
+  readonly columns: readonly (Omit<Column, "type"> & { readonly type: string })[];
+};
+
+export interface StoredQuery {
+  readonly id: string;
+  readonly sources: readonly string[];
+  /** Null for the query that keeps a SOURCE TABLE. */
+  readonly sink: string | null;
+  /** The number of partitions that each source had. The plan of a join depends on them. */
+  readonly partitions: Readonly<Record<string, number>>;
+  /** What the request has changed with SET. */
+  readonly properties: Properties;
+  /** The server's own values of the query settings. A later change of them must not change this query's plan. */
+  readonly defaults: Properties;
+}
+
+export interface Command {
+  readonly statement: string;
+  /** Adds or replaces a source. */
+  readonly source?: StoredSource;
+  readonly dropSource?: string;
+  readonly type?: { readonly name: string; readonly type: string };
+  readonly dropType?: string;
+  /** Starts a query, or replaces the one with this id. */
+  readonly query?: StoredQuery;
+  /** These three have the ids of queries. */
+  readonly terminate?: readonly string[];
+  readonly pause?: readonly string[];
+  readonly resume?: readonly string[];
+}
+
+export const storedSource = (source: Source): StoredSource => ({
+  ...source,
+  columns: source.columns.map((column) => ({ ...column, type: typeText(column.type) })),
+});
+
+export const typeOfText = (text: string) => resolveType(parseType(text), new Map());
+
+export const sourceOf = (stored: StoredSource): Source => ({
+  ...stored,
+  columns: stored.columns.map((column) => ({ ...column, type: typeOfText(column.type) })),
+});

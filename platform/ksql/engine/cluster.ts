@@ -1,0 +1,110 @@
+// What statements do to topics and schemas. Preparing a statement only looks; its effects are performed afterwards.
+import type { NewSchema, RegistryClient } from "@blumfeld/registry/client";
+import type { Field } from "../base/columns.ts";
+
+export interface TopicFacts {
+  readonly partitions: number;
+  /** Null: the broker's default. */
+  readonly replicas: number | null;
+  /** Null: the broker's default, or not known. */
+  readonly retentionMs: number | null;
+}
+
+export interface NewTopic extends TopicFacts {
+  readonly name: string;
+  readonly cleanupPolicy: "delete" | "compact" | "compact,delete";
+}
+
+/** The cluster and the registry, as the user who has sent a statement may use them. */
+export interface Cluster {
+  /** Null if the topic does not exist. */
+  topic(name: string): Promise<TopicFacts | null>;
+  createTopic(topic: NewTopic): Promise<void>;
+  deleteTopic(name: string): Promise<void>;
+  readonly registry: RegistryClient | null;
+  /** For tests: a topic that a statement names is taken as it is, and is created if it is missing. */
+  readonly takesAnyTopic?: boolean;
+}
+
+export interface NewSubject {
+  readonly subject: string;
+  readonly schema: NewSchema;
+  /** The columns that the schema describes. */
+  readonly fields: readonly Field[];
+}
+
+export interface Effects {
+  readonly createTopic?: NewTopic;
+  readonly register?: readonly NewSubject[];
+  readonly deleteTopic?: string;
+  readonly deleteSubjects?: readonly string[];
+}
+
+/** The cluster as it will be after the statements that were prepared so far. */
+export class Draft {
+  readonly cluster: Cluster;
+  readonly #topics = new Map<string, TopicFacts | null>();
+  readonly #subjects = new Map<string, readonly Field[]>();
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster;
+  }
+
+  async topic(name: string): Promise<TopicFacts | null> {
+    if (!this.#topics.has(name)) this.#topics.set(name, await this.cluster.topic(name));
+    return this.#topics.get(name)!;
+  }
+
+  /** The columns of a schema that an earlier statement is going to register. */
+  plannedFields(subject: string): readonly Field[] | undefined {
+    return this.#subjects.get(subject);
+  }
+
+  add({ createTopic, deleteSubjects = [], deleteTopic, register = [] }: Effects): void {
+    if (createTopic !== undefined) this.#topics.set(createTopic.name, createTopic);
+    if (deleteTopic !== undefined) this.#topics.set(deleteTopic, null);
+    for (const subject of deleteSubjects) this.#subjects.delete(subject);
+    for (const { fields, subject } of register) this.#subjects.set(subject, fields);
+  }
+}
+
+/**
+ * Creates the topic and registers the schemas, then calls `commit`, which stores the command. If anything fails, what
+ * was made is removed again. `commit` must fail only if the command is certainly not stored.
+ */
+export async function withCreations<Result>(
+  effects: Effects,
+  cluster: Cluster,
+  commit: () => Promise<Result>,
+): Promise<Result> {
+  const { createTopic, register = [] } = effects;
+  const undo: (() => Promise<unknown>)[] = [];
+  try {
+    if (createTopic !== undefined) {
+      await cluster.createTopic(createTopic);
+      undo.push(() => cluster.deleteTopic(createTopic.name));
+    }
+    for (const { schema, subject } of register) {
+      const registry = cluster.registry!;
+      const isNew = (await registry.versions(subject)).length === 0;
+      await registry.register(subject, schema);
+      if (isNew) undo.push(() => registry.deleteSubject(subject));
+    }
+    return await commit();
+  } catch (error) {
+    const failures = (await Promise.allSettled(undo.map((step) => step()))).filter(
+      ({ status }) => status === "rejected",
+    );
+    if (failures.length === 0) throw error;
+    const made = [createTopic?.name, ...register.map(({ subject }) => subject)].filter(Boolean).join(", ");
+    throw new Error(`The statement has failed, and what it had made could not be removed. Check ${made}`, {
+      cause: error,
+    });
+  }
+}
+
+/** Deletes what DROP … DELETE TOPIC names. Call it after the command is stored, and its query has stopped. */
+export async function performDeletions({ deleteSubjects = [], deleteTopic }: Effects, cluster: Cluster): Promise<void> {
+  if (deleteTopic !== undefined) await cluster.deleteTopic(deleteTopic);
+  for (const subject of deleteSubjects) await cluster.registry?.deleteSubject(subject);
+}

@@ -1,0 +1,118 @@
+// Checks a statement that changes the catalog, and turns it into a command. Nothing is changed yet.
+import { refusal } from "../base/errors.ts";
+import { quotedName, typeText } from "../base/types.ts";
+import { type PersistentQuery, sourceNamed } from "../catalog/catalog.ts";
+import { resolveType } from "../catalog/types.ts";
+import type { Statement, StatementOf } from "../syntax/statements.ts";
+import { plainTypes } from "../syntax/types.ts";
+import type { Change, StatementEnvironment } from "./change.ts";
+import { alter, commandId, declare, typeTitle } from "./declare.ts";
+import { derive, insertSelect } from "./derive.ts";
+import { checkWritable, subjectsOf } from "./topics.ts";
+
+const preparers = {
+  createSource: declare,
+  createAs: derive,
+  insertSelect,
+  alter,
+  drop,
+  createType,
+  dropType,
+  terminate: control,
+  pause: control,
+  resume: control,
+};
+
+export type ChangeStatement = StatementOf<keyof typeof preparers>;
+
+export const isChange = (statement: Statement): statement is ChangeStatement =>
+  Object.hasOwn(preparers, statement.kind);
+
+/** Rejects with an SqlError if the statement is refused. */
+export async function prepareChange(statement: ChangeStatement, environment: StatementEnvironment): Promise<Change> {
+  const prepare: (statement: never, environment: StatementEnvironment) => Change | Promise<Change> =
+    preparers[statement.kind];
+  return prepare(statement as never, environment);
+}
+
+const idsOf = (queries: readonly PersistentQuery[]): string[] => queries.map(({ id }) => id);
+
+function drop(
+  { at, deletesTopic, ifExists, name, text, type }: StatementOf<"drop">,
+  { catalog }: StatementEnvironment,
+): Change {
+  const id = commandId(type, name, "drop");
+  if (ifExists && !catalog.sources.has(name))
+    return { id, command: null, message: `${name} does not exist.`, effects: {} };
+  const source = sourceNamed(catalog, name, at);
+  if (source.type !== type) throw refusal(`${name} is a ${source.type.toLowerCase()}. Write DROP ${source.type}.`, at);
+  const maker = catalog.makerOf(name);
+  const users = [...new Set([...catalog.readersOf(name), ...catalog.writersOf(name)])].filter(
+    (query) => query !== maker,
+  );
+  if (users.length > 0)
+    throw refusal(
+      `These queries use ${name}: ${idsOf(users).join(", ")}. Drop what they make, or terminate them, first.`,
+      at,
+    );
+  const command = { statement: text, dropSource: name, terminate: maker && [maker.id] };
+  const message = `${typeTitle(type)} ${quotedName(name)} (topic: ${source.topic}) was dropped.`;
+  if (!deletesTopic) return { id, command, message, effects: {} };
+  checkWritable(source);
+  const other = [...catalog.sources.values()].find((each) => each !== source && each.topic === source.topic);
+  if (other !== undefined)
+    throw refusal(`${other.name} has the topic ${source.topic} too. Drop it first, or omit DELETE TOPIC.`, at);
+  return { id, command, message, effects: { deleteTopic: source.topic, deleteSubjects: subjectsOf(source) } };
+}
+
+function createType(statement: StatementOf<"createType">, { catalog }: StatementEnvironment): Change {
+  const { at, ifNotExists, text } = statement;
+  const name = statement.name.toUpperCase();
+  const id = `type/${name}/create`;
+  if (ifNotExists && catalog.types.has(name))
+    return { id, command: null, message: `The type ${name} exists already.`, effects: {} };
+  if (catalog.types.has(name) || plainTypes.has(name))
+    throw refusal(`There is a type ${name} already. Choose another name.`, at);
+  const type = typeText(resolveType(statement.type, catalog.types));
+  return {
+    id,
+    command: { statement: text, type: { name, type } },
+    message: `The type ${name} stands for ${type}.`,
+    effects: {},
+  };
+}
+
+function dropType(statement: StatementOf<"dropType">, { catalog }: StatementEnvironment): Change {
+  const name = statement.name.toUpperCase();
+  const id = `type/${name}/drop`;
+  if (catalog.types.has(name))
+    return {
+      id,
+      command: { statement: statement.text, dropType: name },
+      message: `The type ${name} was dropped.`,
+      effects: {},
+    };
+  if (statement.ifExists) return { id, command: null, message: `The type ${name} does not exist.`, effects: {} };
+  throw refusal(`There is no type ${name}. SHOW TYPES lists them.`, statement.at);
+}
+
+const done = { terminate: "terminated", pause: "paused", resume: "resumed" };
+
+function control(
+  { at, kind, queryId, text }: StatementOf<"terminate" | "pause" | "resume">,
+  { catalog }: StatementEnvironment,
+): Change {
+  const mayChange = ({ sink }: PersistentQuery) => kind !== "terminate" || sink !== null;
+  const named = queryId === null ? null : catalog.queries.get(queryId.toUpperCase());
+  if (named === undefined) throw refusal(`There is no query ${queryId}. SHOW QUERIES lists them.`, at);
+  if (named !== null && !mayChange(named))
+    throw refusal(`${named.id} keeps the SOURCE TABLE ${named.sources[0]}. Drop the table to end it.`, at);
+  const ids = idsOf(named === null ? [...catalog.queries.values()].filter(mayChange) : [named]);
+  const message = named === null ? `${ids.length} queries ${done[kind]}.` : `Query ${done[kind]}.`;
+  return {
+    id: `${kind}/${named?.id ?? "ALL"}/execute`,
+    command: { statement: text, [kind]: ids },
+    message,
+    effects: {},
+  };
+}

@@ -1,0 +1,60 @@
+// The rules of CREATE OR REPLACE: the records and the state that exist must still mean the same afterwards.
+import { columnText, keyColumns, schemaText } from "../base/columns.ts";
+import { refusal } from "../base/errors.ts";
+import { type Source, sourceTitle } from "../catalog/source.ts";
+import type { PersistentPlan } from "../plan/persistent-plan.ts";
+import type { StatementOf } from "../syntax/statements.ts";
+import type { StatementEnvironment } from "./change.ts";
+
+const nextStep = "Drop it and create it again, or choose another name.";
+
+/** The source that a statement replaces. Null: its name is free. "nothing": it exists, and IF NOT EXISTS leaves it. */
+export function replacedBy(
+  statement: StatementOf<"createSource" | "createAs">,
+  { catalog, settings }: StatementEnvironment,
+): Source | null | "nothing" {
+  const { at, ifNotExists, name, orReplace } = statement;
+  const existing = catalog.sources.get(name);
+  if (orReplace && !settings.get("ksql.create.or.replace.enabled"))
+    throw refusal("CREATE OR REPLACE is switched off. Set ksql.create.or.replace.enabled to true.", at);
+  if (orReplace && (existing?.isSource === true || (statement.kind === "createSource" && statement.isSource)))
+    throw refusal(`What is created with SOURCE cannot be replaced, and cannot replace. ${nextStep}`, at);
+  if (existing === undefined) return null;
+  if (orReplace) return existing;
+  if (ifNotExists) return "nothing";
+  throw refusal(`There is ${sourceTitle(existing)} already. Choose another name, or write CREATE OR REPLACE.`, at);
+}
+
+function checkSame(name: string, aspects: Readonly<Record<string, readonly [now: string, then: string]>>): void {
+  for (const [aspect, [now, then]] of Object.entries(aspects))
+    if (now !== then)
+      throw refusal(`CREATE OR REPLACE cannot change the ${aspect} of ${name} from ${then} to ${now}. ${nextStep}`);
+}
+
+export function checkReplaces(source: Source, old: Source): void {
+  const both = (describe: (each: Source) => string) => [describe(source), describe(old)] as const;
+  const others = ({ columns }: Source) => columns.filter(({ part }) => part !== "key").map(columnText);
+  const formatText = (format: object) => JSON.stringify(Object.fromEntries(Object.entries(format).sort()));
+  checkSame(source.name, {
+    kind: both(({ type }) => type),
+    topic: both(({ topic }) => topic),
+    key: both(({ columns }) => schemaText(keyColumns(columns)) || "none"),
+    "first columns": both((each) => others(each).slice(0, others(old).length).join(", ")),
+    "key format": both(({ formats }) => formatText(formats.key)),
+    "value format": both(({ formats }) => formatText({ ...formats.value, schemaId: undefined })),
+    window: both(({ window }) => JSON.stringify(window)),
+    "timestamp column": both(({ timestamp }) => JSON.stringify(timestamp)),
+  });
+}
+
+export function checkQueryReplaces(name: string, { lasting }: PersistentPlan, { lasting: old }: PersistentPlan): void {
+  if (lasting === null || old === null)
+    throw refusal(
+      `CREATE OR REPLACE does not work for a query with a join or a window, as that of ${name}. ${nextStep}`,
+    );
+  checkSame(name, {
+    source: [lasting.sources, old.sources],
+    "key's expressions": [lasting.keys, old.keys],
+    aggregates: [lasting.aggregates, old.aggregates],
+  });
+}

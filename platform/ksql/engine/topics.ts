@@ -1,0 +1,108 @@
+// The topic and the schemas of a new stream or table.
+import { type Column, keyColumns, valueColumns } from "../base/columns.ts";
+import { refusal } from "../base/errors.ts";
+import { type Source, sourceTitle } from "../catalog/source.ts";
+import { schemaFor, usesRegistry } from "../formats/index.ts";
+import type { Draft, NewSubject, NewTopic, TopicFacts } from "./cluster.ts";
+import type { WithOptions } from "./options.ts";
+
+/** The topics of Kafka, of the registry, of Connect and of ksqlDB itself. */
+const systemTopic =
+  /^(_confluent.*|__confluent.*|_blumfeld.*|__blumfeld.*|_schemas|__consumer_offsets|__transaction_state|__share_group_state|connect-(configs|offsets|status|statuses))$/;
+
+/** Whether SHOW TOPICS hides a topic, and statements may not write to it. */
+export const isSystemTopic = (topic: string): boolean => systemTopic.test(topic);
+
+export function checkWritable(source: Pick<Source, "name" | "type" | "topic" | "isSource">): void {
+  if (source.isSource)
+    throw refusal(`${source.name} is read-only, because it was created with SOURCE. Write to another one.`);
+  if (isSystemTopic(source.topic) || source.topic.endsWith("ksql_processing_log"))
+    throw refusal(
+      `The topic ${source.topic} of ${sourceTitle(source)} belongs to the system, and is read-only. Choose another.`,
+    );
+}
+
+function checkTopicName(topic: string, options: WithOptions): void {
+  if (/^[\w.-]{1,249}$/.test(topic) && !/^\.\.?$/.test(topic)) return;
+  const rule = "It must have 1 to 249 letters, digits, dots, hyphens and underscores. Set KAFKA_TOPIC to such a name.";
+  throw refusal(`'${topic}' is not a valid name for a topic. ${rule}`, options.at("KAFKA_TOPIC"));
+}
+
+/**
+ * The topic to create for a source, unless it exists. `like` is the topic of the query's first source: what WITH does not
+ * say is taken from it.
+ */
+export async function topicToCreate(
+  source: Source,
+  options: WithOptions,
+  like: TopicFacts | null,
+  draft: Draft,
+): Promise<NewTopic | undefined> {
+  const { topic: name, type, window } = source;
+  checkTopicName(name, options);
+  const cleanupPolicy = type === "STREAM" ? "delete" : window === null ? "compact" : "compact,delete";
+  const wanted = {
+    partitions: options.integer("PARTITIONS", 1, 2 ** 31 - 1),
+    replicas: options.integer("REPLICAS", 1, 2 ** 15 - 1),
+    retentionMs: options.integer("RETENTION_MS", -1, Number.MAX_SAFE_INTEGER),
+  };
+  if (wanted.retentionMs !== undefined && cleanupPolicy === "compact")
+    throw options.invalid("RETENTION_MS", "A table without windows keeps its rows forever. Remove the option.");
+  if ((options.string("CLEANUP_POLICY")?.toLowerCase() ?? cleanupPolicy) !== cleanupPolicy)
+    throw options.invalid(
+      "CLEANUP_POLICY",
+      `It follows from the statement, and is ${cleanupPolicy}. Remove the option.`,
+    );
+  const takesAny = draft.cluster.takesAnyTopic === true;
+  const existing = await draft.topic(name);
+  if (existing !== null) return takesAny ? undefined : checkAgrees(name, existing, wanted, options);
+  const partitions = wanted.partitions ?? like?.partitions ?? (takesAny ? 1 : undefined);
+  if (partitions === undefined)
+    throw refusal(`The topic ${name} does not exist. To create it, add PARTITIONS to WITH.`, options.at("KAFKA_TOPIC"));
+  const retentionMs = cleanupPolicy === "compact" ? null : (wanted.retentionMs ?? like?.retentionMs ?? null);
+  return { name, partitions, replicas: wanted.replicas ?? like?.replicas ?? null, retentionMs, cleanupPolicy };
+}
+
+const optionNames = { partitions: "PARTITIONS", replicas: "REPLICAS", retentionMs: "RETENTION_MS" } as const;
+
+function checkAgrees(name: string, existing: TopicFacts, wanted: Partial<TopicFacts>, options: WithOptions): undefined {
+  for (const [fact, option] of Object.entries(optionNames) as [keyof TopicFacts, string][])
+    if (wanted[fact] !== undefined && existing[fact] !== null && wanted[fact] !== existing[fact])
+      throw options.invalid(
+        option,
+        `The topic ${name} exists, and has ${existing[fact]}. Remove the option, or change the topic.`,
+      );
+}
+
+export const partColumns = (columns: readonly Column[], part: "key" | "value"): Column[] =>
+  part === "key" ? keyColumns(columns) : valueColumns(columns);
+
+export const subjectsOf = ({ formats, topic }: Source): string[] =>
+  (["key", "value"] as const).filter((part) => usesRegistry(formats[part].name)).map((part) => `${topic}-${part}`);
+
+/** The schemas to register. Declaring a topic leaves the schemas that it has; a query's sink must be compatible with them. */
+export async function schemasToRegister(source: Source, draft: Draft): Promise<NewSubject[]> {
+  const { registry } = draft.cluster;
+  const subjects: NewSubject[] = [];
+  for (const part of ["key", "value"] as const) {
+    const [format, fields, subject] = [
+      source.formats[part],
+      partColumns(source.columns, part),
+      `${source.topic}-${part}`,
+    ];
+    const schema = await schemaFor(format, part, fields, source.topic, registry);
+    if (schema === null) continue;
+    const exists = (await registry!.versions(subject)).length > 0;
+    if ((exists || draft.plannedFields(subject) !== undefined) && !source.isDerived && format.schemaId === undefined)
+      continue;
+    const problems = exists ? await registry!.incompatibilities(subject, schema) : [];
+    if (problems.length > 0) {
+      const nextStep = "Choose another KAFKA_TOPIC, change the columns, or change the subject's compatibility level.";
+      throw refusal(
+        `The ${part} schema of ${sourceTitle(source)} is incompatible with the subject ${subject}: ${problems.join("; ")}. ${nextStep}`,
+      );
+    }
+    subjects.push({ subject, schema, fields });
+  }
+  return subjects;
+}

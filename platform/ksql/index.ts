@@ -1,0 +1,2 @@
+// ksqlDB's language and REST API, on Streams.
+export { errorText, SqlError } from "./base/errors.ts";

@@ -1,0 +1,130 @@
+// Resolves the names of a query and checks how its clauses fit together. Push, pull and persistent queries share this.
+import { refusal } from "../../base/errors.ts";
+import { expressionText } from "../../syntax/text.ts";
+import { type Expression, type ExpressionOf, nodesOf, type Query } from "../../syntax/tree.ts";
+import type { PlanEnvironment } from "../environment.ts";
+import { columnNode, type Slot } from "../layout.ts";
+import { type CheckedJoin, checkJoins, type KeyAliases, sourceKey } from "./joins.ts";
+import { checkDistinct } from "./keys.ts";
+import { NameGenerator, Names, sourcesOf } from "./names.ts";
+import { type Selected, selectedOf } from "./select.ts";
+
+/** In all expressions, each column has the alias of its source. */
+export interface Analysis extends Pick<Query, "window" | "emit" | "at"> {
+  readonly names: Names;
+  readonly joins: readonly CheckedJoin[];
+  readonly where: Expression | null;
+  /** Null if the query has no PARTITION BY. Empty for PARTITION BY NULL. */
+  readonly partitionBy: readonly Expression[] | null;
+  /** Null if the query does not aggregate. Empty if it aggregates all rows as one group. */
+  readonly groupBy: readonly Expression[] | null;
+  readonly having: Expression | null;
+  readonly select: readonly Selected[];
+  /** The key of the result: for each of its columns, the expressions by which SELECT may name it. */
+  readonly key: KeyAliases;
+}
+
+export function analyze(query: Query, environment: PlanEnvironment, isPersistent: boolean): Analysis {
+  const sources = sourcesOf(query, environment.catalog);
+  const joins = checkJoins(query, sources, environment);
+  const { key: joinedKey, made } = joinKeyOf(joins, new Names(sources));
+  const names = new Names(sources, made, query.window !== null);
+  const plain = (clause: string) => (expression: Expression) => {
+    checkCalls(expression, clause, environment, []);
+    return names.qualified(expression, clause);
+  };
+  const where = query.where && plain("WHERE")(query.where);
+  const partitionBy = partitionByOf(query.partitionBy.map(plain("PARTITION BY")), names);
+  const grouped = query.groupBy.map(plain("GROUP BY"));
+  checkDistinct("GROUP BY", grouped);
+  const select = selectedOf(query.select, { names, partitionBy, isPersistent, environment });
+  const having = query.having && names.qualified(query.having, "HAVING");
+  const aggregates = (expression: Expression) => callsIn(expression, "aggregate", environment).length > 0;
+  const groupBy = grouped.length > 0 || select.some(({ expression }) => aggregates(expression)) ? grouped : null;
+  checkClauses(query, groupBy !== null);
+  if (having !== null) checkCalls(having, "HAVING", environment, ["aggregate"]);
+  if (groupBy !== null)
+    for (const { expression } of select) checkCalls(expression, "a query with aggregates", environment, ["aggregate"]);
+  const key = (groupBy ?? partitionBy)?.map((expression) => [expression]) ?? joinedKey;
+  return {
+    names,
+    joins,
+    where,
+    partitionBy,
+    groupBy,
+    having,
+    select,
+    key,
+    window: query.window,
+    emit: query.emit,
+    at: query.at,
+  };
+}
+
+/** The key after the joins. Where no column of a source has its value, the query gets a new column, ROWKEY. */
+function joinKeyOf(joins: readonly CheckedJoin[], { sources }: Names): { key: KeyAliases; made: Slot[] } {
+  const last = joins.at(-1);
+  if (last === undefined) return { key: sourceKey(sources[0]!), made: [] };
+  const generator = new NameGenerator(sources);
+  const made: Slot[] = [];
+  const key = last.key.map((aliases, index) => {
+    const columns = aliases.filter(({ kind }) => kind === "column");
+    if (columns.length > 0) return columns;
+    made.push({ source: null, name: generator.like("ROWKEY"), type: last.pairs[index]!.type });
+    return [columnNode(made.at(-1)!, last.at)];
+  });
+  return { key, made };
+}
+
+function partitionByOf(keys: readonly Expression[], { sources }: Names): readonly Expression[] | null {
+  if (keys.length === 0) return null;
+  const { at } = keys[0]!;
+  if (sources[0]!.source.type === "TABLE")
+    throw refusal("PARTITION BY works only on streams. Use GROUP BY to give a table another key.", at);
+  checkDistinct("PARTITION BY", keys);
+  if (!keys.some((key) => key.kind === "literal" && key.value === null)) return keys;
+  if (keys.length > 1) throw refusal("PARTITION BY NULL removes the key, so NULL must be its only expression.", at);
+  return [];
+}
+
+function checkClauses({ at, emit, having, partitionBy, window }: Query, aggregates: boolean): void {
+  if (emit === "FINAL" && window === null)
+    throw refusal("EMIT FINAL sends the result of each window once. Add WINDOW, or write EMIT CHANGES.", at);
+  if (aggregates && partitionBy.length > 0)
+    throw refusal("GROUP BY and PARTITION BY both choose the key. Remove one of them.", partitionBy[0]!.at);
+  if (aggregates) return;
+  if (window !== null) throw refusal("WINDOW groups rows. Add GROUP BY and an aggregate, or remove WINDOW.", window.at);
+  if (having !== null) throw refusal("HAVING filters groups. Add GROUP BY, or write WHERE.", having.at);
+}
+
+type CallKind = "aggregate" | "table";
+
+/** The calls of aggregate or table functions in an expression, the outer ones first. */
+export const callsIn = (expression: Expression, kind: CallKind, { functions }: PlanEnvironment) =>
+  nodesOf(expression).filter(
+    (node): node is ExpressionOf<"call"> => node.kind === "call" && functions.kindOf(node.name) === kind,
+  );
+
+/** Refuses the calls of aggregate and table functions, but for the kinds that are allowed. */
+export function checkCalls(
+  expression: Expression,
+  place: string,
+  environment: PlanEnvironment,
+  allowed: readonly CallKind[],
+): void {
+  for (const kind of ["aggregate", "table"] as const) {
+    const [call] = allowed.includes(kind) ? [] : callsIn(expression, kind, environment);
+    if (call === undefined) continue;
+    const nextStep = "Compute it in a query of its own, and read that query's result.";
+    throw refusal(`The ${kind} function in ${expressionText(call)} cannot be used in ${place}. ${nextStep}`, call.at);
+  }
+}
+
+/** For each column of the key, the indexes of the selected columns that have its value. */
+export function selectedKeys({ key, select }: Analysis): number[][] {
+  const selected = select.map(({ expression }) => expressionText(expression));
+  return key.map((aliases) => {
+    const chosen = aliases.map(expressionText).find((alias) => selected.includes(alias));
+    return selected.flatMap((text, index) => (text === chosen ? [index] : []));
+  });
+}

@@ -1,0 +1,139 @@
+// Checks the joins of a query, and finds out by which keys their sides meet.
+import { type Place, refusal } from "../../base/errors.ts";
+import { isSameType, type SqlType, typeText } from "../../base/types.ts";
+import { type KeyWindow, sourceTitle } from "../../catalog/source.ts";
+import { typeExpression } from "../../expressions/index.ts";
+import { expressionText } from "../../syntax/text.ts";
+import { type Expression, type Join, nodesOf, type Query } from "../../syntax/tree.ts";
+import { needExtensions, type PlanEnvironment } from "../environment.ts";
+import { columnNode, scopeOf } from "../layout.ts";
+import { checkNoMap } from "./keys.ts";
+import { keySlots, Names, type QuerySource } from "./names.ts";
+
+/** An equality of ON. `left` belongs to the sources before the JOIN. */
+export interface KeyPair {
+  readonly left: Expression;
+  readonly right: Expression;
+  readonly type: SqlType;
+}
+
+/** For each column of a key, the expressions that are known to have its value. */
+export type KeyAliases = readonly (readonly Expression[])[];
+
+export interface CheckedJoin extends Pick<Join, "kind" | "within" | "at"> {
+  readonly sides: "streams" | "streamAndTable" | "tables" | "foreignKey";
+  readonly right: QuerySource;
+  readonly pairs: readonly KeyPair[];
+  /** Whether each side has the key of the join already. */
+  readonly isKeyed: { readonly left: boolean; readonly right: boolean };
+  /** The key of the result. */
+  readonly key: KeyAliases;
+}
+
+export const sourceKey = (source: QuerySource): KeyAliases =>
+  keySlots(source).map((slot) => [columnNode(slot, source.at)]);
+
+const has = (aliases: readonly Expression[], expression: Expression): boolean =>
+  aliases.some((alias) => expressionText(alias) === expressionText(expression));
+
+export function checkJoins(query: Query, sources: readonly QuerySource[], environment: PlanEnvironment): CheckedJoin[] {
+  const joins: CheckedJoin[] = [];
+  for (const [index, join] of query.joins.entries()) {
+    const [first, right] = [sources[0]!, sources[index + 1]!];
+    const leftKey = joins.at(-1)?.key ?? sourceKey(first);
+    checkWindows(first, right, join.at);
+    const written = pairsOf(join, new Names(sources.slice(0, index + 2)), environment);
+    const ofRight = inKeyOrder(written, sourceKey(right), "right");
+    const pairs = ofRight ?? inKeyOrder(written, leftKey, "left") ?? written;
+    const isLeftKeyed = pairs.length === leftKey.length && pairs.every(({ left }, at) => has(leftKey[at]!, left));
+    const isKeyed = { left: isLeftKeyed, right: ofRight !== null };
+    const sides = sidesOf(join, first, right, isKeyed, index === 0);
+    if (first.source.window !== null && !(isKeyed.left && isKeyed.right))
+      throw refusal("Windowed sources can be joined only by their keys. Compare the key columns in ON.", join.on.at);
+    // The aliases of the earlier key hold only if this join does not add rows without a left side.
+    const aliases = ({ left, right: own }: KeyPair, at: number) =>
+      join.kind === "FULL" ? [] : [...(isLeftKeyed && index > 0 ? leftKey[at]! : [left]), own];
+    const key = sides === "foreignKey" ? leftKey : pairs.map(aliases);
+    joins.push({ kind: join.kind, within: join.within, at: join.at, sides, right, pairs, isKeyed, key });
+  }
+  return joins;
+}
+
+function checkWindows(left: QuerySource, right: QuerySource, at: Place): void {
+  const kindOf = (window: KeyWindow | null) =>
+    window === null ? "no windows" : window.type === "SESSION" ? "sessions" : "time windows";
+  const [ofLeft, ofRight] = [kindOf(left.source.window), kindOf(right.source.window)];
+  if (ofLeft !== ofRight)
+    throw refusal(
+      `The keys of ${left.alias} have ${ofLeft}, and those of ${right.alias} have ${ofRight}, so they never match. Join sources with the same kind of windows.`,
+      at,
+    );
+}
+
+const termsOf = (condition: Expression): Expression[] =>
+  condition.kind === "and" ? condition.args.flatMap(termsOf) : [condition];
+
+function pairsOf(join: Join, names: Names, environment: PlanEnvironment): KeyPair[] {
+  const terms = termsOf(names.qualified(join.on, "ON"));
+  if (terms.length > 1) needExtensions(environment, "A join on several columns", join.on.at);
+  const { alias } = names.sources.at(-1)!;
+  const scope = scopeOf(names.slots, environment);
+  return terms.map((term) => {
+    if (term.kind !== "comparison" || term.operator !== "=")
+      throw refusal(`ON takes only equalities. Move ${expressionText(term)} to WHERE.`, term.at);
+    const owners = term.args.map(ownerOf);
+    if (owners.filter((owner) => owner === alias).length !== 1)
+      throw refusal(`${expressionText(term)} must compare ${alias} with one of the sources before it.`, term.at);
+    const [left, right] = (owners[1] === alias ? term.args : term.args.toReversed()) as [Expression, Expression];
+    const [type, other] = [typeExpression(left, scope).type, typeExpression(right, scope).type];
+    if (!isSameType(type, other)) {
+      const types = `${expressionText(left)} is ${typeText(type)}, and ${expressionText(right)} is ${typeText(other)}`;
+      throw refusal(`Both sides of ON must have the same type, but ${types}. Use CAST on one of them.`, term.at);
+    }
+    checkNoMap(type, expressionText(left), term.at);
+    return { left, right, type };
+  });
+}
+
+/** The alias of the one source whose columns a side of ON uses. */
+function ownerOf(side: Expression): string {
+  const owners = new Set(nodesOf(side).flatMap((node) => (node.kind === "column" ? [node.source!] : [])));
+  if (owners.size === 1) return [...owners][0]!;
+  const found = `${expressionText(side)} uses ${owners.size === 0 ? "none" : [...owners].join(" and ")}`;
+  throw refusal(`Each side of ON must use the columns of exactly one source, but ${found}.`, side.at);
+}
+
+/** The pairs in the order of a key, if one of their sides is exactly this key. */
+function inKeyOrder(pairs: readonly KeyPair[], key: KeyAliases, side: "left" | "right"): KeyPair[] | null {
+  const ordered = key.map((aliases) => pairs.find((pair) => has(aliases, pair[side])));
+  return key.length === pairs.length && !ordered.includes(undefined) ? (ordered as KeyPair[]) : null;
+}
+
+function sidesOf(
+  { at, kind, on, within }: Join,
+  first: QuerySource,
+  right: QuerySource,
+  isKeyed: CheckedJoin["isKeyed"],
+  isFirst: boolean,
+): CheckedJoin["sides"] {
+  const title = sourceTitle(right.source);
+  const isLeftStream = first.source.type === "STREAM";
+  if (right.source.type === "STREAM") {
+    if (!isLeftStream) throw refusal(`A table cannot be joined with ${title}. Put the stream first, after FROM.`, at);
+    if (within === null)
+      throw refusal("A join of streams needs a window. Add WITHIN 1 HOUR or the like before ON.", at);
+    return "streams";
+  }
+  if (within !== null) throw refusal(`A join with ${title} has no window. Remove WITHIN.`, at);
+  if (!isKeyed.right) {
+    const key = keySlots(right).map(({ name }) => name);
+    throw refusal(`ON must compare the whole primary key of ${title}, which is ${key.join(", ")}.`, on.at);
+  }
+  if (!isLeftStream && isKeyed.left) return "tables";
+  const what = isLeftStream ? "A join of a stream with a table" : "A join by a foreign key";
+  if (kind === "FULL" || kind === "RIGHT") throw refusal(`${what} cannot be ${kind}. Use JOIN or LEFT JOIN.`, at);
+  if (isLeftStream) return "streamAndTable";
+  if (!isFirst)
+    throw refusal(`${what} must be the first join. Make a table of the joins before it, and join that.`, at);
+  return "foreignKey";
+}

@@ -1,0 +1,90 @@
+// Turns SELECT into a list of expressions with names: it expands the stars, and names what has no alias.
+import { isSystemColumn, isWindowBound, recordColumns } from "../../base/columns.ts";
+import { type Place, refusal } from "../../base/errors.ts";
+import { typeText } from "../../base/types.ts";
+import { repeatedIn } from "../../catalog/types.ts";
+import { typeExpression } from "../../expressions/index.ts";
+import { expressionText } from "../../syntax/text.ts";
+import type { Expression, SelectItem } from "../../syntax/tree.ts";
+import type { PlanEnvironment } from "../environment.ts";
+import { columnNode, isSameSlot, type Slot, scopeOf } from "../layout.ts";
+import { keySlots, NameGenerator, type Names, type QuerySource } from "./names.ts";
+
+export interface Selected {
+  readonly name: string;
+  readonly expression: Expression;
+}
+
+export interface SelectContext {
+  readonly names: Names;
+  /** Null if the query has no PARTITION BY. Empty for PARTITION BY NULL. */
+  readonly partitionBy: readonly Expression[] | null;
+  readonly isPersistent: boolean;
+  readonly environment: PlanEnvironment;
+}
+
+export function selectedOf(items: readonly SelectItem[], context: SelectContext): Selected[] {
+  const generator = new NameGenerator(context.names.sources);
+  // The expressions get their generated names first, before the keys that a star brings.
+  const written = items.map((item) => (item.kind === "expression" ? [single(item, context, generator)] : null));
+  const selected = items.flatMap((item, index) => {
+    if (item.kind === "all") return star(item.source, item.at, context, generator);
+    return item.kind === "fields" ? fieldsOf(item.struct, context) : written[index]!;
+  });
+  const twice = repeatedIn(selected.map(({ name }) => name));
+  if (twice !== undefined)
+    throw refusal(`The result has two columns named ${twice}. Rename one of them with AS.`, items.at(-1)!.at);
+  return selected;
+}
+
+function single(item: SelectItem & { kind: "expression" }, context: SelectContext, generator: NameGenerator): Selected {
+  const { isPersistent, names } = context;
+  const expression = names.qualified(item.expression, "SELECT");
+  const own = expression.kind === "column" ? expression : null;
+  const isPrefixed = own !== null && own.source !== null && names.isShared(own.name);
+  const name = item.alias ?? (own === null ? generator.for(expression) : isPrefixed ? prefixed(own) : own.name);
+  if (isSystemColumn(name) && (isPersistent || own?.name !== name))
+    throw refusal(`${name} is the name of a system column. Give the column another name with AS.`, item.at);
+  return { name, expression };
+}
+
+const prefixed = ({ name, source }: Pick<Slot, "source" | "name">): string => `${source}_${name}`;
+
+const isOfRecord = ({ name }: Slot): boolean => recordColumns.some((column) => column.name === name);
+
+/** A source's columns in the order of a star: the key, the window, and the others. */
+function starSlots(source: QuerySource): Slot[] {
+  const first = [...keySlots(source), ...source.slots.filter(({ name }) => isWindowBound(name))];
+  return [
+    ...first,
+    ...source.slots.filter((slot) => !isOfRecord(slot) && !first.some((each) => isSameSlot(each, slot))),
+  ];
+}
+
+function star(alias: string | null, at: Place, context: SelectContext, generator: NameGenerator): Selected[] {
+  const { isPersistent, names, partitionBy } = context;
+  const isJoin = names.sources.length > 1;
+  const sources = alias === null ? names.sources : [names.aliased(alias, at)];
+  const made = alias === null ? names.made : [];
+  const nameOf = (slot: Pick<Slot, "source" | "name">) => (isJoin && slot.source !== null ? prefixed(slot) : slot.name);
+  const selected = (slots: readonly Slot[]) =>
+    slots
+      .map((slot) => ({ name: nameOf(slot), expression: columnNode(slot, at) }))
+      // In a topic, the window is a part of the key.
+      .filter(({ name }) => !(isPersistent && isWindowBound(name)));
+  if (partitionBy === null || (isJoin && alias !== null)) return selected([...made, ...sources.flatMap(starSlots)]);
+  const keys = partitionBy.map((key) => ({
+    name: key.kind === "column" ? nameOf(key) : generator.for(key),
+    expression: key,
+  }));
+  const others = [...sources.flatMap(({ slots }) => slots), ...made].filter((slot) => isJoin || !isOfRecord(slot));
+  return [...keys, ...selected(others).filter(({ name }) => !keys.some((key) => key.name === name))];
+}
+
+function fieldsOf(written: Expression, { environment, names }: SelectContext): Selected[] {
+  const struct = names.qualified(written, "SELECT");
+  const { type } = typeExpression(struct, scopeOf(names.slots, environment));
+  if (type.kind !== "ROW")
+    throw refusal(`->* needs a STRUCT, but ${expressionText(written)} has the type ${typeText(type)}.`, written.at);
+  return type.fields.map(({ name }) => ({ name, expression: { kind: "field", name, args: [struct], at: struct.at } }));
+}

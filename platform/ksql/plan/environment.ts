@@ -1,0 +1,36 @@
+// What planning a query needs, and what running it needs.
+import type { RegistryClient } from "@blumfeld/registry/client";
+import type { Row } from "@blumfeld/sql/values";
+import { type Place, refusal } from "../base/errors.ts";
+import type { QuerySettings } from "../base/query-settings.ts";
+import type { QueryInputs } from "../catalog/catalog.ts";
+import type { Functions } from "../functions/index.ts";
+
+export interface PlanEnvironment {
+  readonly catalog: QueryInputs;
+  readonly functions: Functions;
+  readonly settings: QuerySettings;
+}
+
+export interface QueryRun {
+  readonly registry: RegistryClient | null;
+  now(): number;
+  random(): number;
+  /**
+   * Reports to the processing log that something has failed for one row. `step` names the part of the query, such as
+   * `WhereFilter`. `outcome` says what has become of the row.
+   */
+  log(step: string, error: unknown, row: Row | null, outcome: RowOutcome): void;
+}
+
+/** "skipped": the row gives no result. "changed": its result has null, or lacks a value, in the place of the failure. */
+export type RowOutcome = "skipped" | "changed";
+
+export const hasExtensions = ({ settings }: Pick<PlanEnvironment, "settings">): boolean =>
+  settings.get("blumfeld.ksql.extensions");
+
+/** Throws an SqlError if the additions to ksqlDB are switched off. `what` is the subject of the message. */
+export function needExtensions(environment: Pick<PlanEnvironment, "settings">, what: string, at: Place | null): void {
+  if (!hasExtensions(environment))
+    throw refusal(`${what} is an addition to ksqlDB. Set blumfeld.ksql.extensions to true to use it.`, at);
+}

@@ -1,0 +1,88 @@
+// Which value stands where in the rows between two steps of a query, and the functions that compute with such rows.
+import type { Compute, TypedExpression } from "@blumfeld/sql/expressions";
+import type { Row, Value } from "@blumfeld/sql/values";
+import type { Field } from "../base/columns.ts";
+import { type Place, refusal } from "../base/errors.ts";
+import { typeText } from "../base/types.ts";
+import { resolveType } from "../catalog/types.ts";
+import { computeOf, type RowContext, type Scope, typeExpression } from "../expressions/index.ts";
+import { expressionText } from "../syntax/text.ts";
+import type { Expression, ExpressionOf } from "../syntax/tree.ts";
+import type { PlanEnvironment, QueryRun, RowOutcome } from "./environment.ts";
+
+/** A column of a source, by the source's alias. Columns that the query makes have no source. */
+export interface Slot extends Field {
+  readonly source: string | null;
+}
+
+type Named = Pick<Slot, "source" | "name">;
+
+export const isSameSlot = (one: Named, other: Named): boolean => one.source === other.source && one.name === other.name;
+
+export const columnNode = ({ name, source }: Named, at: Place): ExpressionOf<"column"> => ({
+  kind: "column",
+  source,
+  name,
+  args: [],
+  at,
+});
+
+export function scopeOf(slots: readonly Slot[], { catalog, functions, settings }: PlanEnvironment): Scope {
+  return {
+    functions,
+    settings,
+    type: (node) => resolveType(node, catalog.types),
+    column(node) {
+      const index = slots.findIndex((slot) => isSameSlot(slot, node));
+      if (index < 0) throw refusal(`The column ${expressionText(node)} cannot be used here.`, node.at);
+      return { kind: "column", index, type: slots[index]!.type };
+    },
+  };
+}
+
+/** Types the condition of WHERE or HAVING. */
+export function typeCondition(clause: string, condition: Expression, scope: Scope): TypedExpression {
+  const typed = typeExpression(condition, scope);
+  if (typed.type.kind === "BOOLEAN") return typed;
+  const found = `${expressionText(condition)} has the type ${typeText(typed.type)}`;
+  throw refusal(`${clause} needs a BOOLEAN, but ${found}. Compare it with a value.`, condition.at);
+}
+
+export const rowContextOf = (run: QueryRun, step: string): RowContext => ({
+  now: () => run.now(),
+  random: () => run.random(),
+  report: (error) => run.log(step, error, null, "changed"),
+});
+
+/** Computes an expression. If that fails for a row, the failure is logged and the result is null. */
+export function guarded(expression: TypedExpression, run: QueryRun, step: string, outcome: RowOutcome): Compute {
+  const compute = computeOf(expression, rowContextOf(run, step));
+  if (expression.kind !== "call") return compute;
+  return (row) => {
+    try {
+      return compute(row);
+    } catch (error) {
+      run.log(step, error, row, outcome);
+      return null;
+    }
+  };
+}
+
+/** Makes a row of the values of several functions. */
+export function rowMaker(computes: readonly Compute[]): (row: Row) => Value[] {
+  const { length } = computes;
+  return (row) => {
+    const made = new Array<Value>(length);
+    for (let index = 0; index < length; index++) made[index] = computes[index]!(row);
+    return made;
+  };
+}
+
+/** Makes a row of the values of several expressions, with null for those that fail. */
+export const projector = (expressions: readonly TypedExpression[], run: QueryRun, step: string) =>
+  rowMaker(expressions.map((expression) => guarded(expression, run, step, "changed")));
+
+export function predicateOf(condition: TypedExpression, run: QueryRun, step: string): (row: Row) => boolean {
+  const compute = guarded(condition, run, step, "skipped");
+  return (row) => compute(row) === true;
+}

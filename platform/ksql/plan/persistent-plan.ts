@@ -1,0 +1,222 @@
+// Plans a query that writes to a topic, or that keeps a SOURCE TABLE.
+import type { Row } from "@blumfeld/sql/values";
+import type { FixedKeyProcessorContext, FixedKeyRecord, Topology } from "@blumfeld/streams";
+import { type Column, keyColumns, schemaText, valueColumns } from "../base/columns.ts";
+import { refusal } from "../base/errors.ts";
+import type { KeyWindow, Source } from "../catalog/source.ts";
+import type { SourceType } from "../syntax/statements.ts";
+import { expressionText } from "../syntax/text.ts";
+import type { Query } from "../syntax/tree.ts";
+import { type Analysis, analyze, selectedKeys } from "./analysis/analyze.ts";
+import { querySource } from "./analysis/names.ts";
+import type { PlanEnvironment, QueryRun } from "./environment.ts";
+import { predicateOf, projector, scopeOf, typeCondition } from "./layout.ts";
+import { builderFor, checkUnordered, type QuerySteps, querySteps } from "./query-steps.ts";
+import { aggregateStore } from "./steps/aggregate-step.ts";
+import type { PartitionCounts } from "./steps/join-steps.ts";
+import { type Description, described, type Key, keyRow, mapped, type RowStream } from "./steps/relation.ts";
+import { typeColumns } from "./steps/row-steps.ts";
+import { growingFormat, internalSerdes, sourceSerdes } from "./steps/serdes.ts";
+import { rowTimeReader } from "./steps/source-rows.ts";
+import { sourceStep, sourceStore } from "./steps/source-step.ts";
+
+/** The store from which pull queries read a table. */
+export interface StoredTable {
+  readonly store: string;
+  /** False if the keys are where the producers of the source have put them, which need not be their hash's partition. */
+  readonly isPartitionedByHash: boolean;
+  /** Returns the function that computes the table's value and header columns from a stored row. Null: HAVING excludes it. */
+  valuesOf(run: QueryRun): (stored: Row, key: Key) => Row | null;
+}
+
+export interface RunnablePlan {
+  readonly description: Description;
+  readonly table: StoredTable | null;
+  topology(run: QueryRun): Topology;
+}
+
+export interface PersistentPlan {
+  readonly type: SourceType;
+  /** The key columns, then the value columns. */
+  readonly columns: readonly Column[];
+  readonly window: KeyWindow | null;
+  readonly sources: readonly Source[];
+  /** What a query that replaces this one must have in common with it. Null: it cannot be replaced. */
+  readonly lasting: Readonly<Record<"sources" | "keys" | "aggregates", string>> | null;
+  into(sink: Source): RunnablePlan;
+}
+
+const projectionStore = "Project-Last";
+
+export function planPersistent(
+  query: Query,
+  partitions: PartitionCounts,
+  environment: PlanEnvironment,
+): PersistentPlan {
+  const analysis = analyze(query, environment, true);
+  checkPersistent(query, analysis);
+  const keyIndexes = keyIndexesOf(analysis);
+  const valueIndexes = analysis.select.map((_, index) => index).filter((index) => !keyIndexes.includes(index));
+  if (valueIndexes.length === 0)
+    throw refusal("The query selects only its key. Select a value too: AS_VALUE(k) copies a key column.", query.at);
+  const steps = querySteps(analysis, valueIndexes, partitions, environment);
+  const { relation, results } = steps;
+  const typed = typeColumns(results, relation.slots, environment);
+  const nameAt = (index: number) => analysis.select[index]!.name;
+  const columns: Column[] = [
+    ...keyIndexes.map((index, at) => ({
+      name: nameAt(index),
+      type: relation.key.fields[at]!.type,
+      part: "key" as const,
+    })),
+    ...valueIndexes.map((index, at) => ({ name: nameAt(index), type: typed[at]!.type, part: "value" as const })),
+  ];
+  const project = (run: QueryRun): ((row: Row) => Row) =>
+    projector(typed, run, steps.aggregate === null ? "Project" : "Aggregate.Project");
+  const description = described(`[ PROJECT ] ${schemaText(columns)}`, relation);
+  const into = (sink: Source): RunnablePlan => ({
+    description: { text: `[ SINK ] ${sink.name}, to the topic ${sink.topic}`, inputs: [description] },
+    table: relation.type === "STREAM" ? null : storedTableOf(steps, project, environment),
+    topology(run) {
+      const build = { builder: builderFor(environment), run };
+      const stored = () =>
+        internalSerdes(relation.key, growingFormat(relation.valueFormat), valueColumns(columns), run.registry);
+      const records =
+        relation.type === "STREAM"
+          ? mapped(relation, {}, project).build(build)
+          : relation
+              .build(build)
+              .mapValues(project(run), steps.aggregate === null ? { ...stored(), store: projectionStore } : {})
+              .toStream();
+      withSinkTime(records as RowStream, sink, run, environment).to(
+        sink.topic,
+        sourceSerdes(sink, run.registry) as never,
+      );
+      return build.builder.build();
+    },
+  });
+  const sources = analysis.names.sources.map(({ source }) => source);
+  return {
+    type: relation.type,
+    columns,
+    window: relation.key.window,
+    sources,
+    lasting: lastingOf(analysis, steps),
+    into,
+  };
+}
+
+function checkPersistent(query: Query, { groupBy, names }: Analysis): void {
+  checkUnordered(query);
+  if (query.limit !== null) throw refusal("A persistent query never ends, so it has no LIMIT. Remove it.", query.at);
+  if (groupBy?.length === 0)
+    throw refusal(
+      "A table needs a key, so a persistent query with aggregates needs GROUP BY. For one group, group by a constant.",
+      query.at,
+    );
+  const windowed = names.sources.find(({ source }) => source.type === "TABLE" && source.window !== null);
+  if (windowed !== undefined)
+    throw refusal(
+      `A persistent query cannot read the windowed table ${windowed.source.name}. Declare its topic as a stream with WINDOW_TYPE.`,
+      windowed.at,
+    );
+}
+
+/** For each key column, where it is in SELECT. */
+function keyIndexesOf(analysis: Analysis): number[] {
+  return selectedKeys(analysis).map((indexes, position) => {
+    if (indexes.length === 1) return indexes[0]!;
+    const key = analysis.key[position]!.map(expressionText).join(" or ");
+    if (indexes.length === 0) throw refusal(`${key} is a part of the result's key. Add it to SELECT.`, analysis.at);
+    const names = indexes.map((index) => analysis.select[index]!.name).join(" and ");
+    const { at } = analysis.select[indexes[1]!]!.expression;
+    throw refusal(
+      `The query selects a key column as ${names}. Select it once, and copy it into the value with AS_VALUE.`,
+      at,
+    );
+  });
+}
+
+function storedTableOf(
+  { aggregate }: QuerySteps,
+  project: (run: QueryRun) => (row: Row) => Row,
+  environment: PlanEnvironment,
+): StoredTable {
+  if (aggregate === null)
+    return { store: projectionStore, isPartitionedByHash: false, valuesOf: () => (stored) => stored };
+  const { having, step } = aggregate;
+  const condition = having && typeCondition("HAVING", having, scopeOf(step.slots, environment));
+  return {
+    store: aggregateStore,
+    isPartitionedByHash: step.isRekeyed,
+    valuesOf(run) {
+      const [resultOf, valuesOf] = [step.resultOf(run), project(run)];
+      const passes = condition && predicateOf(condition, run, "Aggregate.HavingFilter");
+      return (stored, key) => {
+        const row = resultOf(stored, key);
+        return passes === null || passes(row) ? valuesOf(row) : null;
+      };
+    },
+  };
+}
+
+/** Gives the records the time of the sink's TIMESTAMP column. */
+function withSinkTime(
+  records: RowStream,
+  { columns, timestamp }: Source,
+  run: QueryRun,
+  environment: PlanEnvironment,
+): RowStream {
+  if (timestamp === null) return records;
+  const slots = [...valueColumns(columns), ...keyColumns(columns)].map((column) => ({ ...column, source: null }));
+  const timeOf = rowTimeReader(timestamp, slots, environment, run, "Sink.ApplyTimestampTransform");
+  const noKey = keyColumns(columns).map(() => null);
+  return records.processValues(() => {
+    let context: FixedKeyProcessorContext<Key | null, Row | null>;
+    return {
+      init(own: typeof context) {
+        context = own;
+      },
+      process(record: FixedKeyRecord<Key | null, Row | null>) {
+        const { key, value } = record;
+        const time = value === null ? record.timestamp : timeOf([...value, ...(key === null ? noKey : keyRow(key))]);
+        if (time >= 0) context.forward(record.withTimestamp(time));
+      },
+    };
+  });
+}
+
+function lastingOf(
+  { groupBy, joins, names, partitionBy, window }: Analysis,
+  { aggregate }: QuerySteps,
+): PersistentPlan["lasting"] {
+  if (joins.length > 0 || window !== null) return null;
+  const { alias, source } = names.sources[0]!;
+  const listed = (expressions: readonly Parameters<typeof expressionText>[0][]) =>
+    expressions.map((each) => expressionText(each).replaceAll(`${alias}.`, "")).join(", ");
+  const stored = aggregate?.step.stored.map((field): Column => ({ ...field, part: "value" }));
+  return {
+    sources: `${source.name} on the topic ${source.topic}`,
+    keys: listed(groupBy ?? partitionBy ?? []) || "that of the source",
+    aggregates: aggregate === null ? "none" : `${listed(aggregate.calls)}, stored as ${schemaText(stored!)}`,
+  };
+}
+
+/** Plans the query that keeps a SOURCE TABLE in a store. */
+export function planSourceTable(source: Source, environment: PlanEnvironment): RunnablePlan {
+  const relation = sourceStep(
+    querySource(source, source.name, { line: 1, column: 1, endLine: 1, endColumn: 1 }),
+    () => true,
+    environment,
+  );
+  const ownCount = source.columns.length - keyColumns(source.columns).length;
+  return {
+    description: relation.description,
+    table: { store: sourceStore, isPartitionedByHash: false, valuesOf: () => (stored) => stored.slice(0, ownCount) },
+    topology(run) {
+      const builder = builderFor(environment);
+      relation.build({ builder, run });
+      return builder.build();
+    },
+  };
+}

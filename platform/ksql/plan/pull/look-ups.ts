@@ -1,0 +1,139 @@
+// Finds the keys and windows to which WHERE restricts a pull query, so that it need not read the whole table.
+import { type Row, rowKeyOf, type Value } from "@blumfeld/sql/values";
+import { type Field, isWindowBound } from "../../base/columns.ts";
+import { refusal } from "../../base/errors.ts";
+import { bigintType, typeText } from "../../base/types.ts";
+import { constantOf, type Scope } from "../../expressions/index.ts";
+import { expressionText } from "../../syntax/text.ts";
+import { type Expression, nodesOf } from "../../syntax/tree.ts";
+import type { QueryRun } from "../environment.ts";
+import { rowContextOf } from "../layout.ts";
+
+/** A key, and the bounds for the start of its windows, both included. WHERE is still applied to the rows. */
+export interface LookUp {
+  readonly key: Row;
+  readonly startMin: number;
+  readonly startMax: number;
+}
+
+/** A WHERE with more alternatives than this is answered by a table scan. */
+export const lookUpsMax = 10_000;
+
+/** `column operator constant`. */
+interface Bound {
+  readonly column: string;
+  readonly operator: string;
+  readonly constant: Expression;
+  readonly isListed: boolean;
+}
+
+const mirrored: Readonly<Record<string, string>> = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
+
+const isConstant = (expression: Expression): boolean => nodesOf(expression).every(({ kind }) => kind !== "column");
+
+/** WHERE as an OR of ANDs, without the terms that are not bounds on the columns. Null: it has too many alternatives. */
+function alternativesOf(node: Expression, columns: (name: string) => boolean): Bound[][] | null {
+  const [first, ...others] = node.args;
+  const bound = (column: Expression, operator: string | undefined, constant: Expression, isListed = false): Bound[] =>
+    column.kind === "column" && columns(column.name) && operator !== undefined && isConstant(constant)
+      ? [{ column: column.name, operator, constant, isListed }]
+      : [];
+  if (node.kind === "comparison") {
+    const flipped = mirrored[node.operator];
+    return [[...bound(first!, flipped && node.operator, others[0]!), ...bound(others[0]!, flipped, first!)]];
+  }
+  if (node.kind === "between") return [[...bound(first!, ">=", others[0]!), ...bound(first!, "<=", others[1]!)]];
+  if (node.kind === "in") return withoutRepeats(others.map((item) => bound(first!, "=", item, true)));
+  if (node.kind !== "and" && node.kind !== "or") return [[]];
+  let all: Bound[][] = node.kind === "or" ? [] : [[]];
+  for (const arg of node.args) {
+    const own = alternativesOf(arg, columns);
+    if (own === null || (node.kind === "or" ? all.length + own.length : all.length * own.length) > lookUpsMax)
+      return null;
+    if (node.kind === "or") all.push(...own);
+    else all = all.flatMap((terms) => own.map((more) => [...terms, ...more]));
+  }
+  return withoutRepeats(all);
+}
+
+/** An alternative without bounds includes all others. */
+const withoutRepeats = (alternatives: Bound[][]): Bound[][] =>
+  alternatives.some((terms) => terms.length === 0) ? [[]] : alternatives;
+
+export interface KeyFilter {
+  /** Why the whole table must be read. Null if `lookUps` can be used. */
+  readonly scanReason: string | null;
+  lookUps(run: QueryRun): LookUp[];
+}
+
+export function keyFilterOf(where: Expression | null, key: readonly Field[], scope: Scope): KeyFilter {
+  const isKey = (name: string) => key.some((field) => field.name === name);
+  const alternatives = where === null ? [[]] : alternativesOf(where, (name) => isKey(name) || isWindowBound(name));
+  const scan = (scanReason: string): KeyFilter => ({ scanReason, lookUps: () => [] });
+  if (alternatives === null) return scan(`WHERE has more than ${lookUpsMax} alternatives`);
+  for (const terms of alternatives)
+    for (const { name } of key) {
+      const own = terms.filter(({ column }) => column === name);
+      if (own.length !== 1 || own[0]!.operator !== "=")
+        return scan(`WHERE does not compare the key column ${name} exactly once, by = or IN, with constants`);
+    }
+  for (const term of alternatives.flat()) checkListed(term, key);
+  return { scanReason: null, lookUps: (run) => lookUpsOf(alternatives, key, scope, run) };
+}
+
+/** IN bends a string to the type of a number, but ksqlDB does not look a key up by such a string. */
+function checkListed({ column, constant, isListed }: Bound, key: readonly Field[]): void {
+  const type = key.find(({ name }) => name === column)?.type;
+  const isNumber = type !== undefined && ["INT", "BIGINT", "DOUBLE", "DECIMAL"].includes(type.kind);
+  if (isListed && isNumber && constant.kind === "literal" && typeof constant.value === "string")
+    throw refusal(
+      `The key column ${column} is ${typeText(type)}. Write ${expressionText(constant)} without quotes.`,
+      constant.at,
+    );
+}
+
+function lookUpsOf(alternatives: readonly Bound[][], fields: readonly Field[], scope: Scope, run: QueryRun): LookUp[] {
+  const context = rowContextOf(run, "WhereFilter");
+  const idOf = rowKeyOf(fields.map(({ type }) => type));
+  const found = new Map<unknown, LookUp>();
+  for (const terms of alternatives) {
+    const key: Value[] = fields.map(({ name, type }) =>
+      constantOf(terms.find(({ column }) => column === name)!.constant, type, scope, context),
+    );
+    if (key.includes(null)) continue;
+    let [startMin, startMax] = [0, Number.MAX_SAFE_INTEGER];
+    for (const { column, constant, operator } of terms) {
+      // Other constants, such as a time in a string, are left to WHERE.
+      if (!isWindowBound(column) || constant.kind !== "literal" || !["INT", "BIGINT"].includes(constant.type.kind))
+        continue;
+      const time = Number(constantOf(constant, bigintType, scope, context));
+      if (!operator.startsWith(">")) startMax = Math.min(startMax, time);
+      if (!operator.startsWith("<") && column === "WINDOWSTART") startMin = Math.max(startMin, time);
+    }
+    if (startMin > startMax) continue;
+    const other = found.get(idOf(key)) ?? { startMin, startMax };
+    found.set(idOf(key), {
+      key,
+      startMin: Math.min(startMin, other.startMin),
+      startMax: Math.max(startMax, other.startMax),
+    });
+  }
+  return [...found.values()];
+}
+
+/** The keys that the WHERE of a DELETE names. Throws an SqlError if it says anything else. */
+export function exactKeysOf(where: Expression, key: readonly Field[], scope: Scope, run: QueryRun): Row[] {
+  const isKey = (node: Expression) => node.kind === "column" && key.some(({ name }) => name === node.name);
+  const isExact = (node: Expression): boolean => {
+    if (node.kind === "and" || node.kind === "or") return node.args.every(isExact);
+    const args = node.kind === "comparison" && !isKey(node.args[0]!) ? node.args.toReversed() : node.args;
+    return (node.kind === "in" || node.kind === "comparison") && isKey(args[0]!) && args.slice(1).every(isConstant);
+  };
+  const filter = keyFilterOf(where, key, scope);
+  if (isExact(where) && filter.scanReason === null) return filter.lookUps(run).map((lookUp) => lookUp.key);
+  const example = key.map(({ name }) => `${name} = …`).join(" AND ");
+  throw refusal(
+    `DELETE finds at most ${lookUpsMax} rows, by their whole primary key only. Write WHERE ${example}, or use IN.`,
+    where.at,
+  );
+}

@@ -1,0 +1,185 @@
+// Plans a query that reads a table's state, or a stream up to its present end, and then ends.
+import type { TypedExpression } from "@blumfeld/sql/expressions";
+import type { Row } from "@blumfeld/sql/values";
+import { type Column, isWindowBound, keyColumns } from "../../base/columns.ts";
+import { refusal } from "../../base/errors.ts";
+import type { Source } from "../../catalog/source.ts";
+import { type Expression, nodesOf, type Query } from "../../syntax/tree.ts";
+import { type Analysis, analyze } from "../analysis/analyze.ts";
+import { Aggregator, groupingOf, inputsOf } from "../analysis/grouping.ts";
+import { needExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
+import { columnNode, predicateOf, projector, scopeOf, typeCondition } from "../layout.ts";
+import { RecordQuery } from "../record-query.ts";
+import { typeColumns } from "../steps/row-steps.ts";
+import { type Collector, comparatorOf, groupCollector, sortCollector } from "./collect.ts";
+import { type KeyFilter, keyFilterOf } from "./look-ups.ts";
+
+export interface PullPlan {
+  readonly source: Source;
+  readonly columns: readonly Column[];
+  readonly keys: KeyFilter;
+  readonly records: RecordQuery;
+  /** Turns the batches that `records` gives into those of the response. It stops reading at LIMIT. */
+  finish(batches: AsyncIterable<readonly Row[]>, run: QueryRun): AsyncIterable<readonly Row[]>;
+}
+
+/** The part of a plan before ORDER BY. Its rows have the selected columns, then the sort keys. */
+interface Rows {
+  readonly records: RecordQuery;
+  readonly results: readonly TypedExpression[];
+  readonly collector: ((run: QueryRun) => Collector) | null;
+}
+
+export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
+  checkClauses(query, environment);
+  const analysis = analyze(query, environment, false);
+  const { groupBy, names, select, where } = analysis;
+  const { source } = names.sources[0]!;
+  const { settings } = environment;
+  if (groupBy !== null) needExtensions(environment, "An aggregate in a pull query", query.at);
+  const sortKeys = query.orderBy.map(({ expression }) => sortKeyOf(expression, analysis));
+  const selected = select.map(({ expression }) => expression);
+  checkSource(source, [...selected, ...sortKeys, ...(groupBy ?? []), ...(where === null ? [] : [where])], environment);
+  const { collector, records, results } =
+    groupBy === null
+      ? plainRows(analysis, [...selected, ...sortKeys], environment)
+      : groupedRows(analysis, sortKeys, environment);
+  const keys = keyFilterOf(
+    source.type === "TABLE" ? where : null,
+    keyColumns(source.columns),
+    scopeOf([], environment),
+  );
+  if (source.type === "TABLE" && keys.scanReason !== null && !settings.get("ksql.query.pull.table.scan.enabled"))
+    throw refusal(
+      `The query must read the whole table, because ${keys.scanReason}. Set ksql.query.pull.table.scan.enabled to true to allow that.`,
+      where?.at ?? query.at,
+    );
+  const compare =
+    sortKeys.length === 0
+      ? null
+      : comparatorOf(
+          query.orderBy,
+          results.slice(select.length).map(({ type }) => type),
+        );
+  const isKey = (name: string) =>
+    source.type === "TABLE" &&
+    groupBy === null &&
+    (isWindowBound(name) || keyColumns(source.columns).some((key) => key.name === name));
+  return {
+    source,
+    columns: select.map(({ name }, index) => ({
+      name,
+      type: results[index]!.type,
+      part: isKey(name) ? "key" : "value",
+    })),
+    keys,
+    records,
+    finish(batches, run) {
+      const grouped = collector === null ? batches : collected(batches, collector(run));
+      if (compare === null) return limited(grouped, query.limit);
+      const sorter = sortCollector(compare, query.limit, settings.get("blumfeld.ksql.pull.rows.max"));
+      return collected(grouped, {
+        add: sorter.add,
+        finish: () => sorter.finish().map((row) => row.slice(0, select.length)),
+      });
+    },
+  };
+}
+
+function checkClauses(query: Query, environment: PlanEnvironment): void {
+  const { at, joins, limit, orderBy, partitionBy, window } = query;
+  const clause =
+    joins.length > 0 ? "JOIN" : window !== null ? "WINDOW" : partitionBy.length > 0 ? "PARTITION BY" : null;
+  if (clause !== null)
+    throw refusal(
+      `A pull query cannot have ${clause}. Add EMIT CHANGES to make it a push query, or create a table with it.`,
+      at,
+    );
+  if (orderBy.length > 0) needExtensions(environment, "ORDER BY", orderBy[0]!.expression.at);
+  if (limit !== null && !environment.settings.get("ksql.query.pull.limit.clause.enabled"))
+    throw refusal("LIMIT is switched off for pull queries. Set ksql.query.pull.limit.clause.enabled to true.", at);
+}
+
+function checkSource(source: Source, expressions: readonly Expression[], { settings }: PlanEnvironment): void {
+  if (source.type === "STREAM" && !settings.get("ksql.query.pull.stream.enabled"))
+    throw refusal(
+      "Pull queries on streams are switched off. Add EMIT CHANGES, or set ksql.query.pull.stream.enabled to true.",
+    );
+  if (source.type === "TABLE" && !source.isDerived && !source.isSource)
+    throw refusal(
+      `No query keeps the rows of the table ${source.name}. Declare it with CREATE SOURCE TABLE, copy it with CREATE TABLE … AS SELECT, or add EMIT CHANGES.`,
+    );
+  for (const node of expressions.flatMap((expression) => nodesOf(expression)))
+    if (node.kind === "column" && (node.name === "ROWPARTITION" || node.name === "ROWOFFSET"))
+      throw refusal(`A pull query has no column ${node.name}. Add EMIT CHANGES to make it a push query.`, node.at);
+}
+
+/** ORDER BY may name a selected column, also by its position. */
+function sortKeyOf(key: Expression, { names, select }: Analysis): Expression {
+  if (key.kind === "literal" && key.type.kind === "INT") {
+    const selected = select[(key.value as number) - 1];
+    if (selected !== undefined) return selected.expression;
+    throw refusal(`ORDER BY ${key.value} is out of range: the result has the columns 1 to ${select.length}.`, key.at);
+  }
+  const named = key.kind === "column" && key.source === null ? select.find(({ name }) => name === key.name) : undefined;
+  return named?.expression ?? names.qualified(key, "ORDER BY");
+}
+
+function plainRows(analysis: Analysis, expressions: readonly Expression[], environment: PlanEnvironment): Rows {
+  const records = new RecordQuery(analysis, expressions, environment);
+  return { records, results: records.results, collector: null };
+}
+
+function groupedRows(analysis: Analysis, sortKeys: readonly Expression[], environment: PlanEnvironment): Rows {
+  const { at, groupBy, having } = analysis;
+  const grouping = groupingOf(analysis, having === null ? sortKeys : [...sortKeys, having], environment);
+  const { kept, resultSlots } = grouping;
+  const records = new RecordQuery(analysis, [...groupBy!, ...kept.map((slot) => columnNode(slot, at))], environment);
+  const keys = records.results.slice(0, groupBy!.length);
+  const scope = scopeOf(kept, environment);
+  const aggregates = grouping.aggregates(scope);
+  const inputs = inputsOf(
+    kept.map((slot) => scope.column(columnNode(slot, at))),
+    aggregates,
+  );
+  const results = typeColumns(grouping.results.slice(0, having === null ? undefined : -1), resultSlots, environment);
+  const condition = having && typeCondition("HAVING", grouping.results.at(-1)!, scopeOf(resultSlots, environment));
+  const collector = (run: QueryRun): Collector => {
+    const inputOf = projector(inputs, run, "Aggregate.Prepare");
+    const rowsMax = environment.settings.get("blumfeld.ksql.pull.rows.max");
+    const groups = groupCollector(
+      keys,
+      new Aggregator(kept.length, aggregates, run),
+      (row) => inputOf(row.slice(keys.length)),
+      rowsMax,
+    );
+    const passes = condition === null ? () => true : predicateOf(condition, run, "Aggregate.HavingFilter");
+    return {
+      add: groups.add,
+      finish: () =>
+        groups
+          .finish()
+          .filter(passes)
+          .map(projector(results, run, "Aggregate.Project")),
+    };
+  };
+  return { records, results, collector };
+}
+
+const batchRows = 1000;
+
+async function* collected(batches: AsyncIterable<readonly Row[]>, collector: Collector): AsyncIterable<readonly Row[]> {
+  for await (const batch of batches) for (const row of batch) collector.add(row);
+  const rows = collector.finish();
+  for (let start = 0; start < rows.length; start += batchRows) yield rows.slice(start, start + batchRows);
+}
+
+async function* limited(batches: AsyncIterable<readonly Row[]>, limit: number | null): AsyncIterable<readonly Row[]> {
+  let left = limit ?? Number.POSITIVE_INFINITY;
+  if (left === 0) return;
+  for await (const batch of batches) {
+    yield batch.length > left ? batch.slice(0, left) : batch;
+    left -= batch.length;
+    if (left <= 0) return;
+  }
+}

@@ -1,0 +1,59 @@
+// Runs a pull query on a table's store or on a stream's records.
+import type { Row, Value } from "@blumfeld/sql/values";
+import type { KeyValue, ValueAndTimestamp, Windowed } from "@blumfeld/streams";
+import type { KeyWindow } from "../../catalog/source.ts";
+import type { QueryRun } from "../environment.ts";
+import type { StoredTable } from "../persistent-plan.ts";
+import type { Key } from "../steps/relation.ts";
+import type { SourceRecord } from "../steps/source-rows.ts";
+import type { LookUp } from "./look-ups.ts";
+import type { PullPlan } from "./pull-plan.ts";
+
+/** A row as a store has it. A store of sessions has no timestamps: a session's time is its end. */
+export type StoredEntry = KeyValue<Key, ValueAndTimestamp<Row> | Row>;
+
+/** The store that `StoredTable` names, wherever its partitions are. */
+export interface TableStore {
+  /** The key's row, or its windows or sessions that start within the bounds. It may return other windows of the key too. */
+  find(lookUp: LookUp, window: KeyWindow | null): Promise<readonly StoredEntry[]>;
+  all(): AsyncIterable<readonly StoredEntry[]>;
+}
+
+/** Throws an SqlError at once if a key in WHERE does not fit its column. */
+export function pullTable(
+  plan: PullPlan,
+  table: StoredTable,
+  store: TableStore,
+  run: QueryRun,
+): AsyncIterable<readonly Row[]> {
+  const { keys, records, source } = plan;
+  const lookUps = keys.scanReason === null ? keys.lookUps(run) : null;
+  const [valuesOf, resultsOf, append] = [table.valuesOf(run), records.onRows(run), records.rows.appender()];
+  const rowsOf = ({ key, value: entry }: StoredEntry): Row[] => {
+    const { timestamp, value } =
+      "timestamp" in entry ? entry : { value: entry, timestamp: (key as Windowed<Row>).window.end };
+    const values = valuesOf(value, key);
+    if (values === null) return [];
+    const row: Value[] = [...values];
+    append({ key, value: values, timestamp, partition: -1, offset: -1, headers: [] }, row);
+    return resultsOf(row);
+  };
+  async function* batches() {
+    if (lookUps === null) for await (const entries of store.all()) yield entries.flatMap(rowsOf);
+    else for (const lookUp of lookUps) yield (await store.find(lookUp, source.window)).flatMap(rowsOf);
+  }
+  return plan.finish(batches(), run);
+}
+
+/** `records` are the stream's records up to its present end, as `sourceSerdes` decodes them. */
+export function pullStream(
+  plan: PullPlan,
+  records: AsyncIterable<readonly SourceRecord[]>,
+  run: QueryRun,
+): AsyncIterable<readonly Row[]> {
+  const rowsOf = plan.records.onRecords(run);
+  async function* batches() {
+    for await (const batch of records) yield batch.flatMap(rowsOf);
+  }
+  return plan.finish(batches(), run);
+}

@@ -1,0 +1,96 @@
+// Plans a query that sends its results to a client for as long as the client listens.
+import type { Row } from "@blumfeld/sql/values";
+import type { OffsetReset, Topology, Windowed } from "@blumfeld/streams";
+import type { Column } from "../base/columns.ts";
+import type { KeyWindow, Source } from "../catalog/source.ts";
+import { expressionText } from "../syntax/text.ts";
+import type { Query } from "../syntax/tree.ts";
+import { type Analysis, analyze } from "./analysis/analyze.ts";
+import type { PlanEnvironment, QueryRun } from "./environment.ts";
+import { projector } from "./layout.ts";
+import { builderFor, checkUnordered, querySteps } from "./query-steps.ts";
+import { RecordQuery } from "./record-query.ts";
+import type { PartitionCounts } from "./steps/join-steps.ts";
+import { type Description, described, type Key, keyRow, type RowStream } from "./steps/relation.ts";
+import { typeColumns } from "./steps/row-steps.ts";
+import type { SourceRecord } from "./steps/source-rows.ts";
+import { offsetResetOf } from "./steps/source-step.ts";
+
+/** Gets a row of the result. A tombstone has the key columns of a deleted row, and null in the others. */
+export type Emit = (row: Row, isTombstone: boolean) => void;
+
+export interface PushPlan {
+  readonly columns: readonly Column[];
+  readonly window: KeyWindow | null;
+  readonly sources: readonly Source[];
+  /** Where the query begins to read its first source. */
+  readonly offsetReset: OffsetReset;
+  readonly limit: number | null;
+  readonly description: Description;
+  topology(run: QueryRun, emit: Emit): Topology;
+  /**
+   * For a query that only filters and projects: runs it without a topology, on records that `sourceSerdes` has decoded.
+   * Null for other queries.
+   */
+  readonly onRecords: ((run: QueryRun, emit: Emit) => (record: SourceRecord) => void) | null;
+}
+
+export function planPush(query: Query, partitions: PartitionCounts, environment: PlanEnvironment): PushPlan {
+  checkUnordered(query);
+  const analysis = analyze(query, environment, false);
+  const { groupBy, joins, names, partitionBy, select } = analysis;
+  const { relation, results } = querySteps(
+    analysis,
+    select.map((_, index) => index),
+    partitions,
+    environment,
+  );
+  const typed = typeColumns(results, relation.slots, environment);
+  const tombstoneOf = relation.type === "TABLE" ? tombstoneMaker(analysis) : null;
+  const onRecords = (run: QueryRun, emit: Emit) => {
+    const rowsOf = new RecordQuery(
+      analysis,
+      select.map(({ expression }) => expression),
+      environment,
+    ).onRecords(run);
+    return (record: SourceRecord) => {
+      if (tombstoneOf !== null && record.key === null) return;
+      if (record.value !== null) for (const row of rowsOf(record)) emit(row, false);
+      else if (tombstoneOf !== null) emit(tombstoneOf(record.key!), true);
+    };
+  };
+  return {
+    columns: select.map(({ name }, index) => ({ name, type: typed[index]!.type, part: "value" })),
+    window: relation.key.window,
+    sources: names.sources.map(({ source }) => source),
+    offsetReset: offsetResetOf(names.sources[0]!, environment.settings, false),
+    limit: query.limit,
+    description: described(`[ PROJECT ] ${select.map(({ name }) => name).join(", ")}`, relation),
+    onRecords: joins.length === 0 && groupBy === null && partitionBy === null ? onRecords : null,
+    topology(run, emit) {
+      const build = { builder: builderFor(environment), run };
+      const project = projector(typed, run, "Project");
+      const records = (
+        relation.type === "STREAM" ? relation.build(build) : relation.build(build).toStream()
+      ) as RowStream;
+      records.foreach((key, row) => {
+        if (row !== null) emit(project(row), false);
+        else if (tombstoneOf !== null) emit(tombstoneOf(key!), true);
+      });
+      return build.builder.build();
+    },
+  };
+}
+
+function tombstoneMaker({ key: aliases, select }: Analysis): (key: Key) => Row {
+  const selected = select.map(({ expression }) => expressionText(expression));
+  const chosen = aliases.map((each) => each.map(expressionText).find((alias) => selected.includes(alias)));
+  const getters = select.map(({ expression }, index) => {
+    const name = expression.kind === "column" ? expression.name : null;
+    if (name === "WINDOWSTART") return (key: Key) => (key as Windowed<Row>).window?.start ?? null;
+    if (name === "WINDOWEND") return (key: Key) => (key as Windowed<Row>).window?.end ?? null;
+    const position = chosen.indexOf(selected[index]);
+    return (key: Key) => keyRow(key)[position] ?? null;
+  });
+  return (key) => getters.map((get) => get(key));
+}

@@ -1,0 +1,94 @@
+// Chains the steps of a push query or a persistent one, from its sources up to what SELECT is computed from.
+import { StreamsBuilder } from "@blumfeld/streams";
+import { refusal } from "../base/errors.ts";
+import { expressionText } from "../syntax/text.ts";
+import { type Expression, nodesOf, type Query } from "../syntax/tree.ts";
+import type { Analysis } from "./analysis/analyze.ts";
+import { groupingOf } from "./analysis/grouping.ts";
+import { type KeyAliases, sourceKey } from "./analysis/joins.ts";
+import { hasExtensions, needExtensions, type PlanEnvironment } from "./environment.ts";
+import { isSameSlot, type Slot } from "./layout.ts";
+import { type AggregateStep, aggregateStep } from "./steps/aggregate-step.ts";
+import { joinSteps, type PartitionCounts } from "./steps/join-steps.ts";
+import type { Relation, StreamRelation } from "./steps/relation.ts";
+import { exploded, filtered, repartitioned } from "./steps/row-steps.ts";
+import { sourceStep } from "./steps/source-step.ts";
+import { explosionOf } from "./steps/table-functions.ts";
+
+export interface QuerySteps {
+  readonly relation: Relation;
+  /** The selected expressions, for the rows of `relation`. */
+  readonly results: readonly Expression[];
+  readonly aggregate: {
+    readonly step: AggregateStep;
+    readonly having: Expression | null;
+    readonly calls: readonly Expression[];
+  } | null;
+}
+
+export const builderFor = (environment: PlanEnvironment): StreamsBuilder =>
+  new StreamsBuilder({ differences: hasExtensions(environment) ? {} : "none" });
+
+export function checkUnordered({ orderBy }: Query): void {
+  if (orderBy.length > 0)
+    throw refusal(
+      "ORDER BY needs a result that ends, so it works only in pull queries. Remove it.",
+      orderBy[0]!.expression.at,
+    );
+}
+
+/** Tells which columns of the sources occur in the expressions. */
+export function usedBy(expressions: readonly (Expression | null)[]): (slot: Slot) => boolean {
+  const columns = expressions
+    .flatMap((expression) => (expression === null ? [] : nodesOf(expression)))
+    .filter((node) => node.kind === "column");
+  return (slot) => columns.some((column) => isSameSlot(column, slot));
+}
+
+/** `selected` are the indexes of the selected columns that are computed. The others come from the records' keys. */
+export function querySteps(
+  analysis: Analysis,
+  selected: readonly number[],
+  partitions: PartitionCounts,
+  environment: PlanEnvironment,
+): QuerySteps {
+  const { groupBy, having, joins, names, partitionBy, select, where } = analysis;
+  const first = names.sources[0]!;
+  const kafkaSource = names.sources.find(({ source }) => source.formats.value.name === "KAFKA");
+  if (kafkaSource !== undefined && (joins.length > 0 || groupBy !== null))
+    needExtensions(environment, "A join or GROUP BY on values in the format KAFKA", kafkaSource.at);
+  const grouping = groupBy && groupingOf(analysis, having === null ? [] : [having], environment);
+  const expressions = selected.map((index) => select[index]!.expression);
+  const compared = joins.flatMap(({ isKeyed, pairs }) =>
+    pairs.map(({ left, right }) => [isKeyed.left ? null : left, isKeyed.right ? null : right]),
+  );
+  const isNamed = usedBy([...expressions, where, ...(partitionBy ?? []), ...compared.flat()]);
+  const isUsed = (slot: Slot) => isNamed(slot) || (grouping?.kept.some((kept) => isSameSlot(kept, slot)) ?? false);
+  let relation =
+    joins.length === 0 ? sourceStep(first, isUsed, environment) : joinSteps(analysis, isUsed, partitions, environment);
+  if (where !== null) relation = filtered(relation, "WHERE", where, environment);
+  const key = joins.at(-1)?.key ?? sourceKey(first);
+  if (grouping !== null) {
+    const step = aggregateStep(relation, analysis, grouping, isKey(groupBy!, key), environment);
+    const condition = having && grouping.results.at(-1)!;
+    return {
+      relation: condition === null ? step : filtered<Relation>(step, "HAVING", condition, environment),
+      results: selected.map((index) => grouping.results[index]!),
+      aggregate: { step, having: condition, calls: grouping.calls },
+    };
+  }
+  if (partitionBy !== null && !isKey(partitionBy, key))
+    relation = repartitioned(relation as StreamRelation, partitionBy, key, environment);
+  const explosion = explosionOf(expressions, relation.slots, relation.type === "TABLE", environment);
+  if (explosion === null) return { relation, results: expressions, aggregate: null };
+  return { relation: exploded(relation as StreamRelation, explosion), results: explosion.results, aggregate: null };
+}
+
+/** Whether the expressions are the columns of the present key. An outer join leaves null in the others that it compares. */
+const isKey = (expressions: readonly Expression[], key: KeyAliases): boolean =>
+  expressions.length > 0 &&
+  expressions.length === key.length &&
+  expressions.every(
+    (expression, index) =>
+      key[index]![0] !== undefined && expressionText(key[index]![0]) === expressionText(expression),
+  );

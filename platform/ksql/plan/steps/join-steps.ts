@@ -1,0 +1,205 @@
+// The joins of a plan, from left to right. A joined row is the left row followed by the right one.
+import type { Row } from "@blumfeld/sql/values";
+import { JoinWindows, type KStream, type Windowed } from "@blumfeld/streams";
+import { typeExpression } from "../../expressions/index.ts";
+import { usesRegistry } from "../../formats/index.ts";
+import { expressionText } from "../../syntax/text.ts";
+import type { Analysis } from "../analysis/analyze.ts";
+import type { CheckedJoin } from "../analysis/joins.ts";
+import type { QuerySource } from "../analysis/names.ts";
+import { needExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
+import { guarded, rowMaker, type Slot, scopeOf } from "../layout.ts";
+import {
+  type Build,
+  described,
+  type Key,
+  type KeyShape,
+  keyRow,
+  mapped,
+  type Relation,
+  type RowStream,
+  type RowTable,
+  type Shape,
+  type StreamRelation,
+} from "./relation.ts";
+import { internalKey, internalSerdes, jsonFormat, storedFields } from "./serdes.ts";
+import { narrowed, offsetResetOf, recordsOf, tableOf } from "./source-step.ts";
+
+/** The number of partitions of each source, by its name. */
+export type PartitionCounts = Readonly<Record<string, number>>;
+
+type Side = "left" | "right";
+
+export function joinSteps(
+  analysis: Analysis,
+  isUsed: (slot: Slot) => boolean,
+  partitions: PartitionCounts,
+  environment: PlanEnvironment,
+): Relation {
+  const { joins, names } = analysis;
+  const first = names.sources[0]!;
+  const read = (from: QuerySource) => {
+    const reset = offsetResetOf(from, environment.settings, from.source.type !== first.source.type);
+    return narrowed(recordsOf(from, isUsed, reset, environment), isUsed);
+  };
+  let left: Relation = read(first);
+  /** Null after all sides were repartitioned: Streams then fits their topics to those that they meet. */
+  let leftCount: number | null = partitions[first.source.name]!;
+  for (const [index, join] of joins.entries()) {
+    const right = read(join.right);
+    const rightCount = partitions[join.right.source.name]!;
+    if (join.sides !== "foreignKey" && rightCount !== partitions[first.source.name]) {
+      const counts = `${partitions[first.source.name]} partitions with one of ${rightCount}`;
+      needExtensions(environment, `A join of a topic of ${counts}`, join.at);
+    }
+    const moves = movedSides(join, left, right, leftCount !== null && leftCount !== rightCount);
+    const prefix = "L_".repeat(joins.length - 1 - index);
+    left = joined({ join, prefix, moves, environment }, left, right);
+    leftCount = !moves.left ? leftCount : moves.right ? null : rightCount;
+  }
+  if (names.made.length === 0) return left;
+  const last = joins.at(-1)!;
+  const madeAt = last.key.flatMap((aliases, index) => (aliases.some(({ kind }) => kind === "column") ? [] : [index]));
+  const withKey = (row: Row, key: Key | null) => [
+    ...row,
+    ...madeAt.map((index) => (key && keyRow(key)[index]) ?? null),
+  ];
+  return mapped(left, { slots: [...left.slots, ...names.made] }, () => withKey);
+}
+
+/** Which sides pass through a repartition topic, so that equal keys have equal bytes and meet in one partition. */
+function movedSides(
+  { isKeyed, sides }: CheckedJoin,
+  left: Shape,
+  right: Shape,
+  differInCount: boolean,
+): Record<Side, boolean> {
+  // With a registry, equal keys have different bytes if their schemas have different ids.
+  const moves = {
+    left: sides !== "foreignKey" && (!isKeyed.left || usesRegistry(left.key.format.name)),
+    right: !isKeyed.right || usesRegistry(right.key.format.name),
+  };
+  if (sides === "foreignKey" || moves.left || moves.right) return moves;
+  if (!differInCount && haveEqualBytes(left.key, right.key)) return moves;
+  return sides === "streamAndTable" ? { left: true, right: false } : { left: false, right: true };
+}
+
+const haveEqualBytes = (one: KeyShape, other: KeyShape): boolean =>
+  one.format.name === other.format.name &&
+  one.format.delimiter === other.format.delimiter &&
+  (one.fields.length === 1 || one.fields.every(({ name }, index) => name === other.fields[index]!.name));
+
+interface JoinPlan {
+  readonly join: CheckedJoin;
+  /** What the names of the join's topics and stores begin with. */
+  readonly prefix: string;
+  readonly moves: Readonly<Record<Side, boolean>>;
+  readonly environment: PlanEnvironment;
+}
+
+/** `records` are those of the right source. The left side is such records too if this is the first join. */
+function joined(plan: JoinPlan, before: Relation, records: StreamRelation): Relation {
+  const { join, moves } = plan;
+  const key = commonKey(plan, before, records);
+  const left = prepared(plan, "left", before, key);
+  const right = prepared(plan, "right", records, key);
+  const on = join.pairs.map((pair) => `${expressionText(pair.left)} = ${expressionText(pair.right)}`).join(" AND ");
+  const shape: Shape = {
+    slots: [...left.slots, ...right.slots],
+    key: join.sides === "foreignKey" || !moves.left ? left.key : key,
+    valueFormat: left.valueFormat,
+    description: described(`[ JOIN ] ${join.kind} ON ${on}`, left, right),
+  };
+  if (left.type === "STREAM")
+    return { ...shape, type: "STREAM", build: (build) => joinStream(plan, left, right, build) };
+  return { ...shape, type: "TABLE", build: (build) => joinTables(plan, left, right, build) };
+}
+
+/** The key by which both sides meet: that of a side that stays where it is, if there is one. */
+function commonKey({ join, moves }: JoinPlan, left: Shape, right: Shape): KeyShape {
+  if (!moves.right) return right.key;
+  if (!moves.left && join.sides !== "foreignKey") return left.key;
+  const fields = join.pairs.map(({ type }, index) => ({ name: `ROWKEY_${index}`, type }));
+  const format = usesRegistry(left.key.format.name) ? jsonFormat : left.key.format;
+  return internalKey({ fields, format, window: left.key.window });
+}
+
+/** Gives a side the key of the join if it has to move, and makes a table of a table's records. */
+function prepared(plan: JoinPlan, side: Side, input: Relation, key: KeyShape): Relation {
+  const { join, moves, prefix } = plan;
+  const isTable = side === "right" ? join.sides !== "streams" : join.sides === "tables" || join.sides === "foreignKey";
+  const name = `${prefix}${side === "left" ? "Left" : "Right"}`;
+  if (!moves[side])
+    return isTable && input.type === "STREAM" ? tableOf(input, `KafkaTopic_${name}-Reduce`, true) : input;
+  const build = (context: Build): RowStream => {
+    const stream = (input.type === "STREAM" ? input.build(context) : input.build(context).toStream()) as RowStream;
+    if (join.isKeyed[side]) return stream.selectKey((own) => own);
+    const keyOf = joinKeyOf(plan, side, input, context.run);
+    return stream.selectKey((_, row) => row && keyOf(row));
+  };
+  const description = described("[ REKEY ]", input);
+  const rekeyed: StreamRelation = { ...input, type: "STREAM", key, description, build };
+  return isTable ? tableOf(rekeyed, `${name}SourceKeyed-Materialize`, true, `${name}SourceKeyed-SelectKey`) : rekeyed;
+}
+
+/** Computes a side's expressions of ON. A key with a null in it matches nothing, so it is null as a whole. */
+function joinKeyOf({ environment, join, prefix }: JoinPlan, side: Side, { slots }: Shape, run: QueryRun) {
+  const scope = scopeOf(slots, environment);
+  const keyOf = rowMaker(
+    join.pairs.map((pair) => guarded(typeExpression(pair[side], scope), run, `${prefix}Join`, "changed")),
+  );
+  return (row: Row): Row | null => {
+    const key = keyOf(row);
+    return key.includes(null) ? null : key;
+  };
+}
+
+function joinerOf(left: Shape, right: Shape): (left: Row | null, right: Row | null) => Row {
+  const nullsOf = ({ slots }: Shape): Row => slots.map(() => null);
+  const [noLeft, noRight] = [nullsOf(left), nullsOf(right)];
+  return (ofLeft, ofRight) => [...(ofLeft ?? noLeft), ...(ofRight ?? noRight)];
+}
+
+const serdesOf = ({ key, slots, valueFormat }: Shape, { run }: Build) =>
+  internalSerdes(key, valueFormat, storedFields(slots, true), run.registry);
+
+function joinStream({ join, prefix }: JoinPlan, left: StreamRelation, right: Relation, build: Build): RowStream {
+  const { kind, within } = join;
+  const joiner = joinerOf(left, right);
+  const [ofLeft, ofRight] = [serdesOf(left, build), serdesOf(right, build)];
+  const name = `${prefix}Join`;
+  // Streams drops the records without a value.
+  const stream = left.build(build) as KStream<Key, Row>;
+  if (right.type === "TABLE") {
+    const [table, options] = [right.build(build), { ...ofLeft, name }];
+    return kind === "INNER" ? stream.join(table, joiner, options) : stream.leftJoin(table, joiner, options);
+  }
+  const other = right.build(build) as typeof stream;
+  const { afterMs, beforeMs, graceMs } = within!;
+  const windows = (
+    graceMs === null ? JoinWindows.of(beforeMs) : JoinWindows.ofTimeDifferenceAndGrace(beforeMs, graceMs)
+  ).after(afterMs);
+  if (kind === "RIGHT") {
+    const exchanged = { key: ofLeft.key, value: ofRight.value, otherValue: ofLeft.value, name };
+    return other.leftJoin(stream, (own, partner) => joiner(partner, own), windows, exchanged);
+  }
+  const options = { ...ofLeft, otherValue: ofRight.value, name };
+  if (kind === "INNER") return stream.join(other, joiner, windows, options);
+  return kind === "LEFT"
+    ? stream.leftJoin(other, joiner, windows, options)
+    : stream.outerJoin(other, joiner, windows, options);
+}
+
+function joinTables(plan: JoinPlan, left: Relation, right: Relation, build: Build): RowTable {
+  const { kind, sides } = plan.join;
+  const joiner = joinerOf(left, right);
+  const [table, other] = [left.build(build), right.build(build)] as [RowTable, RowTable];
+  if (sides === "foreignKey") {
+    const keyOf: (row: Row) => Row | Windowed<Row> | null = joinKeyOf(plan, "left", left, build.run);
+    const serdes = serdesOf({ ...left, slots: [...left.slots, ...right.slots] }, build);
+    return kind === "INNER" ? table.join(other, keyOf, joiner, serdes) : table.leftJoin(other, keyOf, joiner, serdes);
+  }
+  if (kind === "RIGHT") return other.leftJoin(table, (own, partner) => joiner(partner, own));
+  if (kind === "INNER") return table.join(other, joiner);
+  return kind === "LEFT" ? table.leftJoin(other, joiner) : table.outerJoin(other, joiner);
+}

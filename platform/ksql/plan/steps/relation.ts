@@ -1,0 +1,76 @@
+// A step of a query's plan: the shape of its result, and how it becomes a part of a topology.
+import type { Row } from "@blumfeld/sql/values";
+import type { KStream, KTable, StreamsBuilder, Windowed } from "@blumfeld/streams";
+import type { Field } from "../../base/columns.ts";
+import type { KeyWindow } from "../../catalog/source.ts";
+import type { Format } from "../../formats/format.ts";
+import type { QueryRun } from "../environment.ts";
+import type { Slot } from "../layout.ts";
+
+/** The values of a record's key columns, with the window if it has one. */
+export type Key = Row | Windowed<Row>;
+
+export const keyRow = (key: Key): Row => (Array.isArray(key) ? key : (key as Windowed<Row>).key);
+
+export interface KeyShape {
+  readonly fields: readonly Field[];
+  readonly format: Format;
+  readonly window: KeyWindow | null;
+}
+
+export interface Build {
+  readonly builder: StreamsBuilder;
+  readonly run: QueryRun;
+}
+
+/** A line of EXPLAIN, and the steps from which this step gets its rows. */
+export interface Description {
+  readonly text: string;
+  readonly inputs: readonly Description[];
+}
+
+export interface Shape {
+  /** The columns of the records' values. Key columns are among them if an expression needs them. */
+  readonly slots: readonly Slot[];
+  readonly key: KeyShape;
+  /** The format that internal topics take for values. */
+  readonly valueFormat: Format;
+  readonly description: Description;
+}
+
+export type RowStream = KStream<Key | null, Row | null>;
+export type RowTable = KTable<Key, Row>;
+
+export interface StreamRelation extends Shape {
+  readonly type: "STREAM";
+  build(build: Build): RowStream;
+}
+
+export interface TableRelation extends Shape {
+  readonly type: "TABLE";
+  build(build: Build): RowTable;
+}
+
+export type Relation = StreamRelation | TableRelation;
+
+export const described = (text: string, ...inputs: readonly Shape[]): Description => ({
+  text,
+  inputs: inputs.map(({ description }) => description),
+});
+
+export const descriptionText = ({ inputs, text }: Description, indent = ""): string =>
+  `${indent}> ${text}\n${inputs.map((input) => descriptionText(input, `${indent}  `)).join("")}`;
+
+/** Gives each row new values. Null stays null. */
+export function mapped<Input extends Relation>(
+  input: Input,
+  shape: Partial<Shape>,
+  mapperOf: (run: QueryRun) => (row: Row, key: Key | null) => Row,
+): Input {
+  const build = (context: Build) => {
+    const map = mapperOf(context.run);
+    const mapValue = (row: Row | null, key: Key | null) => (row === null ? null : map(row, key));
+    return input.type === "STREAM" ? input.build(context).mapValues(mapValue) : input.build(context).mapValues(map);
+  };
+  return { ...input, ...shape, build };
+}

@@ -1,0 +1,97 @@
+// The steps that work on one row at a time: WHERE, HAVING, PARTITION BY, table functions and SELECT.
+import type { TypedExpression } from "@blumfeld/sql/expressions";
+import type { Row } from "@blumfeld/sql/values";
+import { refusal } from "../../base/errors.ts";
+import { typeExpression } from "../../expressions/index.ts";
+import { expressionText } from "../../syntax/text.ts";
+import { type Expression, nodesOf } from "../../syntax/tree.ts";
+import { checkNoMap } from "../analysis/keys.ts";
+import type { PlanEnvironment } from "../environment.ts";
+import { isSameSlot, predicateOf, projector, type Slot, scopeOf, typeCondition } from "../layout.ts";
+import { type Build, described, type Key, keyRow, type Relation, type StreamRelation } from "./relation.ts";
+import type { Explosion } from "./table-functions.ts";
+
+export function filtered<Input extends Relation>(
+  input: Input,
+  clause: "WHERE" | "HAVING",
+  condition: Expression,
+  environment: PlanEnvironment,
+): Input {
+  const typed = typeCondition(clause, condition, scopeOf(input.slots, environment));
+  const build = (context: Build) => {
+    const passes = predicateOf(typed, context.run, clause === "WHERE" ? "WhereFilter" : "Aggregate.HavingFilter");
+    const test = (_: Key | null, row: Row | null) => row !== null && passes(row);
+    return input.type === "STREAM" ? input.build(context).filter(test) : input.build(context).filter(test);
+  };
+  return { ...input, description: described(`[ FILTER ] ${expressionText(condition)}`, input), build };
+}
+
+/** Types the expressions of GROUP BY or PARTITION BY. */
+export function typeKeys(
+  keys: readonly Expression[],
+  slots: readonly Slot[],
+  environment: PlanEnvironment,
+): TypedExpression[] {
+  return typeColumns(keys, slots, environment).map((typed, index) => {
+    checkNoMap(typed.type, expressionText(keys[index]!), keys[index]!.at);
+    return typed;
+  });
+}
+
+/** Types expressions that become columns. */
+export function typeColumns(
+  expressions: readonly Expression[],
+  slots: readonly Slot[],
+  environment: PlanEnvironment,
+): TypedExpression[] {
+  const scope = scopeOf(slots, environment);
+  return expressions.map((expression) => {
+    const typed = typeExpression(expression, scope);
+    if (typed.type.kind !== "NULL") return typed;
+    throw refusal("A column needs a type, and NULL has none. Write CAST(NULL AS STRING) or the like.", expression.at);
+  });
+}
+
+/**
+ * Gives a stream new keys. `oldKey` has the columns of the present key: a record without a value gets a new key only
+ * from them.
+ */
+export function repartitioned(
+  input: StreamRelation,
+  keys: readonly Expression[],
+  oldKey: readonly (readonly Expression[])[],
+  environment: PlanEnvironment,
+): StreamRelation {
+  if (input.key.window !== null)
+    throw refusal("PARTITION BY cannot change the key of a windowed source. Use GROUP BY.", keys[0]?.at);
+  const typed = typeKeys(keys, input.slots, environment);
+  const keyIndexOf = (slot: Pick<Slot, "source" | "name">) =>
+    oldKey.findIndex((aliases) => aliases.some((alias) => alias.kind === "column" && isSameSlot(alias, slot)));
+  const keyIndexes = input.slots.map(keyIndexOf);
+  const needsValue = keys.map((key) => nodesOf(key).some((node) => node.kind === "column" && keyIndexOf(node) < 0));
+  const ofKey = typed.map(
+    (key, index): TypedExpression => (needsValue[index] ? { kind: "literal", type: key.type, value: null } : key),
+  );
+  const build = (context: Build) => {
+    const keyOf = projector(typed, context.run, "PartitionBy");
+    const keyOfKey = projector(ofKey, context.run, "PartitionBy");
+    const withoutValue = (key: Key | null) => keyOfKey(keyIndexes.map((index) => (key && keyRow(key)[index]) ?? null));
+    return input
+      .build(context)
+      .selectKey((key, row) => (keys.length === 0 ? null : row === null ? withoutValue(key) : keyOf(row)));
+  };
+  return {
+    ...input,
+    key: { ...input.key, fields: typed.map(({ type }, index) => ({ name: `ROWKEY_${index}`, type })) },
+    description: described(`[ REKEY ] ${keys.map(expressionText).join(", ") || "NULL"}`, input),
+    build,
+  };
+}
+
+export function exploded(input: StreamRelation, { rowsOf, slots }: Explosion): StreamRelation {
+  const build = (context: Build) => {
+    const explode = rowsOf(context.run);
+    return input.build(context).flatMapValues((row) => (row === null ? [] : explode(row)));
+  };
+  return { ...input, slots, description: described("[ FLAT_MAP ]", input), build };
+}

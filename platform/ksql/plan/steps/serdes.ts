@@ -1,0 +1,103 @@
+// The serdes of a query's topics and stores. Internal ones take the formats of the sources, as in ksqlDB.
+import type { Serde } from "@blumfeld/client";
+import type { RegistryClient } from "@blumfeld/registry/client";
+import type { Row } from "@blumfeld/sql/values";
+import { sessionWindowed, timeWindowed } from "@blumfeld/streams";
+import { type Field, keyColumns, valueColumns } from "../../base/columns.ts";
+import { SqlError } from "../../base/errors.ts";
+import type { Source } from "../../catalog/source.ts";
+import { checkFormat, type Format, rowSerde, wrappings } from "../../formats/index.ts";
+import type { Slot } from "../layout.ts";
+import type { Key, KeyShape } from "./relation.ts";
+
+export interface RecordSerdes {
+  readonly key: Serde<Key>;
+  readonly value: Serde<Row>;
+}
+
+export const jsonFormat: Format = { name: "JSON" };
+
+export const keyShapeOf = ({ columns, formats, window }: Source): KeyShape => ({
+  fields: keyColumns(columns),
+  format: formats.key,
+  window,
+});
+
+export function keySerde({ fields, format, window }: KeyShape, registry: RegistryClient | null): Serde<Key> {
+  const inner = rowSerde(format, "key", fields, registry);
+  if (window === null) return inner as Serde<Key>;
+  return (window.sizeMs === null ? sessionWindowed(inner) : timeWindowed(inner, window.sizeMs)) as Serde<Key>;
+}
+
+/** The serdes of a source's own topic. */
+export function sourceSerdes(source: Source, registry: RegistryClient | null): RecordSerdes {
+  const value = rowSerde(source.formats.value, "value", valueColumns(source.columns), registry);
+  return { key: keySerde(keyShapeOf(source), registry), value: nullable(value) };
+}
+
+function nullable(serde: Serde<Row>): Serde<Row> {
+  return {
+    name: serde.name,
+    isNullable: true,
+    serialize: serde.serialize.bind(serde),
+    deserialize: serde.deserialize.bind(serde),
+    headers: serde.headers?.bind(serde),
+    prepareRead: serde.prepareRead?.bind(serde),
+    prepareWrite: serde.prepareWrite?.bind(serde),
+  };
+}
+
+export function canHold(format: Format, part: "key" | "value", fields: readonly Field[]): boolean {
+  try {
+    checkFormat(format, part, fields);
+    return true;
+  } catch (error) {
+    if (error instanceof SqlError) return false;
+    throw error;
+  }
+}
+
+/** A single key column stands alone wherever the format leaves a choice. */
+export function withKeyWrapping({ wrapsSingle: _, ...format }: Format, columnCount: number): Format {
+  const { bare, wrapped } = wrappings(format.name);
+  return columnCount === 1 && bare && wrapped ? { ...format, wrapsSingle: false } : format;
+}
+
+/** The key of internal topics and stores: in the source's format, or in JSON if that format cannot hold it. */
+export function internalKey({ fields, format: { schemaId: _, ...format }, window }: KeyShape): KeyShape {
+  const own = withKeyWrapping(format, fields.length);
+  return { fields, window, format: canHold(own, "key", fields) ? own : withKeyWrapping(jsonFormat, fields.length) };
+}
+
+export const internalValueFormat = ({ delimiter, name, nullableRepresentation }: Format): Format => ({
+  name,
+  delimiter,
+  nullableRepresentation,
+});
+
+export function internalSerdes(
+  key: KeyShape,
+  format: Format,
+  fields: readonly Field[],
+  registry: RegistryClient | null,
+): RecordSerdes {
+  // KAFKA has no way to tell a row whose only column is null from a deleted row.
+  const own = format.name !== "KAFKA" && canHold(format, "value", fields) ? format : jsonFormat;
+  return { key: keySerde(internalKey(key), registry), value: nullable(rowSerde(own, "value", fields, registry)) };
+}
+
+/**
+ * The format of a store to which CREATE OR REPLACE may add columns. Its old rows must stay readable, so the format
+ * must find columns by their names.
+ */
+export const growingFormat = (format: Format): Format =>
+  ["JSON_SR", "AVRO"].includes(format.name) ? format : jsonFormat;
+
+/** The names of columns in internal topics. In a join they begin with the alias of their source. */
+export function storedFields(slots: readonly Slot[], isJoined: boolean): Field[] {
+  const names = slots.map(({ name, source }) => (isJoined && source !== null ? `${source}_${name}` : name));
+  return slots.map(({ type }, index) => {
+    const name = names[index]!;
+    return { name: names.indexOf(name) === index ? name : `${name}_${index}`, type };
+  });
+}

@@ -1,0 +1,130 @@
+// Makes rows of a source's records. A row is the record's value, followed by those of its other columns that the query
+// uses: headers, system columns and key columns.
+import type { Row, Value } from "@blumfeld/sql/values";
+import type { ConsumedRecord, Windowed } from "@blumfeld/streams";
+import { keyColumns, valueColumns } from "../../base/columns.ts";
+import { stringType } from "../../base/types.ts";
+import type { Source, TimestampColumn } from "../../catalog/source.ts";
+import { computeOf, typeExpression } from "../../expressions/index.ts";
+import type { Expression } from "../../syntax/tree.ts";
+import type { QuerySource } from "../analysis/names.ts";
+import { hasExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
+import { columnNode, rowContextOf, type Slot, scopeOf } from "../layout.ts";
+import { type Key, keyRow } from "./relation.ts";
+
+export type SourceRecord = Omit<ConsumedRecord<Key, Row | null>, "topic">;
+
+export class SourceRows {
+  readonly slots: readonly Slot[];
+  readonly #from: QuerySource;
+  readonly #environment: PlanEnvironment;
+  readonly #valueCount: number;
+
+  constructor(from: QuerySource, isUsed: (slot: Slot) => boolean, environment: PlanEnvironment) {
+    const { columns, timestamp } = from.source;
+    const valueCount = valueColumns(columns).length;
+    this.slots = from.slots.filter(
+      (slot, index) => index < valueCount || isUsed(slot) || slot.name === timestamp?.column,
+    );
+    this.#from = from;
+    this.#environment = environment;
+    this.#valueCount = valueCount;
+  }
+
+  /** Whether a record's value is its row already, and its timestamp the row's time. */
+  get isPlain(): boolean {
+    return this.slots.length === this.#valueCount && this.#from.source.timestamp === null;
+  }
+
+  /**
+   * Returns the function that appends the other columns to a record's value, with its timestamp as ROWTIME.
+   * It skips those that the row has already.
+   */
+  appender(): (record: SourceRecord, row: Value[]) => void {
+    const valueCount = this.#valueCount;
+    const getters = this.slots.slice(valueCount).map(({ name }) => getterOf(this.#from.source, name));
+    return (record, row) => {
+      for (let index = row.length - valueCount; index < getters.length; index++) row.push(getters[index]!(record));
+    };
+  }
+
+  /**
+   * Returns the function that turns a record's value into its row, in place, and returns the row's time. The time is -1
+   * if the record has none, and must be skipped.
+   */
+  completer(run: QueryRun): (record: SourceRecord) => number {
+    const append = this.appender();
+    const { columns, timestamp } = this.#from.source;
+    if (timestamp === null)
+      return (record) => {
+        if (record.value !== null) append(record, record.value as Value[]);
+        return record.timestamp;
+      };
+    const timeOf = rowTimeReader(timestamp, this.slots, this.#environment, run, "KsqlTopic.Source");
+    const rowTimeIndex = this.slots.findIndex(({ name }) => name === "ROWTIME");
+    // ksqlDB skips a tombstone because it has no time, and so keeps rows that were deleted.
+    const keepsTombstones =
+      hasExtensions(this.#environment) && valueColumns(columns).some(({ name }) => name === timestamp.column);
+    return (record) => {
+      if (record.value === null && keepsTombstones) return record.timestamp;
+      const row = (record.value as Value[] | null) ?? new Array<Value>(this.#valueCount).fill(null);
+      append(record, row);
+      const time = timeOf(row);
+      if (rowTimeIndex >= 0) row[rowTimeIndex] = time;
+      return time;
+    };
+  }
+}
+
+const windowOf = ({ key }: SourceRecord) => (key as Windowed<Row> | null)?.window;
+
+const systemGetters: Readonly<Record<string, (record: SourceRecord) => Value>> = {
+  ROWTIME: (record) => record.timestamp,
+  ROWPARTITION: (record) => record.partition,
+  ROWOFFSET: (record) => record.offset,
+  WINDOWSTART: (record) => windowOf(record)?.start ?? null,
+  WINDOWEND: (record) => windowOf(record)?.end ?? null,
+};
+
+const copied = (bytes: Buffer | null | undefined): Value => (bytes ? Buffer.from(bytes) : null);
+
+function getterOf({ columns }: Source, name: string): (record: SourceRecord) => Value {
+  const column = columns.find((each) => each.name === name);
+  if (column === undefined) return systemGetters[name]!;
+  const index = keyColumns(columns).indexOf(column);
+  if (index >= 0) return ({ key }) => (key === null ? null : (keyRow(key)?.[index] ?? null));
+  if (column.header === undefined) return ({ headers }) => headers.map(({ key, value }) => [key, copied(value)]);
+  return ({ headers }) => copied(headers.findLast(({ key }) => key === column.header)?.value);
+}
+
+/** Reads the column that WITH has named as TIMESTAMP. Returns -1, and logs why, if a row has no valid time. */
+export function rowTimeReader(
+  { column, format }: TimestampColumn,
+  slots: readonly Slot[],
+  environment: PlanEnvironment,
+  run: QueryRun,
+  step: string,
+): (row: Row) => number {
+  const at = { line: 1, column: 1, endLine: 1, endColumn: 1 };
+  const node = columnNode(slots.find(({ name }) => name === column)!, at);
+  const pattern: Expression = { kind: "literal", type: stringType, value: format, args: [], at };
+  const time: Expression =
+    format === null ? node : { kind: "call", name: "STRINGTOTIMESTAMP", args: [node, pattern], at };
+  const compute = computeOf(typeExpression(time, scopeOf(slots, environment)), rowContextOf(run, step));
+  const mustFail = environment.settings.get("ksql.timestamp.throw.on.invalid");
+  return (row) => {
+    try {
+      const value = compute(row);
+      if (typeof value === "number" && value >= 0) return value;
+      throw new RangeError(`it is ${value}, and must be from 0 to 2^53 milliseconds after 1970`);
+    } catch (cause) {
+      const error = new InvalidTime(`The timestamp column ${column} has no valid time`, { cause });
+      if (mustFail) throw error;
+      run.log(step, error, row, "skipped");
+      return -1;
+    }
+  };
+}
+
+/** Streams reports this like an unreadable record, but it must fail the query. */
+export class InvalidTime extends Error {}

@@ -1,0 +1,107 @@
+// The first step of a plan: reads a stream or a table.
+import { parseInstant } from "@blumfeld/core/java";
+import type { OffsetReset } from "@blumfeld/streams";
+import { refusal } from "../../base/errors.ts";
+import { type QuerySettings, streamsSetting } from "../../base/query-settings.ts";
+import type { QuerySource } from "../analysis/names.ts";
+import type { PlanEnvironment } from "../environment.ts";
+import { rowMaker, type Slot } from "../layout.ts";
+import {
+  type Build,
+  described,
+  mapped,
+  type Relation,
+  type RowStream,
+  type RowTable,
+  type StreamRelation,
+} from "./relation.ts";
+import {
+  growingFormat,
+  internalSerdes,
+  internalValueFormat,
+  keyShapeOf,
+  sourceSerdes,
+  storedFields,
+} from "./serdes.ts";
+import { SourceRows } from "./source-rows.ts";
+
+/** The store of a table that a query reads, unless the query has joins. */
+export const sourceStore = "KsqlTopic-Reduce";
+
+/** Where a query begins to read if it has no committed offset. `isLookedUp`: the source is a table that a stream joins. */
+export function offsetResetOf(
+  { source }: Pick<QuerySource, "source">,
+  settings: QuerySettings,
+  isLookedUp: boolean,
+): OffsetReset {
+  const time = settings.get("blumfeld.ksql.start.time");
+  if (time !== null) {
+    const timestamp = /^\d{5,}$/.test(time) ? Number(time) : parseInstant(time);
+    if (!(Number.isSafeInteger(timestamp) && timestamp >= 0))
+      throw refusal(
+        `blumfeld.ksql.start.time is '${time}'. Write a time such as 2026-01-31T08:00:00Z, or milliseconds since 1970.`,
+      );
+    return isLookedUp ? "earliest" : { timestamp };
+  }
+  const chosen = (
+    streamsSetting(settings, "auto.offset.reset") ?? streamsSetting(settings, "consumer.auto.offset.reset")
+  )?.toLowerCase();
+  if (chosen === undefined) return source.type === "TABLE" ? "earliest" : "latest";
+  if (chosen === "earliest" || chosen === "latest" || chosen === "none") return chosen;
+  throw refusal(`auto.offset.reset is '${chosen}'. Set it to earliest or latest, or set blumfeld.ksql.start.time.`);
+}
+
+/** A source's records as a stream, also those of a table. */
+export function recordsOf(
+  from: QuerySource,
+  isUsed: (slot: Slot) => boolean,
+  offsetReset: OffsetReset,
+  environment: PlanEnvironment,
+): StreamRelation {
+  const { source } = from;
+  const rows = new SourceRows(from, isUsed, environment);
+  return {
+    type: "STREAM",
+    slots: rows.slots,
+    key: keyShapeOf(source),
+    valueFormat: internalValueFormat(source.formats.value),
+    description: described(`[ SOURCE ] ${source.name}, from the topic ${source.topic}`),
+    build: ({ builder, run }) =>
+      builder.stream(source.topic, {
+        ...sourceSerdes(source, run.registry),
+        offsetReset,
+        timestampExtractor: rows.isPlain ? undefined : rows.completer(run),
+      }) as RowStream,
+  };
+}
+
+/** Keeps the latest row of each key in a store. `name` is that of the repartition topic, if the keys are new. */
+export function tableOf(records: StreamRelation, store: string, isJoined: boolean, name?: string): Relation {
+  const format = isJoined ? records.valueFormat : growingFormat(records.valueFormat);
+  const build = (context: Build) => {
+    const serdes = internalSerdes(records.key, format, storedFields(records.slots, isJoined), context.run.registry);
+    return records.build(context).toTable({ ...serdes, store, name }) as RowTable;
+  };
+  return { ...records, type: "TABLE", build };
+}
+
+/** The source of a query without joins. */
+export function sourceStep(from: QuerySource, isUsed: (slot: Slot) => boolean, environment: PlanEnvironment): Relation {
+  const reset = offsetResetOf(from, environment.settings, false);
+  if (from.source.type === "STREAM") return recordsOf(from, isUsed, reset, environment);
+  // A table keeps all its columns, because a query that replaces this one may need others in the rows that are stored.
+  return tableOf(
+    recordsOf(from, () => true, reset, environment),
+    sourceStore,
+    false,
+  );
+}
+
+/** Drops the columns that are not used. One always stays, because not every format has a row without columns. */
+export function narrowed(input: StreamRelation, isUsed: (slot: Slot) => boolean): StreamRelation {
+  const indexes = input.slots.flatMap((slot, index) => (isUsed(slot) ? [index] : []));
+  if (indexes.length === input.slots.length) return input;
+  if (indexes.length === 0) indexes.push(0);
+  const slots = indexes.map((index) => input.slots[index]!);
+  return mapped(input, { slots }, () => rowMaker(indexes.map((index) => (row) => row[index]!)));
+}

@@ -1,0 +1,54 @@
+// Table functions in SELECT. They run side by side, and each result is appended to a copy of the row.
+import type { Row, Value } from "@blumfeld/sql/values";
+import { refusal } from "../../base/errors.ts";
+import { typeTableFunction } from "../../expressions/index.ts";
+import { type Expression, type ExpressionOf, rewritten } from "../../syntax/tree.ts";
+import { checkCalls } from "../analysis/analyze.ts";
+import type { PlanEnvironment, QueryRun } from "../environment.ts";
+import { columnNode, guarded, type Slot, scopeOf } from "../layout.ts";
+
+export interface Explosion {
+  /** The columns of the new rows. */
+  readonly slots: readonly Slot[];
+  /** The expressions that were given, with a column in the place of each table function. */
+  readonly results: readonly Expression[];
+  rowsOf(run: QueryRun): (row: Row) => Row[];
+}
+
+/** Null if the expressions have no table function. */
+export function explosionOf(
+  expressions: readonly Expression[],
+  slots: readonly Slot[],
+  isOfTable: boolean,
+  environment: PlanEnvironment,
+): Explosion | null {
+  const calls: ExpressionOf<"call">[] = [];
+  const slotOf = (index: number) => ({ source: null, name: `KSQL_SYNTH_${index}` });
+  const results = expressions.map((expression) =>
+    rewritten(expression, (node) => {
+      if (node.kind !== "call" || environment.functions.kindOf(node.name) !== "table") return null;
+      for (const arg of node.args) checkCalls(arg, "another table function", environment, []);
+      return columnNode(slotOf(calls.push(node) - 1), node.at);
+    }),
+  );
+  if (calls.length === 0) return null;
+  if (isOfTable)
+    throw refusal(
+      `${calls[0]!.name} makes several rows with one key, so it works only on streams. Declare the topic as a stream.`,
+      calls[0]!.at,
+    );
+  const lists = calls.map((call) => typeTableFunction(call, scopeOf(slots, environment)));
+  const added = lists.map(({ type }, index) => ({
+    ...slotOf(index),
+    type: type.kind === "ARRAY" ? type.element : type,
+  }));
+  const rowsOf = (run: QueryRun) => {
+    const computes = lists.map((list) => guarded(list, run, "FlatMap", "skipped"));
+    return (row: Row) => {
+      const columns = computes.map((compute) => (compute(row) ?? []) as readonly Value[]);
+      const length = Math.max(...columns.map((column) => column.length));
+      return Array.from({ length }, (_, index) => [...row, ...columns.map((column) => column[index] ?? null)]);
+    };
+  };
+  return { slots: [...slots, ...added], results, rowsOf };
+}

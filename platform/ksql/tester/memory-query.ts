@@ -1,0 +1,70 @@
+// Runs a query's topology on Streams' test driver, between the topics of a cluster in memory.
+import { bytes, type Serde } from "@blumfeld/client";
+import type { Topology } from "@blumfeld/streams";
+import { TopologyTestDriver } from "@blumfeld/streams/test-driver";
+import type { QuerySettings } from "../base/query-settings.ts";
+import type { Source } from "../catalog/source.ts";
+import { InvalidTime, offsetResetOf } from "../plan/index.ts";
+import type { MemoryCluster, MemoryRecord } from "./memory-cluster.ts";
+
+export interface MemoryQueryOptions {
+  readonly id: string;
+  readonly sources: readonly Source[];
+  readonly sinkTopic: string | null;
+  readonly settings: QuerySettings;
+}
+
+const raw = { key: bytes() as Serde<Buffer>, value: bytes() as Serde<Buffer> };
+
+export class MemoryQuery {
+  readonly driver: TopologyTestDriver;
+  readonly #cluster: MemoryCluster;
+  readonly #sinkTopic: string | null;
+  /** Whether the query is to read the record at this index of the log, by topic. */
+  readonly #starts: ReadonlyMap<string, (record: MemoryRecord, index: number) => boolean>;
+  #next = 0;
+
+  constructor(cluster: MemoryCluster, topology: Topology, { id, settings, sinkTopic, sources }: MemoryQueryOptions) {
+    const mustFail = settings.get("ksql.fail.on.deserialization.error");
+    this.driver = new TopologyTestDriver(topology, {
+      applicationId: `_confluent-ksql-test_query_${id}`,
+      cacheBytesMax: 0,
+      deserializationErrorHandler: ({ error }) => (mustFail || error instanceof InvalidTime ? "fail" : "continue"),
+    });
+    this.#cluster = cluster;
+    this.#sinkTopic = sinkTopic;
+    const startOf = (source: Source) => {
+      const reset = offsetResetOf({ source }, settings, source.type !== sources[0]!.type);
+      const first = reset === "latest" ? cluster.log.length : cluster.startOf(source.topic);
+      const timeMin = typeof reset === "object" && "timestamp" in reset ? reset.timestamp : Number.NEGATIVE_INFINITY;
+      return (record: MemoryRecord, index: number) => index >= first && record.timestamp >= timeMin;
+    };
+    this.#starts = new Map(sources.map((source) => [source.topic, startOf(source)]));
+  }
+
+  reads(topic: string): boolean {
+    return this.#starts.has(topic);
+  }
+
+  /** Processes a record to the end, and appends the results to the log. Rejects if the query fails. */
+  async process(record: MemoryRecord): Promise<void> {
+    this.driver.createInputTopic(record.topic, raw).pipeRecord(record);
+    await this.driver.settled();
+    const topic = this.#sinkTopic;
+    if (topic === null) return;
+    for (const result of this.driver.createOutputTopic(topic, raw).readRecordsToList())
+      this.#cluster.append({ ...result, topic });
+  }
+
+  /** Processes the records of the log that the query has not seen. Returns whether there were any. */
+  async catchUp(): Promise<boolean> {
+    const { log } = this.#cluster;
+    const isBehind = this.#next < log.length;
+    while (this.#next < log.length) {
+      const index = this.#next++;
+      const record = log[index]!;
+      if (this.#starts.get(record.topic)?.(record, index)) await this.process(record);
+    }
+    return isBehind;
+  }
+}

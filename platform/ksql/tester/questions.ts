@@ -1,0 +1,47 @@
+// `blum ksql test --cases`: runs cases that come without their expected results, and reports what has happened. Another
+// program compares. The additions to ksqlDB are switched off, so that the results can be compared with ksqlDB's.
+import { type JsonObject, parseJson } from "@blumfeld/core/json";
+import type { Properties } from "../base/query-settings.ts";
+import type { ScriptStatement } from "../syntax/script.ts";
+import { TestFailure } from "./failure.ts";
+import { listIn } from "./plain-records.ts";
+import { runRecordsTest } from "./records-test.ts";
+import { runScriptTest } from "./script-test.ts";
+
+/** Takes a line of JSON, and returns one. */
+export async function answerQuestion(line: string): Promise<string> {
+  const question = parseJson(line) as JsonObject;
+  const id = JSON.stringify(question.get("id"));
+  try {
+    return `{"id":${id},${await answerOf(question)}}`;
+  } catch (error) {
+    const { kind, message, statement } = TestFailure.of(error);
+    return `{"id":${id},"error":${JSON.stringify({ kind, statement, message })}}`;
+  }
+}
+
+/** The members of the result, as JSON text. */
+async function answerOf(question: JsonObject): Promise<string> {
+  const statements = placed(listIn(question, "statements") as string[]);
+  const properties = Object.fromEntries((question.get("properties") as JsonObject | undefined) ?? []) as Properties;
+  const settings = { "blumfeld.ksql.extensions": "false", ...properties };
+  const kind = question.get("kind");
+  if (kind === "script") {
+    await runScriptTest(statements, { settings });
+    return `"done":${statements.length}`;
+  }
+  if (kind !== "records") throw new RangeError(`kind is ${kind}: it must be records or script`);
+  const [topics, inputs] = [listIn(question, "topics") as JsonObject[], listIn(question, "inputs") as JsonObject[]];
+  const { records, ...rest } = await runRecordsTest({ statements, topics, inputs }, { settings });
+  return `"records":${records},${JSON.stringify(rest).slice(1, -1)}`;
+}
+
+/** The statements as the lines of one script. */
+function placed(texts: readonly string[]): ScriptStatement[] {
+  let next = 1;
+  return texts.map((text) => {
+    const line = next;
+    next += text.split("\n").length;
+    return { text, isComplete: true, line, column: 1 };
+  });
+}
