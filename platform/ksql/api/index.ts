@@ -1,0 +1,2 @@
+// ksqlDB's REST API.
+export type * from "./backend.ts";
