@@ -1,7 +1,7 @@
 // Reads a local date and time with a pattern, as Java's DateTimeFormatter does, in English. Fields that the pattern does not have are taken from 1970-01-01
 // 00:00.
 
-import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs } from "./calendar.ts";
+import { dayMs, dayOf, daysOfMonth, hourMs, minuteMs, weekdayOf } from "./calendar.ts";
 import { dateTimeFormatter, dayNames, eraNames, monthNames } from "./date-dialects.ts";
 import { type Field, type PatternPart, parseDatePattern } from "./date-pattern.ts";
 import type { TimeZone } from "./time-zone.ts";
@@ -142,9 +142,10 @@ const ranges: Readonly<Record<string, readonly [min: number, max: number]>> = {
   s: [0, 59],
 };
 
-function resolved({ values, zone }: Fields): LocalTime | null {
+function resolved({ rules, values, zone }: Fields): LocalTime | null {
+  const isDayEnd = rules.isResolved && values.get("H") === 24 && [..."msSn"].every((letter) => !values.get(letter));
   for (const [letter, value] of values) {
-    const range = ranges[letter];
+    const range = isDayEnd && letter === "H" ? undefined : ranges[letter];
     if (range !== undefined && (value < range[0] || value > range[1])) return null;
   }
   const get = (letter: string, otherwise: number): number => values.get(letter) ?? otherwise;
@@ -155,6 +156,7 @@ function resolved({ values, zone }: Fields): LocalTime | null {
   const day = values.has("D")
     ? dayOf(year, 1, get("D", 1))
     : dayOf(year, month, Math.min(get("d", 1), daysOfMonth(year, month)));
+  if (rules.isResolved && (day >= dayOf(year + 1, 1, 1) || get("E", weekdayOf(day)) !== weekdayOf(day))) return null;
   const half = values.get("K") ?? (values.has("h") ? get("h", 12) % 12 : undefined);
   const hour = get("H", values.has("k") ? get("k", 24) % 24 : (half ?? 0) + get("a", 0) * 12);
   if (values.has("a") && get("a", 0) !== Math.floor(hour / 12)) return null;

@@ -67,6 +67,8 @@ export interface ReadingRules {
   readonly ignoresCase?: boolean;
   /** Whether an abbreviation such as PST stands for its region, with daylight saving time, and not for one offset. */
   readonly hasRegions?: boolean;
+  /** Whether the day of the week and of the year must fit the date, and 24:00 is the next midnight. */
+  readonly isResolved?: boolean;
 }
 
 const regions: readonly (readonly [abbreviations: RegExp, zone: string])[] = [
@@ -110,7 +112,7 @@ export function zoneFieldText(letters: string, zone: TimeZone, ms: number): stri
   if (letters === "VV") return zone.name;
   if (!letters.startsWith("z")) return offsetText(zone.offsetAt(ms), letters);
   if (zone.name === "UTC" && letters.length > 3) return "Coordinated Universal Time";
-  if (!zone.name.includes("/")) return zone.name;
+  if (!/\/|^[CEW]ET$/.test(zone.name)) return zone.name;
   if (letters.length > 3) return zoneName(zone, ms, "long", "en-US");
   for (const locale of abbreviatingLocales) {
     const name = zoneName(zone, ms, "short", locale);

@@ -19,6 +19,7 @@ the same. You can [add your own](user-functions.md).
   are read as times. A call that then fits several variants is refused: CAST its arguments.
 - \`T\`, \`U\`, \`S\`, \`K\` and \`V\` stand for any type, the same one throughout a call. \`[…]\` is optional, and \`...\` repeats.
 - Regular expressions have Java's syntax, and patterns of times are those of Java's DateTimeFormatter, in English.
+  The letter \`z\` writes an offset such as \`GMT+8\` for the zones that Node has no abbreviation for.
 - Aggregates that do not say "works on tables" cannot take a row back, and so only aggregate streams.
 
 | what is bounded, for one row | limit |

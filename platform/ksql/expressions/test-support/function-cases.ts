@@ -150,6 +150,11 @@ export const functionCases = casesOf(String.raw`
   FORMAT_DATE(FROM_DAYS(59), 'D ''of'' yyyy') → STRING 60 of 1970
   FORMAT_DATE(FROM_DAYS(59), 'HH') → failed: not a field of a DATE
   PARSE_DATE('2024/02', 'yyyy/MM') → DATE 2024-02-01
+  PARSE_DATE('Mon 2021-02-03', 'EEE yyyy-MM-dd') → failed: does not fit the pattern
+  PARSE_DATE('2021-366', 'yyyy-DDD') → failed: does not fit the pattern
+  PARSE_TIMESTAMP('2021-02-03 24:00', 'yyyy-MM-dd HH:mm') → TIMESTAMP 2021-02-04T00:00:00.000
+  PARSE_TIME('24:00', 'HH:mm') → TIME 00:00
+  STRINGTODATE('2021-02', 'yyyy-MM') → failed: lacks the year, the month or the day
   FORMAT_TIME(PARSE_TIME('12:05 am', 'hh:mm a'), 'HH.mm') → STRING 00.05
   PARSE_TIME('12:05', 'hh:mm') → failed: no hour of the day
   TIMESTAMPADD(DAYS, 1, TIMESTAMPSUB(MINUTES, 90, '2024-02-29')) → TIMESTAMP 2024-02-29T22:30:00.000

@@ -13,7 +13,14 @@ import { bigintType, dateType, intType, type SqlType, stringType, timestampType,
 import { perCall, scalarsOf, strict } from "../base/definition.ts";
 import { unitType } from "../base/signature.ts";
 import { fittedDays } from "../values/cast.ts";
-import { patternFor, patternWithHour, timestampReader, timestampWriter, zoneOf } from "../values/time-patterns.ts";
+import {
+  patternFor,
+  patternWithDay,
+  patternWithHour,
+  timestampReader,
+  timestampWriter,
+  zoneOf,
+} from "../values/time-patterns.ts";
 import { calendarMs } from "../values/times.ts";
 
 const scalar = scalarsOf("DATE / TIME");
@@ -138,7 +145,10 @@ export const timeFunctions = [
     strict(
       { string: stringType, pattern: stringType },
       timeType,
-      byPattern((pattern) => timestampReader(patternWithHour(patternFor("TIME", pattern)), null)),
+      byPattern((pattern) => {
+        const read = timestampReader(patternWithHour(patternFor("TIME", pattern)), null);
+        return (text: string) => read(text) % dayMs;
+      }),
     ),
   ),
   ...shifts("TIMESTAMP", timestampType, "", (value, ms) => wrapLong(addWhole(value, ms))),
@@ -166,7 +176,7 @@ export const timeFunctions = [
   scalar("DATETOSTRING", "Deprecated: FORMAT_DATE for days since 1970.", formatDate(intType)),
   scalar(
     "STRINGTODATE",
-    "Deprecated: PARSE_DATE that returns days since 1970, and ignores a time.",
-    parseDate(intType, (pattern) => pattern),
+    "Deprecated: PARSE_DATE that returns days since 1970, needs a whole date, and ignores a time.",
+    parseDate(intType, patternWithDay),
   ),
 ];

@@ -34,6 +34,14 @@ export function patternWithHour(pattern: string): string {
   throw new Error(`the pattern ${shown(pattern)} has no hour of the day; write HH, or hh with a`);
 }
 
+/** Throws unless the pattern says the year and the day in it. */
+export function patternWithDay(pattern: string): string {
+  const letters = lettersOf(pattern);
+  if (/[uy]/.test(letters) && (letters.includes("D") || (/[ML]/.test(letters) && letters.includes("d"))))
+    return pattern;
+  throw new Error(`the pattern ${shown(pattern)} lacks the year, the month or the day; use PARSE_DATE`);
+}
+
 /** Throws if the pattern is invalid. */
 export function timestampWriter(pattern: string, zone: TimeZone): (ms: Whole) => string {
   const write = dateFormatter(pattern, dateTimeFormatter, zone);
@@ -45,7 +53,7 @@ export function timestampWriter(pattern: string, zone: TimeZone): (ms: Whole) =>
  * 1970-01-01T00:00. A zone in the string goes before `zone`. With null for `zone`, the result is the local time.
  */
 export function timestampReader(pattern: string, zone: TimeZone | null): (text: string) => number {
-  const read = dateTimeReader(pattern, { ignoresCase: true, hasRegions: true });
+  const read = dateTimeReader(pattern, { ignoresCase: true, hasRegions: true, isResolved: true });
   return (text) => {
     const local = read(text);
     if (local === null) throw new Error(`${shown(text)} does not fit the pattern ${shown(pattern)}`);
