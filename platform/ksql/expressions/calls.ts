@@ -7,7 +7,7 @@ import type { AggregateDefinition, RowContext, ScalarDefinition } from "../funct
 import { type Argument, chooseVariant, fits, typeOfPattern } from "../functions/base/overloads.ts";
 import { patternText, type Signature, unitType } from "../functions/base/signature.ts";
 import type { Expression, ExpressionOf, TimeUnit } from "../syntax/tree.ts";
-import { typeLambda } from "./lambdas.ts";
+import { budgeted, typeLambda } from "./lambdas.ts";
 import { converted, literal, nullIfFailed, operation, placed, type Typing } from "./typed.ts";
 
 type CallNode = ExpressionOf<"call">;
@@ -20,12 +20,16 @@ const unitMs: Readonly<Record<TimeUnit, number>> = {
   DAYS: 86_400_000,
 };
 
+/** Reading a value costs less than making it. */
+const readingWeight = 1 / 16;
+
 /** Null for a lambda. A call or a cast that fails is a null argument, so that IFNULL and COALESCE can replace it. */
 function typeArgument(node: Expression, typing: Typing): TypedExpression | null {
   if (node.kind === "lambda") return null;
   if (node.kind === "unit") return literal(unitMs[node.unit], unitType);
   const typed = typing.type(node);
-  return node.kind === "call" || node.kind === "cast" ? nullIfFailed(typed, typing.scope) : typed;
+  if (node.kind === "call" || node.kind === "cast") return nullIfFailed(typed, typing.scope);
+  return node.kind === "literal" ? typed : budgeted(typed, typing, readingWeight);
 }
 
 /** Chooses the variant, and converts the arguments for it. */

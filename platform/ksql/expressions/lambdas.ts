@@ -13,18 +13,26 @@ function spend(budget: Budget, steps: number): void {
   if (budget.stepsLeft < 0) throw new Error(`lambdas may take ${lambdaStepsMax} steps for a row, and these need more`);
 }
 
-function stepsOf(value: Value): number {
-  if (typeof value === "string" || value instanceof Uint8Array) return value.length >> 3;
-  if (typeof value !== "object" || value === null) return 0;
-  return Array.isArray(value) ? value.length : (value as MapValue).keys.length;
+/** `weight` is the number of steps for an element, or for eight characters. */
+function spendOn(value: Value, budget: Budget, weight: number): void {
+  if (typeof value === "string" || value instanceof Uint8Array) spend(budget, (value.length >> 3) * weight);
+  else if (typeof value === "object" && value !== null)
+    spend(budget, (Array.isArray(value) ? value.length : (value as MapValue).keys.length) * weight);
 }
 
-/** In a lambda, counts the size of the expression's value, since loops in loops could fill the memory. */
-export function budgeted(typed: TypedExpression, { budget }: Typing): TypedExpression {
+/** Members count each time that they occur, because each occurrence will be serialized. */
+function spendOnAll(value: Value, budget: Budget): void {
+  spendOn(value, budget, 1);
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return;
+  for (const member of Array.isArray(value) ? value : Object.values(value)) spendOnAll(member, budget);
+}
+
+/** In a lambda, counts the size of the expression's value, since loops in loops could take all memory or time. */
+export function budgeted(typed: TypedExpression, { budget }: Typing, weight = 1): TypedExpression {
   if (budget === null) return typed;
   return operation("COUNTED", [typed], typed.type, null, ([compute]) => (row) => {
     const value = compute!(row);
-    spend(budget, stepsOf(value));
+    spendOn(value, budget, weight);
     return value;
   });
 }
@@ -52,7 +60,9 @@ export function typeLambda(
       values[0] = first;
       values[1] = second;
       values[2] = third;
-      return compute!(row);
+      const result = compute!(row);
+      spendOnAll(result, budget);
+      return result;
     };
     return call as never;
   });

@@ -23,6 +23,7 @@ export const functionCases = casesOf(String.raw`
   ROUND(DEGREES(ASIN(0.5) + ACOS(0.5) + ATAN(1) + ATAN2(1, -1)), 10) → DOUBLE 270.0
   ROUND(SINH(LN(2)) + COSH(LN(2)) + TANH(LN(2)), 12) → DOUBLE 2.6
   RADIANS(180) → DOUBLE 3.141592653589793
+  ARRAY[LN(3), EXP(10), POWER(10, -5), POWER(-3, 33), POWER(-8, 0.5), LN(0)] → ARRAY<DOUBLE> [1.0986122886681098, 22026.465794806718, 1.0E-5, -5.559060566555523E15, NaN, -Infinity]
   LOG(1, 5) → DOUBLE NaN
   RANDOM() → DOUBLE 0.25
   ROUND(GEO_DISTANCE(0, 0, 0, 180)) → BIGINT 20015
@@ -133,6 +134,7 @@ export const functionCases = casesOf(String.raw`
   TRANSFORM(MAP('a' := 1), (k, v) => UCASE(k), (k, v) => v * 1e0) → MAP<STRING, DOUBLE> {A=1.0}
   TRANSFORM(MAP('a' := 1, 'b' := 1), (k, v) => v, (k, v) => k) → failed: a key twice
   TRANSFORM(GENERATE_SERIES(1, 100), x => LEN(LPAD('', 16000000, 'a'))) → failed: 20000000 steps
+  TRANSFORM(ARRAY[LPAD('', 16000000, 'a')], s => TRANSFORM(GENERATE_SERIES(1, 100), x => ARRAY[s])) → failed: 20000000 steps
   FILTER(ARRAY[1, NULL, 3], x => x > 1) → ARRAY<INTEGER> [3]
   FILTER(MAP('a' := 1, 'b' := 2), (k, v) => v = 2) → MAP<STRING, INTEGER> {b=2}
   FILTER(ARRAY[1], x => x) → refused: must return BOOLEAN

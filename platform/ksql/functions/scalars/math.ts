@@ -17,6 +17,7 @@ import { anyDecimal } from "../base/signature.ts";
 import { asDecimal, type DecimalType } from "../values/families.ts";
 import { shown } from "../values/limits.ts";
 import { doubleToLong, fitted } from "../values/numbers.ts";
+import { exp, log, power } from "../values/powers.ts";
 
 const scalar = scalarsOf("MATHEMATICAL");
 
@@ -93,7 +94,7 @@ const ofDouble = (name: string, description: string, compute: (value: number) =>
   scalar(name, description, strict({ value: doubleType }, doubleType, compute));
 
 const logarithm = (base: number, value: number): number =>
-  base <= 0 || base === 1 ? Number.NaN : Math.log(value) / Math.log(base);
+  base <= 0 || base === 1 ? Number.NaN : log(value) / log(base);
 
 function earthRadius(unit: string): number {
   if (/^(?:km|kilomet(?:er|re)s?)$/i.test(unit)) return 6371;
@@ -138,8 +139,8 @@ export const mathFunctions = [
   ),
   ofDouble("SQRT", "The square root.", Math.sqrt),
   ofDouble("CBRT", "The cube root.", Math.cbrt),
-  ofDouble("EXP", "e to the power of the value.", Math.exp),
-  ofDouble("LN", "The natural logarithm.", Math.log),
+  ofDouble("EXP", "e to the power of the value.", exp),
+  ofDouble("LN", "The natural logarithm.", log),
   ofDouble("SIN", "The sine of an angle in radians.", Math.sin),
   ofDouble("COS", "The cosine of an angle in radians.", Math.cos),
   ofDouble("TAN", "The tangent of an angle in radians.", Math.tan),
@@ -160,12 +161,12 @@ export const mathFunctions = [
   scalar(
     "POWER",
     "The base to the power of the exponent.",
-    strict({ base: doubleType, exponent: doubleType }, doubleType, Math.pow),
+    strict({ base: doubleType, exponent: doubleType }, doubleType, power),
   ),
   scalar(
     "LOG",
     "The logarithm. Without a base, the natural one.",
-    strict({ value: doubleType }, doubleType, Math.log),
+    strict({ value: doubleType }, doubleType, log),
     strict({ base: doubleType, value: doubleType }, doubleType, logarithm),
   ),
   scalar(
