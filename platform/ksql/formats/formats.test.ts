@@ -84,6 +84,10 @@ describe("JSON", () => {
 
   test("is written with all digits", () => {
     expect(String(codec({ name: "JSON" }, everything).write(full))).toBe(fullJson);
+    const odd = codec({ name: "JSON" }, fieldsOf({ M: mapOf(doubleType) })).write([
+      { keys: [null], values: [Number.NaN] },
+    ]);
+    expect(String(odd)).toBe('{"M":{"null":"NaN"}}');
   });
 
   test.each<[string, types.SqlType, Value]>([
@@ -266,7 +270,6 @@ describe("AVRO", () => {
     await expect(infer({ name: "AVRO", schemaId: 8 }, "value")).rejects.toThrow(/no schema with the id 8/);
     await expect(infer({ name: "PROTOBUF" }, "key")).rejects.toThrow(/KEY_FORMAT/);
     await expect(infer({ name: "AVRO" }, "key", null)).rejects.toThrow(/ksql.schema.registry.url/);
-    expect(await client.incompatibilities("t-key", { type: "AVRO", text: '"int"', references: [] })).toHaveLength(1);
     await client.deleteSubject("t-key");
     await expect(infer({ name: "AVRO" }, "key")).rejects.toThrow(/no subject t-key/);
   });
@@ -312,10 +315,17 @@ describe("JSON_SR", () => {
 
   test("follows references", async () => {
     const { read, write } = await inferred({ to: { $ref: "#/definitions/place" }, size: { enum: ["S", "L"] } });
-    const bytes = framed(7, JSON.stringify({ to: { zip: 1 }, size: "L" }));
-    expect([read(bytes), write([[1], "L"])]).toEqual([[[1], "L"], bytes]);
-    expect(() => write([[1], "M"])).toThrow(/size/);
+    const bytes = framed(7, JSON.stringify({ size: "L", to: { zip: 1 } }));
+    expect([read(bytes), write(["L", [1]])]).toEqual([["L", [1]], bytes]);
+    expect(() => write(["M", [1]])).toThrow(/size/);
     await expect(inferred({ next: { $ref: "#" } })).rejects.toThrow(/contains itself/);
+  });
+
+  test("orders columns as Java's HashMap does, unless the schema has indexes", async () => {
+    const bytes = framed(7, '{"q":"q","b":"b","p":"p"}');
+    const [plain, indexed] = [{ type: "string" }, (index: number) => ({ type: "string", "connect.index": index })];
+    expect((await inferred({ q: plain, b: plain, p: plain })).read(bytes)).toEqual(["p", "q", "b"]);
+    expect((await inferred({ q: indexed(1), b: indexed(0), p: indexed(2) })).read(bytes)).toEqual(["b", "q", "p"]);
   });
 
   test("reads a choice as a struct", async () => {

@@ -2,6 +2,7 @@
 // Connect's mapping knows.
 import { DataError } from "@blumfeld/connect/data";
 import type { FormatMapping } from "@blumfeld/connect/mappings";
+import { inHashOrder, javaStringHash } from "@blumfeld/core/java";
 import { isJsonArray, isJsonObject, type Json, type JsonObject, writeJson } from "@blumfeld/core/json";
 import type { JsonSchema, Schema as ParsedSchema } from "@blumfeld/schemas";
 
@@ -29,6 +30,9 @@ const isNullType = (json: Json): boolean => isJsonObject(json) && json.get("type
 const objectOf = (members: Readonly<Record<string, Json>>): JsonObject => new Map(Object.entries(members));
 const orNull = (json: Json): Json => objectOf({ oneOf: [objectOf({ type: "null" }), json] });
 
+/** ksqlDB has the properties that no `connect.index` orders in the order of Java's HashMap. */
+const inColumnOrder = (properties: JsonObject) => inHashOrder([...properties], ([name]) => javaStringHash(name));
+
 function plainJson({ json: root, resources }: JsonSchema, hasChoices: boolean): Json {
   let partCount = 0;
   const visit = (json: Json, outer: Resource, depth: number): Json => {
@@ -41,7 +45,7 @@ function plainJson({ json: root, resources }: JsonSchema, hasChoices: boolean): 
     for (const key of ["$ref", "$id", "definitions", "$defs"]) members.delete(key);
     for (const [key, part] of members) {
       if (key === "properties" && isJsonObject(part))
-        members.set(key, new Map([...part].map(([name, each]) => [name, inner(each)])));
+        members.set(key, new Map(inColumnOrder(part).map(([name, each]) => [name, inner(each)])));
       else if (["items", "additionalProperties", "oneOf", "anyOf", "allOf"].includes(key))
         members.set(key, isJsonArray(part) ? part.map(inner) : inner(part));
     }
@@ -54,8 +58,9 @@ function plainJson({ json: root, resources }: JsonSchema, hasChoices: boolean): 
   return visit(root, resources.root, 0);
 }
 
-/** Says the type of a schema that only implies it. */
+/** Says the type of a schema that only implies it, or contradicts itself. */
 function withType(members: Map<string, Json>, hasChoices: boolean): Json {
+  if (members.get("type") === "string" && members.get("connect.type") !== "bytes") members.delete("connect.type");
   const [symbols, parts] = [members.get("enum"), members.get("allOf")];
   if (
     !members.has("type") &&

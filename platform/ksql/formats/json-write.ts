@@ -3,7 +3,6 @@ import { utf8JsonString } from "@blumfeld/core/json";
 import type { MapValue, Row, Value } from "@blumfeld/sql/values";
 import type { Field } from "../base/columns.ts";
 import type { SqlType } from "../base/types.ts";
-import { Misfit, within } from "./misfit.ts";
 import { scalarWriter } from "./scalar-text.ts";
 
 export type WriteJson = (value: Value) => string;
@@ -36,7 +35,6 @@ function writerOf(type: SqlType, own: OwnWriters): WriteJson {
 
 function mapWriter(writeKey: WriteJson, write: WriteJson): WriteJson {
   const nameOf = (key: Value): string => {
-    if (key === null) throw new Misfit("a map has the key null, which JSON cannot hold");
     const text = writeKey(key);
     return text.startsWith('"') ? text : utf8JsonString(text);
   };
@@ -52,12 +50,7 @@ function structWriter(fields: readonly Field[], own: OwnWriters): WriteJson {
   const starts = fields.map(({ name }, at) => `${at === 0 ? "{" : ","}${utf8JsonString(name)}:`);
   return (row) => {
     let text = "";
-    let at = 0;
-    try {
-      for (; at < writers.length; at++) text += starts[at]! + writers[at]!((row as Row)[at]!);
-    } catch (error) {
-      throw within(fields[at]!.name, error);
-    }
+    for (let at = 0; at < writers.length; at++) text += starts[at]! + writers[at]!((row as Row)[at]!);
     return `${text}}`;
   };
 }

@@ -1,5 +1,5 @@
-// A Schema Registry without a network for one test. It compares schemas when it is asked to, but registers any, as the
-// registry of ksqlDB's own test runners does.
+// A Schema Registry without a network for one test. Like that of ksqlDB's own test runners, it checks no compatibility:
+// test files register a sink's schema beforehand, and expect the query's own to be accepted after it.
 import { RegistryClient } from "@blumfeld/registry/client";
 import { dropMockRegistry } from "@blumfeld/registry/mock";
 import { type SchemaType, schemaFormats } from "@blumfeld/schemas";

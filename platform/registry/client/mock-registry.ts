@@ -1,5 +1,5 @@
 // A registry in the process's memory, for tests: the address `mock://NAME`. It answers at once, so a serde that uses it
-// never waits. It numbers schemas and keeps their versions, but registers incompatible ones too and stores no rules.
+// never waits. It numbers schemas and keeps their versions, but checks no compatibility and stores no rules.
 import { createHash } from "node:crypto";
 import { hyphenated } from "@blumfeld/core/base";
 import type { ResolvedReference, SchemaReference } from "@blumfeld/schemas";
@@ -86,18 +86,6 @@ export class MockRegistry {
 
   deleteSubject(subject: string): void {
     this.#subjects.delete(subject);
-  }
-
-  /** The reasons why the schema cannot read what the subject's latest version writes, as at the level BACKWARD. */
-  async incompatibilities(subject: string, given: NewSchema): Promise<string[]> {
-    const latest = this.#subjects.get(subject)?.at(-1);
-    if (latest === undefined) return [];
-    if (latest.type !== given.type) return [`the subject has a schema of the type ${latest.type}`];
-    const format = (await import("@blumfeld/schemas")).schemaFormats[given.type];
-    const parse = ({ references, text }: NewSchema) => format.parse(text, this.resolve(references), { isNew: false });
-    return parse(given)
-      .incompatibilitiesWith(parse(latest))
-      .map(({ description }) => description);
   }
 
   lookUp(subject: string, given: NewSchema): RegisteredSchema {
