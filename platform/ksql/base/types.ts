@@ -48,7 +48,7 @@ export function typeText(type: SqlType): string {
     case "MAP":
       return `MAP<${typeText(type.key)}, ${typeText(type.value)}>`;
     case "ROW":
-      return `STRUCT<${type.fields.map((field) => `${quotedName(field.name)} ${typeText(field.type)}`).join(", ")}>`;
+      return `STRUCT<${type.fields.map((field) => `${quotedName(field.name)} ${typeText(field.type)}`).join(", ") || " "}>`;
     default:
       return typeName(type);
   }

@@ -38,7 +38,7 @@ export function defaultFormat(settings: QuerySettings, part: Part): FormatName {
   );
 }
 
-/** A format with its options. A sink inherits the delimiter and the form of nulls from a source with the same format. */
+/** A format with its options. From a source with the same format, a sink inherits the delimiter and Protobuf's options. */
 export function formatWith(
   name: FormatName,
   part: Part,
@@ -66,7 +66,7 @@ export function formatWith(
     name,
     delimiter: delimiterOf(options, option("DELIMITER", name === "DELIMITED")) ?? same?.delimiter,
     schemaId: options.integer(option("SCHEMA_ID", usesRegistry(name)), 0, 2 ** 31 - 1),
-    schemaFullName,
+    schemaFullName: schemaFullName ?? (isProtobuf ? same?.schemaFullName : undefined),
     nullableRepresentation: nulls ?? same?.nullableRepresentation,
   };
 }

@@ -22,7 +22,7 @@ export interface Cluster {
   createTopic(topic: NewTopic): Promise<void>;
   deleteTopic(name: string): Promise<void>;
   readonly registry: RegistryClient | null;
-  /** For tests: a topic that a statement names is taken as it is, and is created if it is missing. */
+  /** For tests: a topic that a statement names is taken as it is, with its schemas, and is created if it is missing. */
   readonly takesAnyTopic?: boolean;
 }
 

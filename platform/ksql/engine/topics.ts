@@ -95,7 +95,8 @@ export async function schemasToRegister(source: Source, draft: Draft): Promise<N
     const exists = (await registry!.versions(subject)).length > 0;
     if ((exists || draft.plannedFields(subject) !== undefined) && !source.isDerived && format.schemaId === undefined)
       continue;
-    const problems = exists ? await registry!.incompatibilities(subject, schema) : [];
+    const problems =
+      exists && draft.cluster.takesAnyTopic !== true ? await registry!.incompatibilities(subject, schema) : [];
     if (problems.length > 0) {
       const nextStep = "Choose another KAFKA_TOPIC, change the columns, or change the subject's compatibility level.";
       throw refusal(

@@ -4,7 +4,7 @@ export type { RunnablePlan, StoredTable } from "./persistent-plan.ts";
 export type { LookUp } from "./pull/look-ups.ts";
 export { type PullPlan, planPull } from "./pull/pull-plan.ts";
 export { pullStream, pullTable, type StoredEntry, type TableStore } from "./pull/pull-rows.ts";
-export { type Emit, type PushPlan, planPush } from "./push-plan.ts";
+export { type Emit, isScalable, type PushPlan, planPush } from "./push-plan.ts";
 export type { PartitionCounts } from "./steps/join-steps.ts";
 export { type Description, descriptionText, type Key, keyRow } from "./steps/relation.ts";
 export { type RecordSerdes, sourceSerdes } from "./steps/serdes.ts";

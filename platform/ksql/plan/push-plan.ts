@@ -2,6 +2,8 @@
 import type { Row } from "@blumfeld/sql/values";
 import type { OffsetReset, Topology, Windowed } from "@blumfeld/streams";
 import type { Column } from "../base/columns.ts";
+import type { QuerySettings } from "../base/query-settings.ts";
+import type { Catalog } from "../catalog/catalog.ts";
 import type { KeyWindow, Source } from "../catalog/source.ts";
 import { expressionText } from "../syntax/text.ts";
 import type { Query } from "../syntax/tree.ts";
@@ -80,6 +82,16 @@ export function planPush(query: Query, partitions: PartitionCounts, environment:
       return build.builder.build();
     },
   };
+}
+
+/** Whether a push query is what ksqlDB calls scalable: it filters and projects the new results of one persistent query. */
+export function isScalable(
+  { offsetReset, onRecords, sources }: PushPlan,
+  catalog: Catalog,
+  settings: QuerySettings,
+): boolean {
+  const isSimple = onRecords !== null && offsetReset === "latest";
+  return settings.get("ksql.query.push.v2.enabled") && isSimple && catalog.writersOf(sources[0]!.name).length === 1;
 }
 
 function tombstoneMaker({ key: aliases, select }: Analysis): (key: Key) => Row {

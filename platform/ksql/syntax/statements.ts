@@ -70,7 +70,8 @@ export type StatementBody =
     }
   | ({ readonly kind: "alter" } & Omit<Declaration, "options">)
   | { readonly kind: "createType"; readonly name: string; readonly type: TypeNode; readonly ifNotExists: boolean }
-  | { readonly kind: "dropType" | "dropConnector"; readonly name: string; readonly ifExists: boolean }
+  | { readonly kind: "dropType"; readonly name: string; readonly ifExists: boolean }
+  | { readonly kind: "dropConnector"; readonly name: string; readonly ifExists: boolean }
   /** A null `queryId` stands for ALL. */
   | { readonly kind: "terminate" | "pause" | "resume"; readonly queryId: string | null }
   | {
@@ -83,7 +84,8 @@ export type StatementBody =
   | { readonly kind: "show"; readonly listed: Listed; readonly isExtended: boolean }
   | { readonly kind: "describe"; readonly name: string; readonly isExtended: boolean }
   | { readonly kind: "describeAll"; readonly type: SourceType; readonly isExtended: boolean }
-  | { readonly kind: "describeFunction" | "describeConnector"; readonly name: string }
+  | { readonly kind: "describeFunction"; readonly name: string }
+  | { readonly kind: "describeConnector"; readonly name: string }
   | { readonly kind: "explainQuery"; readonly queryId: string }
   | { readonly kind: "explain"; readonly statement: Statement }
   | {

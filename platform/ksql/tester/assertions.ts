@@ -58,7 +58,7 @@ export class Assertions {
     this.#taken.set(source.topic, index + 1);
     const { key, value } = await decoded(record, source, this.#engine);
     const row: Value[] = value === null ? valueColumns(source.columns).map(() => null) : [...value];
-    rows.appender()({ ...record, key, value, partition: 0, offset: index }, row);
+    rows.appender()({ ...record, key, value }, row);
     const found = fields.map((field) => row[rows.slots.indexOf(field)]!);
     const isEqual = fields.every(({ name: column, type }, position) =>
       areEqual(keyOf(type), expected.get(column)!, found[position]!),

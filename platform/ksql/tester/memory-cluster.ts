@@ -1,5 +1,6 @@
 // A cluster for tests: topics and a registry in memory. All records are in one log, in the order of their writing.
 import type { RecordHeader } from "@blumfeld/core/model";
+import { partitionOfKey } from "@blumfeld/core/protocol";
 import type { Cluster, NewTopic, TopicFacts } from "../engine/index.ts";
 import { memoryRegistry } from "./memory-registry.ts";
 
@@ -9,6 +10,13 @@ export interface MemoryRecord {
   readonly value: Buffer | null;
   readonly timestamp: number;
   readonly headers: readonly RecordHeader[];
+  /** Whether the record comes from a test file. */
+  readonly isInput?: boolean;
+}
+
+export interface LoggedRecord extends MemoryRecord {
+  readonly partition: number;
+  readonly offset: number;
 }
 
 /** A query that reads what it writes would otherwise fill the memory. */
@@ -18,13 +26,18 @@ export class MemoryCluster implements Cluster {
   readonly schemas = memoryRegistry();
   readonly registry = this.schemas.client;
   readonly topics = new Map<string, TopicFacts>();
-  readonly log: MemoryRecord[] = [];
+  readonly log: LoggedRecord[] = [];
   readonly takesAnyTopic: boolean;
+  readonly #hasPartitions: boolean;
+  /** The end offset of each partition of each topic. */
+  readonly #ends = new Map<string, number[]>();
   /** For each deleted topic, the length of the log at its deletion. */
   readonly #deletedAt = new Map<string, number>();
 
-  constructor({ takesAnyTopic }: { readonly takesAnyTopic: boolean }) {
-    this.takesAnyTopic = takesAnyTopic;
+  /** Without `hasPartitions`, all records are in partition 0, and topics are as statements want them. */
+  constructor(hasPartitions: boolean) {
+    this.#hasPartitions = hasPartitions;
+    this.takesAnyTopic = !hasPartitions;
   }
 
   async topic(name: string): Promise<TopicFacts | null> {
@@ -37,11 +50,19 @@ export class MemoryCluster implements Cluster {
 
   async deleteTopic(name: string): Promise<void> {
     this.topics.delete(name);
+    this.#ends.delete(name);
     this.#deletedAt.set(name, this.log.length);
   }
 
   append(record: MemoryRecord): void {
-    if (this.log.push(record) > recordsMax)
+    const { key, topic } = record;
+    const count = this.#hasPartitions ? (this.topics.get(topic)?.partitions ?? 1) : 1;
+    const partition = key === null || count === 1 ? 0 : partitionOfKey(key, count);
+    const ends = this.#ends.get(topic) ?? [];
+    const offset = ends[partition] ?? 0;
+    ends[partition] = offset + 1;
+    this.#ends.set(topic, ends);
+    if (this.log.push({ ...record, partition, offset }) > recordsMax)
       throw new RangeError(`The test has written more than ${recordsMax} records. Does a query read its own results?`);
   }
 
@@ -50,7 +71,7 @@ export class MemoryCluster implements Cluster {
     return this.#deletedAt.get(topic) ?? 0;
   }
 
-  recordsOf(topic: string): MemoryRecord[] {
+  recordsOf(topic: string): LoggedRecord[] {
     return this.log.slice(this.startOf(topic)).filter((record) => record.topic === topic);
   }
 

@@ -3,7 +3,9 @@ import { refusal } from "../base/errors.ts";
 import type { Properties } from "../base/query-settings.ts";
 import { Catalog, type PersistentQuery } from "../catalog/catalog.ts";
 import {
+  type Change,
   Draft,
+  type EncodedRecord,
   environmentOf,
   isChange,
   isWrite,
@@ -34,10 +36,12 @@ export class MemoryQueries {
   readonly #cluster: MemoryCluster;
   readonly #functions: Functions;
   readonly #run: QueryRun;
+  readonly #skipsEarlierRecords: boolean;
   readonly #running = new Map<string, { readonly query: PersistentQuery; readonly runner: MemoryQuery }>();
   #paused: ReadonlySet<string> = new Set();
 
-  constructor(cluster: MemoryCluster, functions: Functions, run: QueryRun) {
+  constructor(cluster: MemoryCluster, functions: Functions, run: QueryRun, skipsEarlierRecords: boolean) {
+    this.#skipsEarlierRecords = skipsEarlierRecords;
     this.#cluster = cluster;
     this.#functions = functions;
     this.#run = run;
@@ -68,6 +72,7 @@ export class MemoryQueries {
       await old?.runner.driver.restart({ topology });
       const options = {
         id,
+        skipsEarlierRecords: this.#skipsEarlierRecords,
         sources: sources.map((name) => inputs.sources.get(name)!),
         sinkTopic: sink === null ? null : inputs.sources.get(sink)!.topic,
         settings: environmentOf(query, this.#functions).settings,
@@ -90,8 +95,15 @@ export class MemoryQueries {
   }
 }
 
+export interface EngineOptions extends TesterOptions {
+  /** Whether topics are as on a cluster: they have their partitions, and statements must agree with them. */
+  readonly hasPartitions?: boolean;
+  /** Whether a query gets only the records that are written after its start, whatever its settings say. */
+  readonly skipsEarlierRecords?: boolean;
+}
+
 export class MemoryEngine {
-  readonly cluster = new MemoryCluster({ takesAnyTopic: true });
+  readonly cluster: MemoryCluster;
   readonly queries: MemoryQueries;
   readonly run: QueryRun;
   catalog = Catalog.empty;
@@ -99,11 +111,13 @@ export class MemoryEngine {
   readonly #functions: Functions;
   #queryNumber = 0;
 
-  constructor({ functions = builtInFunctions, log = () => undefined, settings = {} }: TesterOptions = {}) {
+  constructor(options: EngineOptions = {}) {
+    const { functions = builtInFunctions, hasPartitions = false, log = () => undefined, settings = {} } = options;
     this.#functions = functions;
+    this.cluster = new MemoryCluster(hasPartitions);
     this.session = new Session({ "auto.offset.reset": "earliest", ...settings });
     this.run = { registry: this.cluster.registry, now: Date.now, random: Math.random, log };
-    this.queries = new MemoryQueries(this.cluster, functions, this.run);
+    this.queries = new MemoryQueries(this.cluster, functions, this.run, options.skipsEarlierRecords === true);
   }
 
   get environment(): PlanEnvironment {
@@ -112,23 +126,37 @@ export class MemoryEngine {
 
   /** Runs a statement. The queries do not process records yet. Rejects with an SqlError if it is refused. */
   async execute(statement: Statement): Promise<void> {
-    const { catalog, cluster, environment, session } = this;
+    const { cluster, environment, session } = this;
     const changed = session.with(statement);
     if (changed !== null) this.session = changed;
     else if (isWrite(statement)) {
       const { records, source } = prepareWrite(statement, environment, this.run);
-      for (const record of await Promise.all(records.map(recordEncoder(source, cluster.registry))))
-        cluster.append({ ...record, timestamp: record.timestamp ?? this.run.now(), headers: [] });
+      this.produce(await Promise.all(records.map(recordEncoder(source, cluster.registry))));
     } else if (isChange(statement)) {
-      const { defaults, properties } = session;
-      const rest = { catalog, defaults, properties, draft: new Draft(cluster), queryNumber: this.#queryNumber };
-      const { command, effects } = await prepareChange(statement, { ...environment, ...rest });
-      if (command === null) return;
-      this.catalog = await withCreations(effects, cluster, async () => catalog.with(command));
-      if (command.query !== undefined) this.#queryNumber++;
-      await this.queries.follow(this.catalog);
-      await performDeletions(effects, cluster);
+      const common = {
+        ...environment,
+        defaults: session.defaults,
+        properties: session.properties,
+        draft: new Draft(cluster),
+      };
+      await this.change((catalog, queryNumber) => prepareChange(statement, { ...common, catalog, queryNumber }));
     } else throw refusal("A test can only define, insert and assert. Run this statement on a server.", statement.at);
+  }
+
+  produce(records: readonly EncodedRecord[]): void {
+    for (const record of records)
+      this.cluster.append({ ...record, timestamp: record.timestamp ?? this.run.now(), headers: [] });
+  }
+
+  async change(prepare: (catalog: Catalog, queryNumber: number) => Promise<Change>): Promise<Change> {
+    const change = await prepare(this.catalog, this.#queryNumber);
+    const { command, effects } = change;
+    if (command === null) return change;
+    this.catalog = await withCreations(effects, this.cluster, async () => this.catalog.with(command));
+    if (command.query !== undefined) this.#queryNumber++;
+    await this.queries.follow(this.catalog);
+    await performDeletions(effects, this.cluster);
+    return change;
   }
 
   async close(): Promise<void> {

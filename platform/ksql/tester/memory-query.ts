@@ -12,19 +12,37 @@ export interface MemoryQueryOptions {
   readonly sources: readonly Source[];
   readonly sinkTopic: string | null;
   readonly settings: QuerySettings;
+  readonly skipsEarlierRecords?: boolean;
 }
 
 const raw = { key: bytes() as Serde<Buffer>, value: bytes() as Serde<Buffer> };
+
+/** By topic: whether a query is to read the record at this index of the log. */
+type Starts = ReadonlyMap<string, (record: MemoryRecord, index: number) => boolean>;
+
+/** Where a query that starts now begins to read. */
+export function startsOf(cluster: MemoryCluster, sources: readonly Source[], settings: QuerySettings): Starts {
+  const startOf = (source: Source) => {
+    const reset = offsetResetOf({ source }, settings, source.type !== sources[0]!.type);
+    const first = reset === "latest" ? cluster.log.length : cluster.startOf(source.topic);
+    const timeMin = typeof reset === "object" && "timestamp" in reset ? reset.timestamp : Number.NEGATIVE_INFINITY;
+    return (record: MemoryRecord, index: number) => index >= first && record.timestamp >= timeMin;
+  };
+  return new Map(sources.map((source) => [source.topic, startOf(source)]));
+}
 
 export class MemoryQuery {
   readonly driver: TopologyTestDriver;
   readonly #cluster: MemoryCluster;
   readonly #sinkTopic: string | null;
-  /** Whether the query is to read the record at this index of the log, by topic. */
-  readonly #starts: ReadonlyMap<string, (record: MemoryRecord, index: number) => boolean>;
-  #next = 0;
+  readonly #starts: Starts;
+  #next: number;
 
-  constructor(cluster: MemoryCluster, topology: Topology, { id, settings, sinkTopic, sources }: MemoryQueryOptions) {
+  constructor(
+    cluster: MemoryCluster,
+    topology: Topology,
+    { id, settings, sinkTopic, skipsEarlierRecords, sources }: MemoryQueryOptions,
+  ) {
     const mustFail = settings.get("ksql.fail.on.deserialization.error");
     this.driver = new TopologyTestDriver(topology, {
       applicationId: `_confluent-ksql-test_query_${id}`,
@@ -33,13 +51,8 @@ export class MemoryQuery {
     });
     this.#cluster = cluster;
     this.#sinkTopic = sinkTopic;
-    const startOf = (source: Source) => {
-      const reset = offsetResetOf({ source }, settings, source.type !== sources[0]!.type);
-      const first = reset === "latest" ? cluster.log.length : cluster.startOf(source.topic);
-      const timeMin = typeof reset === "object" && "timestamp" in reset ? reset.timestamp : Number.NEGATIVE_INFINITY;
-      return (record: MemoryRecord, index: number) => index >= first && record.timestamp >= timeMin;
-    };
-    this.#starts = new Map(sources.map((source) => [source.topic, startOf(source)]));
+    this.#starts = startsOf(cluster, sources, settings);
+    this.#next = skipsEarlierRecords === true ? cluster.log.length : 0;
   }
 
   reads(topic: string): boolean {

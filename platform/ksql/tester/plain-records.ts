@@ -78,6 +78,7 @@ export class PlainRecords {
       value: await this.#value.encode(record.get("value") ?? null),
       timestamp: numberIn(record, "timestamp") ?? 0,
       headers,
+      isInput: true,
     };
   }
 

@@ -6,7 +6,10 @@ import type { ScriptStatement } from "../syntax/script.ts";
 import { TestFailure } from "./failure.ts";
 import { listIn } from "./plain-records.ts";
 import { runRecordsTest } from "./records-test.ts";
+import { runRestTest } from "./rest-test.ts";
 import { runScriptTest } from "./script-test.ts";
+
+const asKsqlDb = { "blumfeld.ksql.extensions": "false" };
 
 /** Takes a line of JSON, and returns one. */
 export async function answerQuestion(line: string): Promise<string> {
@@ -24,14 +27,26 @@ export async function answerQuestion(line: string): Promise<string> {
 async function answerOf(question: JsonObject): Promise<string> {
   const statements = placed(listIn(question, "statements") as string[]);
   const properties = Object.fromEntries((question.get("properties") as JsonObject | undefined) ?? []) as Properties;
-  const settings = { "blumfeld.ksql.extensions": "false", ...properties };
+  const settings = { ...asKsqlDb, ...properties };
   const kind = question.get("kind");
   if (kind === "script") {
     await runScriptTest(statements, { settings });
     return `"done":${statements.length}`;
   }
-  if (kind !== "records") throw new RangeError(`kind is ${kind}: it must be records or script`);
   const [topics, inputs] = [listIn(question, "topics") as JsonObject[], listIn(question, "inputs") as JsonObject[]];
+  if (kind === "rest") {
+    const script = statements.map(({ text }) => text).join("\n");
+    const [queries, inputsAfterQuery] = [
+      listIn(question, "queries") as string[],
+      question.get("inputsAfterQuery") === true,
+    ];
+    const test = { script, properties, topics, inputs, queries, inputsAfterQuery };
+    const { exchanges, records } = await runRestTest(test, {
+      settings: { ...asKsqlDb, "ksql.query.push.v2.enabled": "true" },
+    });
+    return `"exchanges":${exchanges},"records":${records}`;
+  }
+  if (kind !== "records") throw new RangeError(`kind is ${kind}: it must be records, rest or script`);
   const { records, ...rest } = await runRecordsTest({ statements, topics, inputs }, { settings });
   return `"records":${records},${JSON.stringify(rest).slice(1, -1)}`;
 }

@@ -4,12 +4,15 @@ import { Assertions, isAssertion } from "./assertions.ts";
 import { TestFailure } from "./failure.ts";
 import { MemoryEngine, type TesterOptions } from "./memory-engine.ts";
 
-/** All queries process what a statement has written before the next one runs. Rejects with a TestFailure. */
+/**
+ * All queries process what a statement has written before the next one runs. A query does not see what was written
+ * before it was created. Rejects with a TestFailure.
+ */
 export async function runScriptTest(
   statements: readonly ScriptStatement[],
   options: TesterOptions = {},
 ): Promise<void> {
-  const engine = new MemoryEngine(options);
+  const engine = new MemoryEngine({ ...options, skipsEarlierRecords: true });
   const assertions = new Assertions(engine);
   try {
     for (const [index, part] of statements.entries()) {

@@ -1,0 +1,53 @@
+// The part of the catalog that a user may see, and what the servers know of its queries.
+import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
+import type { Source } from "../../catalog/source.ts";
+import type { QueryFacts, QueryState } from "../backend.ts";
+import type { Call } from "../request.ts";
+
+export interface View {
+  readonly catalog: Catalog;
+  readonly sources: readonly Source[];
+  readonly queries: readonly PersistentQuery[];
+}
+
+export async function viewOf({ access, backend }: Call): Promise<View> {
+  const { catalog } = backend;
+  const visible = await access.visibleSources(catalog);
+  return {
+    catalog,
+    sources: [...catalog.sources.values()].filter(({ name }) => visible.has(name)),
+    queries: [...catalog.queries.values()].filter(({ inputs }) =>
+      [...inputs.sources.keys()].every((name) => visible.has(name)),
+    ),
+  };
+}
+
+export const sinkOf = ({ inputs, sink }: PersistentQuery): Source | null =>
+  sink === null ? null : inputs.sources.get(sink)!;
+
+/** The states of a query on its servers as one, the worst first. */
+export function stateOf({ states }: Pick<QueryFacts, "states">): QueryState {
+  const all = Object.values(states);
+  return (["ERROR", "PAUSED", "RUNNING"] as const).find((state) => all.includes(state)) ?? "UNRESPONSIVE";
+}
+
+export function statusCountOf({ states }: Pick<QueryFacts, "states">): Record<string, number> {
+  const counts: Record<string, number> = {};
+  for (const state of Object.values(states)) counts[state] = (counts[state] ?? 0) + 1;
+  return counts;
+}
+
+/** A query as lists show it. `skipped` is an addition to ksqlDB's members. */
+export function queryEntry(query: PersistentQuery, facts: QueryFacts) {
+  const sink = sinkOf(query);
+  return {
+    queryString: query.statement,
+    sinks: sink === null ? [] : [sink.name],
+    sinkKafkaTopics: sink === null ? [] : [sink.topic],
+    id: query.id,
+    statusCount: statusCountOf(facts),
+    queryType: "PERSISTENT",
+    state: stateOf(facts),
+    skipped: facts.skipped,
+  };
+}

@@ -1,0 +1,53 @@
+// The errors of the REST API. A code's first three digits are its HTTP status.
+import { HttpError, httpErrorOf } from "@blumfeld/service";
+import { errorText, SqlError } from "../base/errors.ts";
+
+export const errorCodes = {
+  badRequest: 40000,
+  badStatement: 40001,
+  queryEndpoint: 40002,
+  needsHttp2: 40004,
+  forbidden: 40301,
+  notFound: 40400,
+  assertionFailed: 41700,
+  noRegistry: 42801,
+  stopping: 50303,
+} as const;
+
+export function apiError(kind: keyof typeof errorCodes, message: string, cause?: unknown): HttpError {
+  const code = errorCodes[kind];
+  return new HttpError(Math.floor(code / 100), message, { code, cause });
+}
+
+/** An error that belongs to one statement of a request. */
+export class StatementError extends HttpError {
+  readonly statementText: string;
+  /** The results of the statements before it, which have taken effect. */
+  readonly entities: readonly object[];
+
+  constructor(error: unknown, statementText: string, entities: readonly object[] = []) {
+    const { cause, code, headers, message, status } = toldError(error);
+    super(status, message, { cause, code, headers });
+    this.statementText = statementText;
+    this.entities = entities;
+  }
+}
+
+/** An error as the client learns of it. What the cluster or the registry has said is passed on; our own faults are not. */
+export function toldError(error: unknown): HttpError {
+  if (error instanceof SqlError) return apiError("badStatement", errorText(error));
+  const told = httpErrorOf(error);
+  if (told === error || told.status !== 500 || !(error instanceof Error)) return told;
+  if (error.name === "RegistryCallError") {
+    const { status } = error as Error & { status?: number };
+    if (status === 401 || status === 403) return apiError("forbidden", errorText(error));
+    if (status === 409 || status === 422) return apiError("badStatement", errorText(error));
+  } else if (error.name !== "KafkaError" && error.name !== "StreamsError") return told;
+  return new HttpError(500, errorText(error), { cause: error });
+}
+
+export function errorBody(error: HttpError): object {
+  const common = { error_code: error.code < 1000 ? error.code * 100 : error.code, message: error.message };
+  if (!(error instanceof StatementError)) return { "@type": "generic_error", ...common };
+  return { "@type": "statement_error", ...common, statementText: error.statementText, entities: error.entities };
+}

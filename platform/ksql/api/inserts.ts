@@ -1,0 +1,111 @@
+// POST /inserts-stream: a line that names the target, then a line for each row. Each row is acknowledged while the
+// request is still open.
+import { isJsonObject, parseJson } from "@blumfeld/core/json";
+import { type Answer, answer, type HttpRequest } from "@blumfeld/service";
+import { keyColumns, recordColumns, valueColumns } from "../base/columns.ts";
+import { errorText, refusal } from "../base/errors.ts";
+import { sourceNamed } from "../catalog/catalog.ts";
+import { checkInsertable, type EncodedRecord, recordEncoder, recordOf } from "../engine/index.ts";
+import { rowReader } from "../formats/index.ts";
+import { apiError, errorBody, toldError } from "./errors.ts";
+import { contentTypes, formFor } from "./query-responses.ts";
+import { type Call, objectOf, sessionOf } from "./request.ts";
+
+const lineBytesMax = 10 * 1024 * 1024;
+
+/** The complete lines that have arrived, without empty ones. */
+async function* linesOf(body: AsyncIterable<readonly Buffer[]>): AsyncGenerator<string[], void> {
+  let [rest, restBytes]: [Buffer[], number] = [[], 0];
+  const split = (parts: readonly Buffer[]) =>
+    Buffer.concat(parts)
+      .toString()
+      .split("\n")
+      .filter((line) => line.trim() !== "");
+  for await (const chunks of body) {
+    const bytes = Buffer.concat(chunks);
+    const end = bytes.lastIndexOf(0x0a) + 1;
+    if (end > 0) {
+      const lines = split([...rest, bytes.subarray(0, end)]);
+      [rest, restBytes] = [[], 0];
+      if (lines.length > 0) yield lines;
+    }
+    rest.push(bytes.subarray(end));
+    restBytes += bytes.length - end;
+    if (restBytes > lineBytesMax)
+      throw apiError("badRequest", `A line has more than ${lineBytesMax} bytes. End each row with a line feed.`);
+  }
+  yield split(rest);
+}
+
+function parsed<Result>(line: string, parse: (line: string) => Result): Result {
+  try {
+    return parse(line);
+  } catch (error) {
+    throw apiError("badRequest", `A line has invalid JSON: ${errorText(error)}`);
+  }
+}
+
+/** Reads the first line, and returns the function that makes a record of a row's line. */
+async function targetOf(line: string | undefined, call: Call): Promise<(line: string) => Promise<EncodedRecord>> {
+  const { access, backend } = call;
+  const head = objectOf(line && parsed(line, JSON.parse), 'The first line, such as {"target":"ORDERS"},');
+  if (typeof head.target !== "string")
+    throw apiError("badRequest", "The first line needs the member target, the name of a stream or a table.");
+  const name = /^([`"])(.*)\1$/s.exec(head.target)?.[2] ?? head.target.toUpperCase();
+  const source = sourceNamed(backend.catalog, name);
+  if (!(await access.visibleSources(backend.catalog)).has(name))
+    throw apiError("forbidden", `You have no permission for ${name}. Ask for access to its topic.`);
+  checkInsertable(source, sessionOf(head, call));
+  const fields = [...keyColumns(source.columns), ...valueColumns(source.columns), recordColumns[0]!];
+  const indexes = new Map(fields.map((field, index) => [field.name, index]));
+  const [read, encode] = [rowReader(fields), recordEncoder(source, access.cluster.registry)];
+  return async (text) => {
+    const object = parsed(text, parseJson);
+    if (!isJsonObject(object)) throw refusal("A row must be a JSON object with a member for each column.");
+    const row = read(object);
+    return encode(recordOf(source, (column) => row[indexes.get(column)!]));
+  };
+}
+
+export async function insertRows(
+  request: HttpRequest<string, AsyncIterable<readonly Buffer[]>>,
+  call: Call,
+): Promise<Answer> {
+  if (request.httpVersion !== "2.0")
+    throw apiError("needsHttp2", "/inserts-stream needs HTTP/2. Over HTTP/1.1, send INSERT … VALUES to /ksql.");
+  const lines = linesOf(request.body);
+  const [head, ...firstRows] = (await lines.next()).value ?? [];
+  const recordFor = await targetOf(head, call).catch((error: unknown) => {
+    throw toldError(error);
+  });
+  const form = formFor(request, ["lines", "array"]);
+  let seq = 0;
+  /** The rows before one that is refused are written. The stream ends with the refusal. */
+  async function* acknowledge(rows: readonly string[]) {
+    const results = await Promise.allSettled(rows.map(recordFor));
+    const refused = results.find((result) => result.status === "rejected");
+    const records = results
+      .slice(0, refused && results.indexOf(refused))
+      .map((result) => (result as PromiseFulfilledResult<EncodedRecord>).value);
+    if (records.length > 0) await call.access.produce(records);
+    for (const _ of records) yield { status: "ok", seq: seq++ };
+    if (refused !== undefined) throw refused.reason;
+  }
+  async function* acks() {
+    try {
+      yield* acknowledge(firstRows);
+      for await (const rows of lines) yield* acknowledge(rows);
+    } catch (error) {
+      yield { ...errorBody(toldError(error)), status: "error", seq };
+    }
+  }
+  async function* body() {
+    let before = "[";
+    for await (const ack of acks()) {
+      yield form === "lines" ? `${JSON.stringify(ack)}\n` : `${before}${JSON.stringify(ack)}`;
+      before = ",";
+    }
+    if (form === "array") yield before === "[" ? "[]" : "]";
+  }
+  return answer({ beginsAtOnce: true, headers: { "content-type": contentTypes[form] }, body: body() });
+}

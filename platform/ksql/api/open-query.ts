@@ -1,0 +1,145 @@
+// Starts the one SELECT or PRINT of a request, whichever route it has come by.
+import type { Column } from "../base/columns.ts";
+import { refusal, SqlError } from "../base/errors.ts";
+import { partitionCountsOf, type Session } from "../engine/index.ts";
+import { recordPrinter } from "../formats/index.ts";
+import { planPull, planPush } from "../plan/index.ts";
+import type { Statement, StatementOf } from "../syntax/index.ts";
+import type { PushedRow } from "./backend.ts";
+import { apiError, StatementError } from "./errors.ts";
+import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./request.ts";
+
+export interface OpenQuery {
+  readonly kind: "push" | "pullTable" | "pullStream";
+  readonly id: string;
+  readonly columns: readonly Column[];
+  readonly limit: number | null;
+  /** Ends at the limit. */
+  readonly batches: AsyncIterable<readonly PushedRow[]>;
+}
+
+export interface OpenPrint {
+  readonly kind: "print";
+  readonly lines: AsyncIterable<readonly string[]>;
+}
+
+/** The query ends when the request's signal aborts or the server stops, even if nobody has read from it. */
+export async function openQuery({ parts, session: first }: Script, call: Call): Promise<OpenQuery | OpenPrint> {
+  const last = parts.at(-1);
+  if (last === undefined) throw apiError("badRequest", "The request has no statement. Send one SELECT or PRINT.");
+  let [session, current] = [first, last];
+  try {
+    for (const part of parts.slice(0, -1)) {
+      current = part;
+      session = withSetting(session, session.parse(part), call);
+    }
+    current = last;
+    const statement = session.parse(last);
+    if (statement.kind === "print") return await print(statement, call);
+    if (statement.kind !== "query")
+      throw refusal("This route runs only SELECT and PRINT. Send other statements to /ksql.", statement.at);
+    return await select(statement, session, call).catch(async (error: unknown) => {
+      if (error instanceof SqlError) await checkVisible(statement, call.backend.catalog, call);
+      throw error;
+    });
+  } catch (error) {
+    throw new StatementError(error, shownText(`${current.text};`));
+  }
+}
+
+function withSetting(session: Session, statement: Statement, { backend }: Call): Session {
+  if (statement.kind === "set") backend.checkProperty(statement.name, statement.value);
+  const changed = session.with(statement);
+  if (changed !== null) return changed;
+  throw refusal(
+    "A request has one query, and only SET and DEFINE may come before it. Send this statement alone.",
+    statement.at,
+  );
+}
+
+/** A signal for work that may outlast the request's handler. The listeners go when the request ends. */
+function untilEnd({ signal, stopping }: Call): { readonly signal: AbortSignal; end(): void } {
+  const controller = new AbortController();
+  const end = () => controller.abort();
+  for (const cause of [signal, stopping]) {
+    if (cause.aborted) end();
+    else cause.addEventListener("abort", end, { once: true, signal: controller.signal });
+  }
+  return { signal: controller.signal, end };
+}
+
+async function select({ query, text }: StatementOf<"query">, session: Session, call: Call): Promise<OpenQuery> {
+  const { access, backend } = call;
+  const environment = planEnvironment(call, session, backend.catalog);
+  const request = { statement: text, settings: session.settings, signal: call.signal };
+  const { limit } = query;
+  if (query.emit === null) {
+    const plan = planPull(query, environment);
+    const batches = mapBatches(await access.pull(plan, request), (row) => ({ row, isTombstone: false }));
+    const id = `query_${backend.runOf("pull").now()}`;
+    return {
+      kind: plan.source.type === "TABLE" ? "pullTable" : "pullStream",
+      id,
+      columns: plan.columns,
+      limit,
+      batches,
+    };
+  }
+  const plan = planPush(query, await partitionCountsOf(query, environment, access.cluster), environment);
+  const { end, signal } = untilEnd(call);
+  const { id, rows } = await access.push(plan, { ...request, signal }).catch(endAndThrow(end));
+  return { kind: "push", id, columns: plan.columns, limit, batches: upTo(limit, rows, end, call) };
+}
+
+const endAndThrow = (end: () => void) => (error: unknown) => {
+  end();
+  throw error;
+};
+
+async function* mapBatches<Item, Result>(batches: AsyncIterable<readonly Item[]>, map: (item: Item) => Result) {
+  for await (const batch of batches) yield batch.map(map);
+}
+
+/** A query that the server's stop has ended fails, so that its client does not take it for complete. */
+async function* upTo<Item>(
+  limit: number | null,
+  batches: AsyncIterable<readonly Item[]>,
+  end: () => void,
+  { stopping }: Call,
+) {
+  let left = limit ?? Number.POSITIVE_INFINITY;
+  try {
+    if (left === 0) return;
+    for await (const batch of batches) {
+      yield batch.length > left ? batch.slice(0, left) : batch;
+      left -= batch.length;
+      if (left <= 0) return;
+    }
+  } catch (error) {
+    if (!stopping.aborted) throw error;
+  } finally {
+    end();
+  }
+  if (stopping.aborted) throw apiError("stopping", "The server is stopping. Send the query again.");
+}
+
+async function print(
+  { at, interval, isFromBeginning, limit, topic }: StatementOf<"print">,
+  call: Call,
+): Promise<OpenPrint> {
+  const { access } = call;
+  if ((await access.cluster.topic(topic)) === null)
+    throw refusal(`There is no topic ${topic}. The case of its name counts; SHOW ALL TOPICS lists them.`, at);
+  const { end, signal } = untilEnd(call);
+  const records = await access.records(topic, isFromBeginning, signal).catch(endAndThrow(end));
+  const linesOf = recordPrinter(topic, access.cluster.registry);
+  let seen = 0;
+  async function* sampled() {
+    for await (const batch of records) yield batch.filter(() => seen++ % interval === 0);
+  }
+  async function* lines() {
+    for await (const batch of upTo(limit, sampled(), end, call))
+      for (const record of batch) yield await linesOf(record);
+  }
+  return { kind: "print", lines: lines() };
+}

@@ -1,0 +1,161 @@
+// The forms in which /query, /query-stream and /ws/query send a query's rows.
+import { type Answer, answer, closeCodes, type HttpRequest, type TextSocket } from "@blumfeld/service";
+import { schemaText } from "../base/columns.ts";
+import { typeText } from "../base/types.ts";
+import { protobufRows, rowWriter } from "../formats/index.ts";
+import type { PushedRow } from "./backend.ts";
+import { fieldInfos } from "./entities/fields.ts";
+import { errorBody, StatementError, toldError } from "./errors.ts";
+import type { OpenPrint, OpenQuery } from "./open-query.ts";
+
+export const contentTypes = {
+  elements: "application/vnd.ksql.v1+json",
+  protobuf: "application/vnd.ksql.v1+protobuf",
+  array: "application/json",
+  lines: "application/vnd.ksqlapi.delimited.v1",
+} as const;
+
+type Form = keyof typeof contentTypes;
+
+/** The first of the route's forms that `Accept` names, or else the first one. */
+export function formFor({ headers }: Pick<HttpRequest, "headers">, forms: readonly Form[]): Form {
+  const accepted = (headers.accept ?? "").split(",").map((type) => type.split(";")[0]!.trim().toLowerCase());
+  return accepted.flatMap((type) => forms.filter((form) => contentTypes[form] === type))[0] ?? forms[0]!;
+}
+
+/** The pieces of a response. */
+interface Writer {
+  readonly head: string;
+  /** Null: the form has no place for this row. */
+  row(row: PushedRow): string | null;
+  end(rowCount: number): string;
+  failure(error: unknown): string;
+}
+
+const failureText = (error: unknown): string => JSON.stringify(errorBody(toldError(error)));
+
+function rowElement({ columns }: OpenQuery, form: Form): (row: PushedRow) => string {
+  const write = rowWriter(columns);
+  const encode = form === "protobuf" ? protobufRows(columns).encode : null;
+  return ({ isTombstone, row }) => {
+    const content =
+      encode === null ? `"columns":${write(row)}` : `"protobufBytes":"${Buffer.from(encode(row)).toString("base64")}"`;
+    return `{"row":{${content}${isTombstone ? ',"tombstone":true' : ""}}}`;
+  };
+}
+
+/** One array. Clients read it line by line, so each element has a line of its own, with its comma. */
+function elementWriter(query: OpenQuery, form: Form): Writer {
+  const { columns, id, kind, limit } = query;
+  const protoSchema = form === "protobuf" ? protobufRows(columns).schema : undefined;
+  const header = JSON.stringify({ header: { queryId: id, schema: schemaText(columns), protoSchema } });
+  const elementOf = rowElement(query, form);
+  // A table's rows have no final message after them, so the comma of each waits for the next.
+  const [before, after] = kind === "pullTable" ? [",\n", ""] : ["", ",\n"];
+  const finalMessage = (rowCount: number) =>
+    `{"finalMessage":"${rowCount === limit ? "Limit Reached" : "Query Completed"}"}`;
+  return {
+    head: `[${header}${after}`,
+    row: (row) => `${before}${elementOf(row)}${after}`,
+    end: (rowCount) => (kind === "pullTable" ? "]" : `${finalMessage(rowCount)}]`),
+    failure: (error) => `${before}{"errorMessage":${failureText(error)}}]`,
+  };
+}
+
+/** The forms of /query-stream, which have no tombstones. */
+function plainWriter({ columns, id, kind }: OpenQuery, form: Form): Writer {
+  const write = rowWriter(columns);
+  const head = JSON.stringify({
+    queryId: kind === "push" ? id : null,
+    columnNames: columns.map(({ name }) => name),
+    columnTypes: columns.map(({ type }) => typeText(type)),
+  });
+  const [open, before, after, close] = form === "array" ? ["[", ",", "", "]"] : ["", "", "\n", ""];
+  return {
+    head: `${open}${head}${after}`,
+    row: ({ isTombstone, row }) => (isTombstone ? null : `${before}${write(row)}${after}`),
+    end: () => close,
+    failure: (error) => `${before}${failureText(error)}${after}${close}`,
+  };
+}
+
+/** A pull query whose response is shorter than this is sent as a whole, and fails with the status of its error. */
+const wholeLengthMax = 64 * 1024;
+
+export async function queryAnswer(
+  query: OpenQuery | OpenPrint,
+  form: Form,
+  request: Pick<HttpRequest, "httpVersion">,
+  statement: string,
+): Promise<Answer> {
+  if (query.kind === "print")
+    return answer({
+      headers: { "content-type": "text/plain; charset=utf-8" },
+      body: printed(query),
+      beginsAtOnce: true,
+    });
+  const headers = { "content-type": contentTypes[form] };
+  const writer = form === "elements" || form === "protobuf" ? elementWriter(query, form) : plainWriter(query, form);
+  // A client of HTTP/2 takes each piece that arrives for one line.
+  const isLineByLine = form === "lines" && request.httpVersion === "2.0";
+  const pieces = piecesOf(query, writer);
+  const first = [writer.head];
+  let isComplete = false;
+  for (let length = 0; query.kind !== "push" && !isComplete && length < wholeLengthMax; ) {
+    const next = await pieces.next().catch((error: unknown) => {
+      throw new StatementError(error, statement);
+    });
+    isComplete = next.done === true;
+    for (const piece of next.value ?? []) length += first[first.push(piece) - 1]!.length;
+  }
+  if (isComplete && !isLineByLine) return answer({ headers, body: first.join("") });
+  const joined = (list: readonly string[]) => (isLineByLine ? list : [list.join("")]).filter((piece) => piece !== "");
+  async function* body() {
+    try {
+      yield* joined(first);
+      for await (const list of pieces) yield* joined(list);
+    } catch (error) {
+      yield writer.failure(error);
+    } finally {
+      await pieces.return();
+    }
+  }
+  return answer({ headers, body: body() });
+}
+
+async function* piecesOf({ batches }: OpenQuery, writer: Writer): AsyncGenerator<string[], void> {
+  let rowCount = 0;
+  for await (const batch of batches) {
+    rowCount += batch.length;
+    yield batch.map(writer.row).filter((piece) => piece !== null);
+  }
+  yield [writer.end(rowCount)];
+}
+
+async function* printed({ lines }: OpenPrint): AsyncIterable<string> {
+  try {
+    for await (const list of lines) yield `${list.join("\n")}\n`;
+  } catch (error) {
+    yield `${failureText(error)}\n`;
+  }
+}
+
+/** Sends a query's rows through a WebSocket, and closes it with the reason if the query is refused or fails. */
+export async function sendToSocket(open: () => Promise<OpenQuery | OpenPrint>, socket: TextSocket): Promise<void> {
+  try {
+    const query = await open();
+    if (query.kind === "print") for await (const list of query.lines) await socket.send(`${list.join("\n")}\n`);
+    else {
+      const elementOf = rowElement(query, "elements");
+      await socket.send(JSON.stringify(fieldInfos(query.columns)));
+      for await (const batch of query.batches) await Promise.all(batch.map((row) => socket.send(elementOf(row))));
+    }
+    socket.close(closeCodes.done, "done");
+  } catch (error) {
+    const told = toldError(error);
+    if (told.status >= 500) throw told;
+    // The reason of a close is cut to 120 bytes, so the whole message is sent before it.
+    await socket.send(JSON.stringify({ error: told.message }));
+    socket.close(closeCodes.unsupported, told.message);
+  }
+}

@@ -1,0 +1,118 @@
+// Reads the body of a request with statements, and holds what its statements share.
+import type { Timers } from "@blumfeld/core/base";
+import type { User } from "@blumfeld/service";
+import { errorText, SqlError } from "../base/errors.ts";
+import type { Properties } from "../base/query-settings.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { Session } from "../engine/index.ts";
+import type { PlanEnvironment } from "../plan/index.ts";
+import { type ScriptStatement, type Statement, statementLengthMax, statementsOf } from "../syntax/index.ts";
+import type { Access, Backend } from "./backend.ts";
+import { apiError } from "./errors.ts";
+
+export interface Api {
+  readonly backend: Backend;
+  readonly timers: Timers;
+  /** Aborts when the server begins to stop. */
+  readonly stopping: AbortSignal;
+}
+
+/** One request of one user. */
+export interface Call extends Api {
+  readonly access: Access;
+  readonly signal: AbortSignal;
+}
+
+export const callOf = (api: Api, { signal, user }: { readonly signal: AbortSignal; readonly user: User }): Call => ({
+  backend: api.backend,
+  timers: api.timers,
+  stopping: api.stopping,
+  access: api.backend.as(user),
+  signal,
+});
+
+export const planEnvironment = ({ backend }: Api, { settings }: Session, catalog: Catalog): PlanEnvironment => ({
+  catalog,
+  settings,
+  functions: backend.functions,
+});
+
+export function objectOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;
+  throw apiError("badRequest", `${what} must be a JSON object.`);
+}
+
+/** Clients send numbers and booleans for settings and variables too. */
+function stringsOf(value: unknown, member: string): Properties {
+  if (value === undefined || value === null) return {};
+  const entries = Object.entries(objectOf(value, member)).map(([name, each]) => {
+    if (["string", "number", "boolean"].includes(typeof each)) return [name, String(each)];
+    throw apiError("badRequest", `${name} in ${member} must be a string, a number or a boolean.`);
+  });
+  return Object.fromEntries(entries);
+}
+
+export function sessionOf(body: Readonly<Record<string, unknown>>, { backend }: Api): Session {
+  const properties = {
+    ...stringsOf(body.streamsProperties, "streamsProperties"),
+    ...stringsOf(body.properties, "properties"),
+  };
+  try {
+    for (const [name, value] of Object.entries(properties)) backend.checkProperty(name, value);
+    return new Session(backend.defaults, properties, stringsOf(body.sessionVariables, "sessionVariables"));
+  } catch (error) {
+    throw error instanceof SqlError ? apiError("badRequest", errorText(error)) : error;
+  }
+}
+
+export interface Script {
+  readonly parts: readonly ScriptStatement[];
+  readonly session: Session;
+}
+
+/** Reads a request, and waits for the command that it names. `member` is the one with the statements. */
+export async function scriptOf(given: unknown, member: "ksql" | "sql", call: Call): Promise<Script> {
+  const body = objectOf(given, "The request's body");
+  const { [member]: text, commandSequenceNumber: awaited } = body;
+  if (typeof text !== "string")
+    throw apiError("badRequest", `The request needs the member ${member}, a string with SQL.`);
+  if (text.length > statementLengthMax)
+    throw apiError(
+      "badRequest",
+      `The SQL has ${text.length} characters: the limit is ${statementLengthMax}. Send it in several requests.`,
+    );
+  if (typeof awaited === "number") await call.backend.reached(awaited, call.signal);
+  else if (awaited !== undefined && awaited !== null)
+    throw apiError("badRequest", "commandSequenceNumber must be a number.");
+  return { parts: statementsOf(text), session: sessionOf(body, call) };
+}
+
+function sourcesIn(statement: Statement): string[] {
+  if (statement.kind === "explain") return sourcesIn(statement.statement);
+  const isOwn = [
+    "createSource",
+    "createAs",
+    "insertSelect",
+    "insertValues",
+    "delete",
+    "drop",
+    "alter",
+    "describe",
+  ].includes(statement.kind);
+  const read = "query" in statement ? [statement.query.from, ...statement.query.joins.map(({ source }) => source)] : [];
+  return [...(isOwn && "name" in statement ? [statement.name] : []), ...read.map(({ name }) => name)];
+}
+
+/** Refuses a statement that names a source which the user may not see. Even an error about it would show its columns. */
+export async function checkVisible(statement: Statement, catalog: Catalog, { access }: Call): Promise<void> {
+  const named = sourcesIn(statement).filter((name) => catalog.sources.has(name));
+  if (named.length === 0) return;
+  const visible = await access.visibleSources(catalog);
+  const hidden = named.find((name) => !visible.has(name));
+  if (hidden !== undefined)
+    throw apiError("forbidden", `You have no permission for ${hidden}. Ask for access to its topic.`);
+}
+
+/** A statement as responses show it. The options of a connector may be passwords. */
+export const shownText = (text: string): string =>
+  /^CREATE\s+(SOURCE|SINK)\s+CONNECTOR\b/i.test(text) ? text.replace(/(=\s*)'(?:[^']|'')*'?/g, "$1'[string]'") : text;

@@ -1,0 +1,144 @@
+// What the REST API needs from a server, in memory: one server, one user, and no broker.
+import type { Row } from "@blumfeld/sql/values";
+import type { KeyValueStore, SessionStore, WindowStore } from "@blumfeld/streams";
+import type { Access, Backend, PushedRow, PushQuery, QueryFacts, QueryRequest } from "../api/index.ts";
+import { refusal } from "../base/errors.ts";
+import { querySettingsOf } from "../base/query-settings.ts";
+import type { PersistentQuery } from "../catalog/catalog.ts";
+import type { Source } from "../catalog/source.ts";
+import { runnablePlanOf } from "../engine/index.ts";
+import {
+  isScalable,
+  type Key,
+  type PullPlan,
+  type PushPlan,
+  pullStream,
+  pullTable,
+  type StoredEntry,
+  type TableStore,
+} from "../plan/index.ts";
+import { decoded } from "./assertions.ts";
+import type { LoggedRecord } from "./memory-cluster.ts";
+import type { MemoryEngine } from "./memory-engine.ts";
+import { MemoryQuery, startsOf } from "./memory-query.ts";
+
+const host = "localhost:8088";
+
+function needsServer(): never {
+  throw refusal("This needs a server with a cluster.");
+}
+
+/** Queries run when a result is asked for. A push query ends when it has seen all records. */
+export function memoryBackend(engine: MemoryEngine): Backend {
+  const { cluster, run } = engine;
+  const factsOf = ({ id }: PersistentQuery): QueryFacts => ({
+    groupId: id,
+    states: { [host]: engine.catalog.paused.has(id) ? "PAUSED" : "RUNNING" },
+    errors: [],
+    processedCount: 0,
+    skipped: [],
+  });
+  let sequenceNumber = 0;
+  const access: Access = {
+    cluster,
+    visibleSources: async ({ sources }) => new Set(sources.keys()),
+    check: async () => undefined,
+    change: async (prepare) => ({ ...(await engine.change(prepare)), sequenceNumber: sequenceNumber++ }),
+    produce: async (records) => engine.produce(records),
+    pull: (plan) => pull(plan, engine),
+    push: async (plan, request) => push(plan, request, engine),
+    closePush: async () => false,
+    pushQueries: async () => [],
+    queryFacts: async (queries) => new Map(queries.map((query) => [query.id, factsOf(query)])),
+    offsets: async ({ id }) => ({ groupId: id, topicSummaries: [] }),
+    topics: async () =>
+      [...cluster.topics].map(([name, { partitions }]) => ({ name, replicaInfo: new Array(partitions).fill(1) })),
+    records: async (topic) => once(async () => cluster.recordsOf(topic)),
+    commandStatuses: needsServer,
+    connect: needsServer,
+    properties: needsServer,
+    alterSystem: needsServer,
+    clusterStatus: needsServer,
+    terminateCluster: needsServer,
+  };
+  return {
+    serviceId: "test",
+    clusterId: "test",
+    functions: engine.environment.functions,
+    defaults: engine.session.defaults,
+    get catalog() {
+      return engine.catalog;
+    },
+    reached: async () => undefined,
+    checkProperty: (name, value) => void querySettingsOf(value === undefined ? {} : { [name]: value }),
+    health: async () => ({ metastore: true, kafka: true, commandRunner: true }),
+    runOf: () => run,
+    as: () => access,
+  };
+}
+
+async function* once<Batch>(batch: () => Promise<Batch>): AsyncIterable<Batch> {
+  yield await batch();
+}
+
+/** Decodes the records that can be read. */
+async function readable(records: readonly LoggedRecord[], source: Source, engine: MemoryEngine) {
+  const read = records.map(async (record) => ({ ...record, ...(await decoded(record, source, engine)) }));
+  return (await Promise.allSettled(read)).flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+}
+
+async function pull(plan: PullPlan, engine: MemoryEngine): Promise<AsyncIterable<readonly Row[]>> {
+  const { catalog, environment, queries, run } = engine;
+  const { source } = plan;
+  await queries.catchUp();
+  if (source.type === "STREAM")
+    return pullStream(
+      plan,
+      once(() => readable(engine.cluster.recordsOf(source.topic), source, engine)),
+      run,
+    );
+  const maker = catalog.makerOf(source.name);
+  if (maker === undefined)
+    throw refusal(`The query of the table ${source.name} was terminated, so nothing keeps its rows.`);
+  const table = runnablePlanOf(maker, environment.functions).table!;
+  return pullTable(plan, table, storeOf(queries.get(maker.id)!.driver.getStateStore(table.store), source), run);
+}
+
+type Entry = StoredEntry["value"];
+
+function storeOf(
+  store: KeyValueStore<Key, Entry> & WindowStore<Row, Entry> & SessionStore<Row, Row>,
+  { window }: Source,
+): TableStore {
+  const entries = (key: Row | null): StoredEntry[] => {
+    if (window?.type === "SESSION") return [...store.fetch(key, key)];
+    if (window !== null) return [...store.fetch(key, key, 0, Number.MAX_SAFE_INTEGER)];
+    const value = key && store.get(key);
+    return key === null ? [...(store as KeyValueStore<Key, Entry>).all()] : value === null ? [] : [{ key, value }];
+  };
+  return { find: async ({ key }) => entries(key), all: () => once(async () => entries(null)) };
+}
+
+function push(plan: PushPlan, { settings }: QueryRequest, engine: MemoryEngine): PushQuery {
+  const { catalog, cluster, queries, run } = engine;
+  const { onRecords, sources } = plan;
+  const [source, isShared] = [sources[0]!, isScalable(plan, catalog, settings)];
+  const id = `${isShared ? "SCALABLE_PUSH_QUERY" : "transient"}_${source.name}_${cluster.log.length}`;
+  const rows: PushedRow[] = [];
+  const emit = (row: Row, isTombstone: boolean) => rows.push({ row, isTombstone });
+  const hasTopology = onRecords === null || (source.type === "TABLE" && !isShared);
+  const query = hasTopology
+    ? new MemoryQuery(cluster, plan.topology(run, emit), { id, sources, settings, sinkTopic: null })
+    : null;
+  const starts = startsOf(cluster, sources, settings);
+  const allRows = async () => {
+    await queries.catchUp();
+    if (query !== null) await query.catchUp().finally(() => query.driver.close());
+    else {
+      const records = cluster.log.filter((record, index) => starts.get(record.topic)?.(record, index));
+      (await readable(records, source, engine)).forEach(onRecords!(run, emit));
+    }
+    return rows;
+  };
+  return { id, rows: once(allRows) };
+}
