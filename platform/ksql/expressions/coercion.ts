@@ -2,6 +2,7 @@
 // those in constructors, can be converted further than other expressions.
 import { decimalParts } from "@blumfeld/core/java";
 import type { TypedExpression } from "@blumfeld/sql/expressions";
+import type { Field } from "../base/columns.ts";
 import { type Place, refusal } from "../base/errors.ts";
 import {
   arrayType,
@@ -43,15 +44,17 @@ export function commonType(leading: SqlType, next: SqlType): SqlType | null {
   return unitedStruct(leading, next, (type, index) => commonType(type, next.fields[index]!.type));
 }
 
-/** `unite` gets the type of a field in `leading`, and its index in `next`. */
+/** The fields of `next` come first. `unite` gets the type of a field in `leading`, and its index in `next`. */
 function unitedStruct(leading: StructType, next: StructType, unite: (type: SqlType, index: number) => SqlType | null) {
-  const fields = new Map(leading.fields.map(({ name, type }) => [name, type]));
+  const rest = new Map(leading.fields.map((field) => [field.name, field]));
+  const fields: Field[] = [];
   for (const [index, { name }] of next.fields.entries()) {
-    const type = unite(fields.get(name) ?? nullType, index);
+    const type = unite(rest.get(name)?.type ?? nullType, index);
     if (type === null) return null;
-    fields.set(name, type);
+    fields.push({ name, type });
+    rest.delete(name);
   }
-  return structType(Array.from(fields, ([name, type]) => ({ name, type })));
+  return structType([...fields, ...rest.values()]);
 }
 
 /** The type that a string would have as a number literal. Null if it is not a number. */

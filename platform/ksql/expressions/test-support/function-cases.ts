@@ -127,8 +127,8 @@ export const functionCases = casesOf(String.raw`
   GENERATE_SERIES(0, 2000000000) → failed: the limit is 1000000
   AS_MAP(ARRAY['a', 'b'], ARRAY[1]) → MAP<STRING, INTEGER> {a=1}
   MAP_UNION(MAP('a' := 1, 'b' := 1), MAP('b' := 2)) → MAP<STRING, INTEGER> {a=1, b=2}
-  MAP_KEYS(MAP('one' := 1, 'two' := 2, 'three' := 3, 'four' := 4)) → ARRAY<STRING> [four, one, two, three]
-  MAP_VALUES(MAP('one' := 1, 'two' := 2, 'three' := 3, 'four' := 4)) → ARRAY<INTEGER> [4, 1, 2, 3]
+  MAP_KEYS(MAP('one' := 1, 'two' := 2, 'three' := 3, 'four' := 4)) → ARRAY<STRING> [two, three, four, one]
+  MAP_VALUES(MAP('one' := 1, 'two' := 2, 'three' := 3, 'four' := 4)) → ARRAY<INTEGER> [2, 3, 4, 1]
   ENTRIES(MAP('p' := 1, 'a' := 2), TRUE)[1]->K → STRING a
   TRANSFORM(ARRAY[1, 2], x => TRANSFORM(ARRAY[10, 20], y => x + y)) → ARRAY<ARRAY<INTEGER>> [[11, 21], [12, 22]]
   TRANSFORM(MAP('a' := 1), (k, v) => UCASE(k), (k, v) => v * 1e0) → MAP<STRING, DOUBLE> {A=1.0}
@@ -151,9 +151,11 @@ export const functionCases = casesOf(String.raw`
   PARSE_TIMESTAMP('2024', 'yyyy-MM') → failed: does not fit the pattern
   FORMAT_DATE(FROM_DAYS(59), 'D ''of'' yyyy') → STRING 60 of 1970
   FORMAT_DATE(FROM_DAYS(59), 'HH') → failed: not a field of a DATE
+  PARSE_DATE('2023-02-30, noon', 'yyyy-MM-dd') → DATE 2023-03-02
+  PARSE_DATE('2023 05', 'yyyy HH') → failed: has a time of day
   PARSE_DATE('2024/02', 'yyyy/MM') → DATE 2024-02-01
-  PARSE_DATE('Mon 2021-02-03', 'EEE yyyy-MM-dd') → failed: does not fit the pattern
-  PARSE_DATE('2021-366', 'yyyy-DDD') → failed: does not fit the pattern
+  STRINGTODATE('Mon 2021-02-03', 'EEE yyyy-MM-dd') → failed: does not fit the pattern
+  STRINGTODATE('2021-366', 'yyyy-DDD') → failed: does not fit the pattern
   PARSE_TIMESTAMP('2021-02-03 24:00', 'yyyy-MM-dd HH:mm') → TIMESTAMP 2021-02-04T00:00:00.000
   PARSE_TIME('24:00', 'HH:mm') → TIME 00:00
   STRINGTODATE('2021-02', 'yyyy-MM') → failed: lacks the year, the month or the day

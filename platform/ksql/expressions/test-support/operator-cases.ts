@@ -97,6 +97,7 @@ export const operatorCases = casesOf(String.raw`
   ARRAY['a', 1, TRUE] → ARRAY<STRING> [a, 1, true]
   ARRAY[ARRAY[1], ARRAY['3000000000']] → ARRAY<ARRAY<BIGINT>> [[1], [3000000000]]
   ARRAY[STRUCT(a := 1), STRUCT(b := 'x')][2]->a → INTEGER NULL
+  ARRAY[STRUCT(a := 1), STRUCT(b := 'x')][1] → STRUCT<${"`B` STRING, `A` INTEGER"}> Struct{A=1}
   ARRAY[1, 1 / 0] → ARRAY<INTEGER> [1, null]
   ARRAY[NULL] → refused: have no type
   MAP('a' := 1, 'a' := 2) → MAP<STRING, INTEGER> {a=2}

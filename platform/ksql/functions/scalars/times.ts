@@ -1,5 +1,5 @@
 // Functions of dates and times. The default time zone is UTC, whatever the server's is.
-import { dayMs, utc } from "@blumfeld/core/java";
+import { dateOf, dateParser, dayMs, utc } from "@blumfeld/core/java";
 import {
   addWhole,
   divideWhole,
@@ -13,6 +13,7 @@ import { bigintType, dateType, intType, type SqlType, stringType, timestampType,
 import { perCall, scalarsOf, strict } from "../base/definition.ts";
 import { unitType } from "../base/signature.ts";
 import { fittedDays } from "../values/cast.ts";
+import { shown } from "../values/limits.ts";
 import {
   patternFor,
   patternWithDay,
@@ -58,15 +59,20 @@ const formatDate = (type: SqlType) =>
     }),
   );
 
-const parseDate = (type: SqlType, checked: (pattern: string) => string) =>
-  strict(
-    { string: stringType, pattern: stringType },
-    type,
-    byPattern((pattern) => {
-      const read = timestampReader(checked(pattern), null);
-      return (text: string) => Math.floor(read(text) / dayMs);
-    }),
-  );
+const parseDays = byPattern((pattern) => {
+  const read = timestampReader(patternWithDay(pattern), null);
+  return (text: string) => Math.floor(read(text) / dayMs);
+});
+
+const parseLenientDate = perCall(({ context }) => {
+  const parserOf = rememberLast((pattern) => dateParser(pattern, dateOf(Math.floor(context.now() / dayMs)).year));
+  return (text: string, pattern: string) => {
+    const ms = parserOf(pattern)(text);
+    if (ms === null) throw new Error(`${shown(text)} does not fit the pattern ${shown(pattern)}`);
+    if (calendarMs(ms) % dayMs !== 0) throw new Error(`${shown(text)} has a time of day; use PARSE_TIMESTAMP`);
+    return ms / dayMs;
+  };
+});
 
 function shifts(prefix: string, type: SqlType, remark: string, shift: (value: Whole, ms: Whole) => Value) {
   const variant = (sign: number) =>
@@ -127,8 +133,8 @@ export const timeFunctions = [
   scalar("FORMAT_DATE", "Writes the date by the pattern.", formatDate(dateType)),
   scalar(
     "PARSE_DATE",
-    "Reads a date by a pattern that has no fields of a time.",
-    parseDate(dateType, (pattern) => patternFor("DATE", pattern)),
+    "Reads a date as Java's SimpleDateFormat does: what follows it is ignored, and 30 February is in March. The time of day must be 0.",
+    strict({ string: stringType, pattern: stringType }, dateType, parseLenientDate),
   ),
   scalar(
     "FORMAT_TIME",
@@ -176,7 +182,7 @@ export const timeFunctions = [
   scalar("DATETOSTRING", "Deprecated: FORMAT_DATE for days since 1970.", formatDate(intType)),
   scalar(
     "STRINGTODATE",
-    "Deprecated: PARSE_DATE that returns days since 1970, needs a whole date, and ignores a time.",
-    parseDate(intType, patternWithDay),
+    "Deprecated: reads a whole date by the pattern, and returns its days since 1970.",
+    strict({ string: stringType, pattern: stringType }, intType, parseDays),
   ),
 ];

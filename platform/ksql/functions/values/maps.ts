@@ -19,8 +19,11 @@ export function mapFrom(entries: Iterable<Entry>, keyType: SqlType): MapValue {
 
 export const entriesOf = ({ keys, values }: MapValue): Entry[] => keys.map((key, index) => [key, values[index]!]);
 
-/** Keys other than strings and integers stay in the order of their insertion. */
-export const hashedEntriesOf = (map: MapValue): Entry[] => inHashOrder(entriesOf(map), ([key]) => hashOf(key));
+/**
+ * ksqlDB makes most maps with the least capacity that holds their entries. Keys other than strings and integers stay in
+ * the order of their insertion.
+ */
+export const hashedEntriesOf = (map: MapValue): Entry[] => inHashOrder(entriesOf(map), ([key]) => hashOf(key), 1);
 
 function hashOf(key: Value): number {
   if (typeof key === "string") return javaStringHash(key);
