@@ -1,17 +1,23 @@
 // The tiers of tests: "quick" is `npm test`, "system" is `npm run test:system`, and "long" is started by `npm run compat`.
-import { availableParallelism } from "node:os";
+import { rmSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
+import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { plainExports } from "./testing/support/plain-exports.ts";
+import { LongestFirst } from "./testing/support/test-order.ts";
 import { TestReporter } from "./testing/support/test-reporter.ts";
 
 const suffixes = "**/*.{test,golden,sim}.ts";
 const excluded = ["**/node_modules/**", "**/dist/**", "**/.work/**"];
 const long = ["**/*.long.test.ts"];
 const system = ["**/*.system.test.ts", `testing/suites/!(whole)/${suffixes}`];
+const quick = [`{core,host,broker,client,platform,apps,testing,tools}/${suffixes}`];
 const notQuick = [...excluded, ...long, ...system];
 
-/** Loading a test file's modules takes as long as its tests. So the files of these folders share processes. */
-const together = [`{core,host,broker,client,platform,apps}/${suffixes}`];
-/** These files of the folders above need a process of their own: they measure its memory, or replace a module or the clock. */
+/**
+ * Loading a test file's modules takes as long as its tests, so files share processes. These need one of their own: they
+ * measure its memory, replace a module, a method or the clock, or make Vitest load all modules again.
+ */
 const apart = [
   "apps/console/page/lib/first-answers.test.ts",
   "apps/console/page/records/reader.test.ts",
@@ -21,9 +27,11 @@ const apart = [
   "host/disk/file-lock.test.ts",
   "host/transport/tcp-network.test.ts",
   "client/share/acquired-records.test.ts",
+  "platform/connect/data/known-by-mark.test.ts",
   "platform/connectors/jdbc/dialect/postgresql.test.ts",
   "platform/connectors/jdbc/sink/connector.test.ts",
   "platform/connectors/mirror/maker/failed-start.test.ts",
+  "testing/commands/sim/simulation.sim.ts",
 ];
 /** The same for the system tests. The hostile suite measures the CPU time and the memory of its process. */
 const systemApart = [
@@ -40,34 +48,27 @@ const workers = (more: number): number => Math.min(availableParallelism() + more
 const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
 const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
 
-// Each project has its own `groupOrder`. If the files of two projects took turns, each would end the other's workers.
+/**
+ * The projects of a run share the modules that Vite has transformed. The next run does not get them, because Vitest's
+ * cache would not notice that an import now leads to another file.
+ */
+const modulesFolder = join(tmpdir(), `blumfeld-modules-${process.pid}-${Math.round(performance.timeOrigin)}`);
+process.once("exit", () => rmSync(modulesFolder, { recursive: true, force: true }));
+
+// The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
+const quickTier = { maxWorkers: workers(1), sequence: { groupOrder: 0 } };
+const systemTier = { maxWorkers: workers(2), sequence: { groupOrder: 1 }, ...systemTimeouts };
+const longTier = { name: "long", include: long, exclude: excluded, sequence: { groupOrder: 2 } };
 const projects = [
-  {
-    name: "quick-together",
-    include: together,
-    exclude: [...notQuick, ...apart],
-    isolate: false,
-    maxWorkers: workers(1),
-  },
-  {
-    name: "quick-apart",
-    include: [`{testing,tools}/${suffixes}`, ...apart],
-    exclude: notQuick,
-    maxWorkers: workers(1),
-  },
-  {
-    name: "system-together",
-    include: system,
-    exclude: [...excluded, ...systemApart],
-    isolate: false,
-    maxWorkers: workers(2),
-    ...systemTimeouts,
-  },
-  { name: "system-apart", include: systemApart, exclude: excluded, maxWorkers: workers(2), ...systemTimeouts },
-  ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [{ name: "long", include: long, exclude: excluded }] : []),
+  { name: "quick-apart", include: apart, exclude: notQuick, ...quickTier },
+  { name: "quick-together", include: quick, exclude: [...notQuick, ...apart], isolate: false, ...quickTier },
+  { name: "system-apart", include: systemApart, exclude: excluded, ...systemTier },
+  { name: "system-together", include: system, exclude: [...excluded, ...systemApart], isolate: false, ...systemTier },
+  ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [longTier] : []),
 ];
 
 export default defineConfig({
+  plugins: [plainExports],
   test: {
     // These timeouts only end tests that hang. They are long, because no test may fail on a busy machine.
     testTimeout: 60_000,
@@ -76,6 +77,8 @@ export default defineConfig({
     pool: "forks",
     reporters: [new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
     outputFile: resultsFile,
-    projects: projects.map((test, groupOrder) => ({ extends: true, test: { ...test, sequence: { groupOrder } } })),
+    sequence: { sequencer: LongestFirst },
+    experimental: { fsModuleCache: true, fsModuleCachePath: modulesFolder },
+    projects: projects.map((test) => ({ extends: true, test })),
   },
 });

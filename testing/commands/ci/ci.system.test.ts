@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { longestFiles } from "../../support/test-order.ts";
 import { unlistedSkips } from "../../support/test-reporter.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { reportText } from "../compat/runner/report.ts";
@@ -63,6 +64,10 @@ test("hashes reach every long run, and a change selects the runs of its folder",
 test("the long runs name folders that exist", () => {
   const folders = longRuns.flatMap((run) => run.folders);
   expect(folders.filter((folder) => !existsSync(join(projectDir, folder)))).toEqual([]);
+});
+
+test("the files that start first exist", () => {
+  expect(longestFiles.filter((file) => !existsSync(join(projectDir, file)))).toEqual([]);
 });
 
 test("every run of compat belongs to a long run", () => {
