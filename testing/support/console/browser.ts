@@ -3,7 +3,7 @@
 import { accessSync, constants, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContextOptions, type CDPSession, chromium, type Page } from "playwright-core";
 import { installFromDebian } from "../../commands/compat/runner/debian.ts";
 
 /** How long a test waits for one thing on a page. It is long, so that a busy machine fails no test. */
@@ -96,17 +96,21 @@ export async function pictureOf(page: Page): Promise<Buffer> {
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const rules = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
+/** A session keeps its isolated world as long as the document stays, so axe-core is loaded and compiled only once. */
+const sessions = new WeakMap<Page, CDPSession>();
 
 /**
  * Runs axe-core on the page as it is now, and returns what it finds. The script runs in an isolated world, so that the page's content security policy stays as
  * strict as it is for users.
  */
 export async function accessibilityFindings(page: Page): Promise<string[]> {
-  const session = await page.context().newCDPSession(page);
+  const session = sessions.get(page) ?? (await page.context().newCDPSession(page));
+  sessions.set(page, session);
   const { frameTree } = await session.send("Page.getFrameTree");
   const world = { frameId: frameTree.frame.id, worldName: "axe" };
   const { executionContextId: contextId } = await session.send("Page.createIsolatedWorld", world);
-  await session.send("Runtime.evaluate", { expression: axeSource, contextId });
+  const { result } = await session.send("Runtime.evaluate", { expression: "typeof globalThis.axe?.run", contextId });
+  if (result.value !== "function") await session.send("Runtime.evaluate", { expression: axeSource, contextId });
   const expression = `axe.run(document, { runOnly: ${JSON.stringify(rules)} }).then(({ violations }) =>
     violations.flatMap(({ id, nodes }) => nodes.map((node) => id + ": " + node.target.join(" ") + ": " + node.failureSummary)))`;
   const answer = await session.send("Runtime.evaluate", {
@@ -115,6 +119,5 @@ export async function accessibilityFindings(page: Page): Promise<string[]> {
     awaitPromise: true,
     returnByValue: true,
   });
-  await session.detach();
   return answer.result.value as string[];
 }
