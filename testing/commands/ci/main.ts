@@ -6,7 +6,7 @@ import { mustRun, run } from "../compat/runner/process.ts";
 import { chooseLongRuns } from "./choice.ts";
 import { type LongRun, longRuns } from "./long-runs.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
-import { type Step, stages } from "./steps.ts";
+import { installation, type Step, stages } from "./steps.ts";
 
 const stageNames = [...Object.keys(stages), "long"];
 const usage = `.ci/run                  all stages, in at most 30 minutes
@@ -73,7 +73,12 @@ async function changedFiles(): Promise<string[]> {
   return [...new Set((await git("log", "--name-only", "--format=", commits)).split("\n"))];
 }
 
-async function partsOfStage(stage: string): Promise<Part[]> {
+async function partsOfStage(stage: string, chosen: readonly string[]): Promise<Part[]> {
+  if (stage === "source" && chosen.includes("system")) {
+    // A part without a place starts together with the part before it.
+    const [first, ...others] = stages.source!.map((step) => partOf(step));
+    return [first!, { ...partOf(installation), places: 0 }, ...others];
+  }
   if (stage !== "long") return stages[stage]!.map((step) => partOf(step));
   const { byChange, byHash } = chooseLongRuns(longRuns, await git("rev-parse", "HEAD"), await changedFiles());
   return [sliceOf(byHash), ...byChange.map(sliceIfTimeIsLeft)];
@@ -89,8 +94,10 @@ function checked(names: readonly string[], known: readonly string[]): readonly s
 
 async function partsOf(words: readonly string[]): Promise<Part[]> {
   const [form, ...rest] = words;
-  if (form !== "slice" && form !== "nightly")
-    return (await Promise.all(checked(words, stageNames).map(partsOfStage))).flat();
+  if (form !== "slice" && form !== "nightly") {
+    const named = checked(words, stageNames);
+    return (await Promise.all(named.map((stage) => partsOfStage(stage, named)))).flat();
+  }
   const names = checked(rest, longRunNames);
   const chosen = longRuns.filter(({ name }) => names.includes(name));
   if (form === "slice") return chosen.map(sliceOf);

@@ -25,3 +25,6 @@ export const stages: Readonly<Record<string, readonly Step[]>> = {
   promises: ["released", "surface -- --check"].map(npmRun),
   system: [{ ...npmRun("test:system"), isAlone: true }],
 };
+
+/** On a new machine this step mostly waits for downloads, so it runs beside the stages before the system tests. */
+export const installation: Step = npmRun("test:system -- --install");

@@ -1,11 +1,12 @@
 // npm run test:system [-- FILE…]: installs the servers that the system tests need, or names what is missing, and runs
 // the tests. With arguments it only passes them to Vitest; those tests then install what they need themselves.
+// `--install` runs no tests.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { requireBrowser } from "../../support/console/browser.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "../compat/connect/databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "../compat/connect/lake.ts";
-import { projectDir } from "../compat/runner/cache.ts";
+import { inTurn, projectDir } from "../compat/runner/cache.ts";
 
 const needs: Readonly<Record<string, () => Promise<unknown>>> = {
   PostgreSQL: requirePostgresql,
@@ -28,6 +29,9 @@ async function provideAll(): Promise<boolean> {
 }
 
 const args = process.argv.slice(2);
-if (args.length === 0 && !(await provideAll())) process.exit(1);
+const onlyInstalls = args[0] === "--install";
+// The lock keeps tests from starting while another process has installed only a part of a server.
+if ((args.length === 0 || onlyInstalls) && !(await inTurn("system-servers", provideAll))) process.exit(1);
+if (onlyInstalls) process.exit(0);
 const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--project", "system-*", ...args];
 process.exit(spawnSync(process.execPath, vitest, { cwd: projectDir, stdio: "inherit" }).status ?? 1);
