@@ -43,7 +43,7 @@ const systemApart = [
 ];
 
 /** Many tests wait for timers and sockets, so there are more workers than cores. */
-const workers = (more: number): number => Math.min(availableParallelism() + more, 12);
+const maxWorkers = Math.min(availableParallelism() + 2, 12);
 /** Some system tests take 45 s on a quiet machine. */
 const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
 const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
@@ -56,8 +56,8 @@ const modulesFolder = join(tmpdir(), `blumfeld-modules-${process.pid}-${Math.rou
 process.once("exit", () => rmSync(modulesFolder, { recursive: true, force: true }));
 
 // The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
-const quickTier = { maxWorkers: workers(1), sequence: { groupOrder: 0 } };
-const systemTier = { maxWorkers: workers(2), sequence: { groupOrder: 1 }, ...systemTimeouts };
+const quickTier = { maxWorkers, sequence: { groupOrder: 0 } };
+const systemTier = { maxWorkers, sequence: { groupOrder: 1 }, ...systemTimeouts };
 const longTier = { name: "long", include: long, exclude: excluded, sequence: { groupOrder: 2 } };
 const projects = [
   { name: "quick-apart", include: apart, exclude: notQuick, ...quickTier },
