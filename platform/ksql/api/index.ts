@@ -1,4 +1,4 @@
 // ksqlDB's REST API.
-export type * from "./backend.ts";
-export { apiError, errorBody } from "./errors.ts";
+export type * from "./base/backend.ts";
+export { apiError, errorBody } from "./base/errors.ts";
 export { declareRoutes, mediaTypes } from "./routes.ts";

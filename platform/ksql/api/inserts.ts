@@ -7,9 +7,9 @@ import { errorText, refusal } from "../base/errors.ts";
 import { sourceNamed } from "../catalog/catalog.ts";
 import { checkInsertable, type EncodedRecord, recordEncoder, recordOf } from "../engine/index.ts";
 import { rowReader } from "../formats/index.ts";
-import { apiError, errorBody, toldError } from "./errors.ts";
+import { apiError, errorBody, toldError } from "./base/errors.ts";
+import { type Call, objectOf, sessionOf } from "./base/request.ts";
 import { contentTypes, formFor } from "./query-responses.ts";
-import { type Call, objectOf, sessionOf } from "./request.ts";
 
 const lineBytesMax = 10 * 1024 * 1024;
 

@@ -5,9 +5,9 @@ import { partitionCountsOf, type Session } from "../engine/index.ts";
 import { recordPrinter } from "../formats/index.ts";
 import { planPull, planPush } from "../plan/index.ts";
 import type { Statement, StatementOf } from "../syntax/index.ts";
-import type { PushedRow } from "./backend.ts";
-import { apiError, StatementError } from "./errors.ts";
-import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./request.ts";
+import type { PushedRow } from "./base/backend.ts";
+import { apiError, StatementError } from "./base/errors.ts";
+import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./base/request.ts";
 
 export interface OpenQuery {
   readonly kind: "push" | "pullTable" | "pullStream";

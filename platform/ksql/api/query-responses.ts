@@ -3,9 +3,9 @@ import { type Answer, answer, closeCodes, type HttpRequest, type TextSocket } fr
 import { schemaText } from "../base/columns.ts";
 import { typeText } from "../base/types.ts";
 import { protobufRows, rowWriter } from "../formats/index.ts";
-import type { PushedRow } from "./backend.ts";
+import type { PushedRow } from "./base/backend.ts";
+import { errorBody, StatementError, toldError } from "./base/errors.ts";
 import { fieldInfos } from "./entities/fields.ts";
-import { errorBody, StatementError, toldError } from "./errors.ts";
 import type { OpenPrint, OpenQuery } from "./open-query.ts";
 
 export const contentTypes = {

@@ -4,12 +4,12 @@ import type { Timers } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { answer, type HttpRequest, type MediaTypes, type ServiceContext } from "@blumfeld/service";
 import { errorText, SqlError } from "../base/errors.ts";
-import type { Backend } from "./backend.ts";
-import { apiError, toldError } from "./errors.ts";
+import type { Backend } from "./base/backend.ts";
+import { apiError, toldError } from "./base/errors.ts";
+import { type Api, callOf, objectOf, scriptOf } from "./base/request.ts";
 import { insertRows } from "./inserts.ts";
 import { openQuery } from "./open-query.ts";
 import { contentTypes, formFor, queryAnswer, sendToSocket } from "./query-responses.ts";
-import { type Api, callOf, objectOf, scriptOf } from "./request.ts";
 import { runStatements } from "./statements.ts";
 
 export const mediaTypes: MediaTypes = [contentTypes.array, contentTypes.elements];

@@ -13,13 +13,13 @@ import {
   type Session,
 } from "../engine/index.ts";
 import type { Statement } from "../syntax/index.ts";
+import { apiError, StatementError } from "./base/errors.ts";
+import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./base/request.ts";
 import { assertSchema, assertTopic } from "./entities/assertions.ts";
 import { createConnector, describeConnector, dropConnector, warning } from "./entities/connectors.ts";
 import { describeFunction, show } from "./entities/lists.ts";
 import { explainQuery, explainStatement } from "./entities/queries.ts";
 import { describeSources } from "./entities/sources.ts";
-import { apiError, StatementError } from "./errors.ts";
-import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./request.ts";
 
 interface Step {
   readonly statement: Statement;

@@ -58,7 +58,7 @@ export const querySettings = defineServiceSettings({
   "ksql.query.pull.table.scan.enabled": setting(bool(true, medium), "Whether a pull query may read a whole table."),
   "ksql.query.pull.range.scan.enabled": setting(
     bool(true, low),
-    "Accepted for ksqlDB's clients. A range of keys is read by a table scan either way.",
+    "Whether a pull query with one bound on a STRING key in the format KAFKA reads only that range of keys.",
   ),
   "ksql.query.pull.stream.enabled": setting(bool(true, low), "Whether pull queries may read streams."),
   "ksql.query.pull.limit.clause.enabled": setting(bool(true, low), "Whether pull queries may have LIMIT."),

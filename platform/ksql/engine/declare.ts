@@ -42,6 +42,8 @@ export async function declare(
   const columns = key.isInferred || value.isInferred ? [...headers, ...key.columns, ...value.columns] : declared;
   const window = options.window();
   checkColumns(statement, columns, window !== null);
+  if (isSource && type === "TABLE" && window !== null)
+    throw options.invalid("WINDOW_TYPE", "A SOURCE TABLE cannot have windows. Remove SOURCE.");
   const formats = finishedFormats({ key: key.format, value: value.format }, name, columns, options, settings);
   const timestamp = timestampOf(options, columns);
   const isDerived = replaced?.isDerived ?? false;

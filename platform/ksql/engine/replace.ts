@@ -56,5 +56,9 @@ export function checkQueryReplaces(name: string, { lasting }: PersistentPlan, { 
     source: [lasting.sources, old.sources],
     "key's expressions": [lasting.keys, old.keys],
     aggregates: [lasting.aggregates, old.aggregates],
+    "columns that are stored with the aggregates": [
+      lasting.kept ?? "",
+      lasting.kept === null ? "" : (old.kept ?? lasting.kept),
+    ],
   });
 }

@@ -4,17 +4,19 @@ import type { RegistryClient } from "@blumfeld/registry/client";
 import type { Row, Value } from "@blumfeld/sql/values";
 import { type Field, keyColumns, recordColumns, valueColumns } from "../base/columns.ts";
 import { errorText, refusal, SqlError } from "../base/errors.ts";
+import { isSameType } from "../base/types.ts";
 import { sourceNamed } from "../catalog/catalog.ts";
 import { type Source, sourceTitle } from "../catalog/source.ts";
 import { repeatedIn } from "../catalog/types.ts";
 import { constantOf } from "../expressions/index.ts";
+import { inferFields, type Part, rowSerde, usesRegistry } from "../formats/index.ts";
 import { Names, querySource } from "../plan/analysis/names.ts";
-import { needExtensions } from "../plan/environment.ts";
-import { type PlanEnvironment, type QueryRun, sourceSerdes } from "../plan/index.ts";
-import { rowContextOf, scopeOf } from "../plan/layout.ts";
+import { needExtensions } from "../plan/base/environment.ts";
+import { rowContextOf, scopeOf } from "../plan/base/layout.ts";
+import type { PlanEnvironment, QueryRun } from "../plan/index.ts";
 import { exactKeysOf } from "../plan/pull/look-ups.ts";
 import type { RowValues, Statement, StatementOf } from "../syntax/statements.ts";
-import { checkWritable } from "./topics.ts";
+import { checkWritable, partColumns } from "./topics.ts";
 
 /** A record for a source's topic. Without a timestamp, it gets the present time. */
 export interface NewRecord {
@@ -126,16 +128,41 @@ export interface EncodedRecord {
   readonly timestamp: number | undefined;
 }
 
+/** Writes with the subject's latest schema if that has all the columns, so that a row does not change the topic's schema. */
+async function writingSerde(
+  { columns, formats, topic }: Source,
+  part: Part,
+  registry: RegistryClient | null,
+): Promise<Serde<Row>> {
+  const [format, fields] = [formats[part], partColumns(columns, part)];
+  const serde = (writesLatest: boolean) => rowSerde(format, part, fields, registry, { writesLatest });
+  if (!usesRegistry(format.name) || format.schemaId !== undefined || fields.length === 0) return serde(false);
+  const latest = await inferFields(format, part, topic, registry).catch((error: unknown) => {
+    if (error instanceof SqlError) return null;
+    throw error;
+  });
+  if (latest === null) return serde(false);
+  const first = latest.fields[0]!.type;
+  if (format.wrapsSingle === false) return serde(isSameType(first, fields[0]!.type));
+  const known = latest.format.wrapsSingle === false && first.kind === "ROW" ? first.fields : latest.fields;
+  return serde(
+    fields.every(({ name, type }) =>
+      known.some((field) => field.name === name.toUpperCase() && isSameType(field.type, type)),
+    ),
+  );
+}
+
 /** Returns the function that encodes records for a source's topic. It rejects with an SqlError for one that does not fit. */
 export function recordEncoder(
   source: Source,
   registry: RegistryClient | null,
 ): (record: NewRecord) => Promise<EncodedRecord> {
   const { topic } = source;
-  const serdes = sourceSerdes(source, registry);
-  const encode = async (part: "key" | "value", row: Row | null) => {
+  const serdes: Partial<Record<Part, Promise<Serde<Row>>>> = {};
+  const encode = async (part: Part, row: Row | null) => {
     if (row === null) return null;
-    const serde = serdes[part] as Serde<Row>;
+    serdes[part] ??= writingSerde(source, part, registry);
+    const serde = await serdes[part];
     try {
       await serde.prepareWrite?.(row, { topic, part });
       const bytes = serde.serialize(row, { topic, part }) as Uint8Array | string | null;

@@ -6,33 +6,40 @@ import { refusal } from "../base/errors.ts";
 import type { KeyWindow, Source } from "../catalog/source.ts";
 import type { SourceType } from "../syntax/statements.ts";
 import { expressionText } from "../syntax/text.ts";
-import type { Query } from "../syntax/tree.ts";
+import { type Expression, type Query, rewritten } from "../syntax/tree.ts";
 import { type Analysis, analyze, selectedKeys } from "./analysis/analyze.ts";
 import { querySource } from "./analysis/names.ts";
-import type { PlanEnvironment, QueryRun } from "./environment.ts";
-import { predicateOf, projector, scopeOf, typeCondition } from "./layout.ts";
+import { hasExtensions, type PlanEnvironment, type QueryRun } from "./base/environment.ts";
+import { predicateOf, projector, scopeOf, typeCondition } from "./base/layout.ts";
 import { builderFor, checkUnordered, type QuerySteps, querySteps } from "./query-steps.ts";
 import { aggregateStore } from "./steps/aggregate-step.ts";
 import type { PartitionCounts } from "./steps/join-steps.ts";
-import { type Description, described, type Key, keyRow, mapped, type RowStream } from "./steps/relation.ts";
+import {
+  type Description,
+  described,
+  type Key,
+  keyRow,
+  mapped,
+  type RowStream,
+  type StoredTable,
+} from "./steps/relation.ts";
 import { typeColumns } from "./steps/row-steps.ts";
-import { growingFormat, internalSerdes, sourceSerdes } from "./steps/serdes.ts";
+import { appendedFormat, findsByName, internalSerdes, sourceSerdes } from "./steps/serdes.ts";
 import { rowTimeReader } from "./steps/source-rows.ts";
 import { sourceStep, sourceStore } from "./steps/source-step.ts";
-
-/** The store from which pull queries read a table. */
-export interface StoredTable {
-  readonly store: string;
-  /** False if the keys are where the producers of the source have put them, which need not be their hash's partition. */
-  readonly isPartitionedByHash: boolean;
-  /** Returns the function that computes the table's value and header columns from a stored row. Null: HAVING excludes it. */
-  valuesOf(run: QueryRun): (stored: Row, key: Key) => Row | null;
-}
 
 export interface RunnablePlan {
   readonly description: Description;
   readonly table: StoredTable | null;
   topology(run: QueryRun): Topology;
+}
+
+export interface Lasting {
+  readonly sources: string;
+  readonly keys: string;
+  readonly aggregates: string;
+  /** The source's columns in the stored rows of groups. Null: they may change. */
+  readonly kept: string | null;
 }
 
 export interface PersistentPlan {
@@ -42,7 +49,7 @@ export interface PersistentPlan {
   readonly window: KeyWindow | null;
   readonly sources: readonly Source[];
   /** What a query that replaces this one must have in common with it. Null: it cannot be replaced. */
-  readonly lasting: Readonly<Record<"sources" | "keys" | "aggregates", string>> | null;
+  readonly lasting: Lasting | null;
   into(sink: Source): RunnablePlan;
 }
 
@@ -80,7 +87,7 @@ export function planPersistent(
     topology(run) {
       const build = { builder: builderFor(environment), run };
       const stored = () =>
-        internalSerdes(relation.key, growingFormat(relation.valueFormat), valueColumns(columns), run.registry);
+        internalSerdes(relation.key, appendedFormat(relation.valueFormat), valueColumns(columns), run.registry);
       const records =
         relation.type === "STREAM"
           ? mapped(relation, {}, project).build(build)
@@ -101,7 +108,7 @@ export function planPersistent(
     columns,
     window: relation.key.window,
     sources,
-    lasting: lastingOf(analysis, steps),
+    lasting: lastingOf(analysis, steps, environment),
     into,
   };
 }
@@ -187,18 +194,27 @@ function withSinkTime(
 }
 
 function lastingOf(
-  { groupBy, joins, names, partitionBy, window }: Analysis,
+  analysis: Analysis,
   { aggregate }: QuerySteps,
+  environment: PlanEnvironment,
 ): PersistentPlan["lasting"] {
+  const { groupBy, joins, names, partitionBy, window } = analysis;
   if (joins.length > 0 || window !== null) return null;
-  const { alias, source } = names.sources[0]!;
-  const listed = (expressions: readonly Parameters<typeof expressionText>[0][]) =>
-    expressions.map((each) => expressionText(each).replaceAll(`${alias}.`, "")).join(", ");
-  const stored = aggregate?.step.stored.map((field): Column => ({ ...field, part: "value" }));
+  const { source } = names.sources[0]!;
+  const unqualified = (expression: Expression) =>
+    rewritten(expression, (node) => (node.kind === "column" ? { ...node, source: null } : null));
+  const listed = (expressions: readonly Expression[]) =>
+    expressions.map((each) => expressionText(unqualified(each))).join(", ");
+  const stored = (aggregate?.step.stored ?? []).map((field): Column => ({ ...field, part: "value" }));
+  const keptCount = stored.length - (aggregate?.calls.length ?? 0);
+  // Only the columns of GROUP BY are ever read from a stored row, and they cannot change.
+  const mayKeepOthers = hasExtensions(environment) && findsByName(source.formats.value);
   return {
     sources: `${source.name} on the topic ${source.topic}`,
     keys: listed(groupBy ?? partitionBy ?? []) || "that of the source",
-    aggregates: aggregate === null ? "none" : `${listed(aggregate.calls)}, stored as ${schemaText(stored!)}`,
+    aggregates:
+      aggregate === null ? "none" : `${listed(aggregate.calls)}, stored as ${schemaText(stored.slice(keptCount))}`,
+    kept: mayKeepOthers ? null : schemaText(stored.slice(0, keptCount)),
   };
 }
 

@@ -2,12 +2,12 @@
 import { StreamsBuilder } from "@blumfeld/streams";
 import { refusal } from "../base/errors.ts";
 import { expressionText } from "../syntax/text.ts";
-import { type Expression, nodesOf, type Query } from "../syntax/tree.ts";
+import type { Expression, Query } from "../syntax/tree.ts";
 import type { Analysis } from "./analysis/analyze.ts";
 import { groupingOf } from "./analysis/grouping.ts";
 import { type KeyAliases, sourceKey } from "./analysis/joins.ts";
-import { hasExtensions, needExtensions, type PlanEnvironment } from "./environment.ts";
-import { isSameSlot, type Slot } from "./layout.ts";
+import { hasExtensions, needExtensions, type PlanEnvironment } from "./base/environment.ts";
+import { isSameSlot, type Slot, usedBy } from "./base/layout.ts";
 import { type AggregateStep, aggregateStep } from "./steps/aggregate-step.ts";
 import { joinSteps, type PartitionCounts } from "./steps/join-steps.ts";
 import type { Relation, StreamRelation } from "./steps/relation.ts";
@@ -35,14 +35,6 @@ export function checkUnordered({ orderBy }: Query): void {
       "ORDER BY needs a result that ends, so it works only in pull queries. Remove it.",
       orderBy[0]!.expression.at,
     );
-}
-
-/** Tells which columns of the sources occur in the expressions. */
-export function usedBy(expressions: readonly (Expression | null)[]): (slot: Slot) => boolean {
-  const columns = expressions
-    .flatMap((expression) => (expression === null ? [] : nodesOf(expression)))
-    .filter((node) => node.kind === "column");
-  return (slot) => columns.some((column) => isSameSlot(column, slot));
 }
 
 /** `selected` are the indexes of the selected columns that are computed. The others come from the records' keys. */

@@ -128,7 +128,7 @@ function push(plan: PushPlan, { settings }: QueryRequest, engine: MemoryEngine):
   const emit = (row: Row, isTombstone: boolean) => rows.push({ row, isTombstone });
   const hasTopology = onRecords === null || (source.type === "TABLE" && !isShared);
   const query = hasTopology
-    ? new MemoryQuery(cluster, plan.topology(run, emit), { id, sources, settings, sinkTopic: null })
+    ? new MemoryQuery(cluster, plan.topology(run, emit), { id, sources, settings, sink: null })
     : null;
   const starts = startsOf(cluster, sources, settings);
   const allRows = async () => {

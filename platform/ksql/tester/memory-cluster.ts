@@ -54,10 +54,12 @@ export class MemoryCluster implements Cluster {
     this.#deletedAt.set(name, this.log.length);
   }
 
-  append(record: MemoryRecord): void {
+  /** `windowBytes` at the end of the key do not count for its partition. */
+  append(record: MemoryRecord, windowBytes = 0): void {
     const { key, topic } = record;
     const count = this.#hasPartitions ? (this.topics.get(topic)?.partitions ?? 1) : 1;
-    const partition = key === null || count === 1 ? 0 : partitionOfKey(key, count);
+    const partition =
+      key === null || count === 1 ? 0 : partitionOfKey(key.subarray(0, key.length - windowBytes), count);
     const ends = this.#ends.get(topic) ?? [];
     const offset = ends[partition] ?? 0;
     ends[partition] = offset + 1;

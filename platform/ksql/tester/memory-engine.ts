@@ -74,7 +74,7 @@ export class MemoryQueries {
         id,
         skipsEarlierRecords: this.#skipsEarlierRecords,
         sources: sources.map((name) => inputs.sources.get(name)!),
-        sinkTopic: sink === null ? null : inputs.sources.get(sink)!.topic,
+        sink: sink === null ? null : inputs.sources.get(sink)!,
         settings: environmentOf(query, this.#functions).settings,
       };
       this.#running.set(id, { query, runner: old?.runner ?? new MemoryQuery(this.#cluster, topology, options) });

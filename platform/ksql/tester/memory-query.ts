@@ -10,7 +10,7 @@ import type { MemoryCluster, MemoryRecord } from "./memory-cluster.ts";
 export interface MemoryQueryOptions {
   readonly id: string;
   readonly sources: readonly Source[];
-  readonly sinkTopic: string | null;
+  readonly sink: Source | null;
   readonly settings: QuerySettings;
   readonly skipsEarlierRecords?: boolean;
 }
@@ -34,14 +34,14 @@ export function startsOf(cluster: MemoryCluster, sources: readonly Source[], set
 export class MemoryQuery {
   readonly driver: TopologyTestDriver;
   readonly #cluster: MemoryCluster;
-  readonly #sinkTopic: string | null;
+  readonly #sink: Source | null;
   readonly #starts: Starts;
   #next: number;
 
   constructor(
     cluster: MemoryCluster,
     topology: Topology,
-    { id, settings, sinkTopic, skipsEarlierRecords, sources }: MemoryQueryOptions,
+    { id, settings, sink, skipsEarlierRecords, sources }: MemoryQueryOptions,
   ) {
     const mustFail = settings.get("ksql.fail.on.deserialization.error");
     this.driver = new TopologyTestDriver(topology, {
@@ -50,7 +50,7 @@ export class MemoryQuery {
       deserializationErrorHandler: ({ error }) => (mustFail || error instanceof InvalidTime ? "fail" : "continue"),
     });
     this.#cluster = cluster;
-    this.#sinkTopic = sinkTopic;
+    this.#sink = sink;
     this.#starts = startsOf(cluster, sources, settings);
     this.#next = skipsEarlierRecords === true ? cluster.log.length : 0;
   }
@@ -63,10 +63,11 @@ export class MemoryQuery {
   async process(record: MemoryRecord): Promise<void> {
     this.driver.createInputTopic(record.topic, raw).pipeRecord(record);
     await this.driver.settled();
-    const topic = this.#sinkTopic;
-    if (topic === null) return;
+    if (this.#sink === null) return;
+    const { topic, window } = this.#sink;
+    const windowBytes = window === null ? 0 : window.sizeMs === null ? 16 : 8;
     for (const result of this.driver.createOutputTopic(topic, raw).readRecordsToList())
-      this.#cluster.append({ ...result, topic });
+      this.#cluster.append({ ...result, topic }, windowBytes);
   }
 
   /** Processes the records of the log that the query has not seen. Returns whether there were any. */

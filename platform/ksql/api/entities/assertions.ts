@@ -4,8 +4,8 @@ import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/clien
 import { refusal } from "../../base/errors.ts";
 import { WithOptions } from "../../engine/options.ts";
 import type { StatementOf } from "../../syntax/index.ts";
-import { apiError } from "../errors.ts";
-import type { Call } from "../request.ts";
+import { apiError } from "../base/errors.ts";
+import type { Call } from "../base/request.ts";
 
 const timeoutMsDefault = 1000;
 const timeoutMsMax = 3_600_000;

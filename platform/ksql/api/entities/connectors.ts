@@ -1,8 +1,8 @@
 // The statements about connectors, which are passed on to Kafka Connect.
 import { HttpError } from "@blumfeld/service";
 import type { StatementOf } from "../../syntax/index.ts";
-import { apiError } from "../errors.ts";
-import type { Call } from "../request.ts";
+import { apiError } from "../base/errors.ts";
+import type { Call } from "../base/request.ts";
 import { describeSources } from "./sources.ts";
 
 interface ConnectorInfo {

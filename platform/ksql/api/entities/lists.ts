@@ -2,7 +2,7 @@
 import { isSystemTopic, type Session } from "../../engine/index.ts";
 import type { Functions } from "../../functions/index.ts";
 import type { StatementOf } from "../../syntax/index.ts";
-import type { Call } from "../request.ts";
+import type { Call } from "../base/request.ts";
 import { listConnectors, listPlugins } from "./connectors.ts";
 import { typeInfo } from "./fields.ts";
 import { listQueries } from "./queries.ts";

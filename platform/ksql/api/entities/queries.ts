@@ -7,8 +7,8 @@ import type { KeyWindow } from "../../catalog/source.ts";
 import { Draft, partitionCountsOf, prepareChange, runnablePlanOf, type Session } from "../../engine/index.ts";
 import { type Description, descriptionText, planPull, planPush } from "../../plan/index.ts";
 import type { Statement, StatementOf } from "../../syntax/index.ts";
-import type { PushFacts, QueryFacts } from "../backend.ts";
-import { type Call, planEnvironment } from "../request.ts";
+import type { PushFacts, QueryFacts } from "../base/backend.ts";
+import { type Call, planEnvironment } from "../base/request.ts";
 import { fieldInfos } from "./fields.ts";
 import { queryEntry, sinkOf, stateOf, viewOf } from "./view.ts";
 

@@ -2,8 +2,8 @@
 import type { PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { SourceType } from "../../syntax/index.ts";
-import type { QueryFacts } from "../backend.ts";
-import type { Call } from "../request.ts";
+import type { QueryFacts } from "../base/backend.ts";
+import type { Call } from "../base/request.ts";
 import { fieldInfos } from "./fields.ts";
 import { queryEntry, type View, viewOf } from "./view.ts";
 

@@ -1,8 +1,8 @@
 // The part of the catalog that a user may see, and what the servers know of its queries.
 import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
-import type { QueryFacts, QueryState } from "../backend.ts";
-import type { Call } from "../request.ts";
+import type { QueryFacts, QueryState } from "../base/backend.ts";
+import type { Call } from "../base/request.ts";
 
 export interface View {
   readonly catalog: Catalog;

@@ -2,8 +2,8 @@
 import { refusal } from "../../base/errors.ts";
 import { expressionText } from "../../syntax/text.ts";
 import { type Expression, type ExpressionOf, nodesOf, type Query } from "../../syntax/tree.ts";
-import type { PlanEnvironment } from "../environment.ts";
-import { columnNode, type Slot } from "../layout.ts";
+import type { PlanEnvironment } from "../base/environment.ts";
+import { columnNode, type Slot } from "../base/layout.ts";
 import { type CheckedJoin, checkJoins, type KeyAliases, sourceKey } from "./joins.ts";
 import { checkDistinct } from "./keys.ts";
 import { NameGenerator, Names, sourcesOf } from "./names.ts";

@@ -7,8 +7,8 @@ import { refusal } from "../../base/errors.ts";
 import { type Scope, typeAggregate } from "../../expressions/index.ts";
 import { expressionText } from "../../syntax/text.ts";
 import { type Expression, type ExpressionOf, nodesOf, rewritten } from "../../syntax/tree.ts";
-import type { PlanEnvironment, QueryRun } from "../environment.ts";
-import { columnNode, isSameSlot, rowContextOf, type Slot, scopeOf } from "../layout.ts";
+import type { PlanEnvironment, QueryRun } from "../base/environment.ts";
+import { columnNode, isSameSlot, rowContextOf, type Slot, scopeOf } from "../base/layout.ts";
 import { type Analysis, checkCalls } from "./analyze.ts";
 
 type TypedAggregate = ReturnType<typeof typeAggregate>;
@@ -29,7 +29,7 @@ export const aggregateName = (index: number): string => `KSQL_AGG_VARIABLE_${ind
 
 /** `later` are the expressions that are computed for each group after SELECT: HAVING and ORDER BY. */
 export function groupingOf(analysis: Analysis, later: readonly Expression[], environment: PlanEnvironment): Grouping {
-  const { names, select, window } = analysis;
+  const { names, select, where, window } = analysis;
   const groupBy = analysis.groupBy ?? [];
   const rowTime = { source: names.sources[0]!.alias, name: "ROWTIME" };
   const isAggregate = (node: Expression): node is ExpressionOf<"call"> =>
@@ -55,7 +55,7 @@ export function groupingOf(analysis: Analysis, later: readonly Expression[], env
   const keys = new Set(groupBy.map(expressionText));
   for (const expression of [...selected, ...others]) checkGrouped(expression, keys, isAggregate);
   const all = names.slots;
-  const columns = [...selected, ...groupBy, ...others]
+  const columns = [...selected, ...(where === null ? [] : [where]), ...groupBy, ...others]
     .flatMap((each) => nodesOf(each))
     .filter((node) => node.kind === "column");
   const used = columns.filter((node) => !isOwnBound(node)).map((node) => all.find((slot) => isSameSlot(slot, node))!);

@@ -5,8 +5,8 @@ import { type KeyWindow, sourceTitle } from "../../catalog/source.ts";
 import { typeExpression } from "../../expressions/index.ts";
 import { expressionText } from "../../syntax/text.ts";
 import { type Expression, type Join, nodesOf, type Query } from "../../syntax/tree.ts";
-import { needExtensions, type PlanEnvironment } from "../environment.ts";
-import { columnNode, scopeOf } from "../layout.ts";
+import { needExtensions, type PlanEnvironment } from "../base/environment.ts";
+import { columnNode, scopeOf } from "../base/layout.ts";
 import { checkNoMap } from "./keys.ts";
 import { keySlots, Names, type QuerySource } from "./names.ts";
 

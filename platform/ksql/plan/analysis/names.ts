@@ -13,7 +13,7 @@ import type { Source } from "../../catalog/source.ts";
 import { repeatedIn } from "../../catalog/types.ts";
 import { expressionText, nameText } from "../../syntax/text.ts";
 import { type Expression, type ExpressionOf, type Query, rewritten } from "../../syntax/tree.ts";
-import { columnNode, type Slot } from "../layout.ts";
+import { columnNode, type Slot } from "../base/layout.ts";
 
 /** A source of a query, with all its columns in the order in which ksqlDB's rows have them. */
 export interface QuerySource {

@@ -6,8 +6,8 @@ import { repeatedIn } from "../../catalog/types.ts";
 import { typeExpression } from "../../expressions/index.ts";
 import { expressionText } from "../../syntax/text.ts";
 import type { Expression, SelectItem } from "../../syntax/tree.ts";
-import type { PlanEnvironment } from "../environment.ts";
-import { columnNode, isSameSlot, type Slot, scopeOf } from "../layout.ts";
+import type { PlanEnvironment } from "../base/environment.ts";
+import { columnNode, isSameSlot, type Slot, scopeOf } from "../base/layout.ts";
 import { keySlots, NameGenerator, type Names, type QuerySource } from "./names.ts";
 
 export interface Selected {

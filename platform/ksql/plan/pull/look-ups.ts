@@ -6,8 +6,8 @@ import { bigintType, typeText } from "../../base/types.ts";
 import { constantOf, type Scope } from "../../expressions/index.ts";
 import { expressionText } from "../../syntax/text.ts";
 import { type Expression, nodesOf } from "../../syntax/tree.ts";
-import type { QueryRun } from "../environment.ts";
-import { rowContextOf } from "../layout.ts";
+import type { QueryRun } from "../base/environment.ts";
+import { rowContextOf } from "../base/layout.ts";
 
 /** A key, and the bounds for the start of its windows, both included. WHERE is still applied to the rows. */
 export interface LookUp {
@@ -60,16 +60,47 @@ function alternativesOf(node: Expression, columns: (name: string) => boolean): B
 const withoutRepeats = (alternatives: Bound[][]): Bound[][] =>
   alternatives.some((terms) => terms.length === 0) ? [[]] : alternatives;
 
+/** The first and the last key, in the order of their bytes. Null: no bound. */
+export interface KeyRange {
+  readonly from: Row | null;
+  readonly to: Row | null;
+}
+
 export interface KeyFilter {
   /** Why the whole table must be read. Null if `lookUps` can be used. */
   readonly scanReason: string | null;
   lookUps(run: QueryRun): LookUp[];
+  /** The keys that a scan needs. */
+  readonly range: KeyRange;
 }
 
-export function keyFilterOf(where: Expression | null, key: readonly Field[], scope: Scope): KeyFilter {
+const allKeys: KeyRange = { from: null, to: null };
+
+/** The range of a WHERE with a single bound on a key whose bytes have the order of its values. */
+function rangeOf(alternatives: readonly Bound[][]): KeyRange {
+  if (alternatives.length !== 1 || alternatives[0]!.length !== 1) return allKeys;
+  const { constant, operator } = alternatives[0]![0]!;
+  // UTF-8 and UTF-16 order the characters from U+D800 on differently.
+  if (constant.kind !== "literal" || typeof constant.value !== "string" || /[\ud800-\uffff]/.test(constant.value))
+    return allKeys;
+  const bound = [constant.value];
+  return operator.startsWith("<") ? { from: null, to: bound } : { from: bound, to: null };
+}
+
+/** `isOrdered`: the key is a string, and is stored as UTF-8. */
+export function keyFilterOf(
+  where: Expression | null,
+  key: readonly Field[],
+  scope: Scope,
+  isOrdered = false,
+): KeyFilter {
   const isKey = (name: string) => key.some((field) => field.name === name);
   const alternatives = where === null ? [[]] : alternativesOf(where, (name) => isKey(name) || isWindowBound(name));
-  const scan = (scanReason: string): KeyFilter => ({ scanReason, lookUps: () => [] });
+  const scan = (scanReason: string): KeyFilter => ({
+    scanReason,
+    lookUps: () => [],
+    range: isOrdered ? rangeOf(alternatives ?? []) : allKeys,
+  });
   if (alternatives === null) return scan(`WHERE has more than ${lookUpsMax} alternatives`);
   for (const terms of alternatives)
     for (const { name } of key) {
@@ -78,13 +109,15 @@ export function keyFilterOf(where: Expression | null, key: readonly Field[], sco
         return scan(`WHERE does not compare the key column ${name} exactly once, by = or IN, with constants`);
     }
   for (const term of alternatives.flat()) checkListed(term, key);
-  return { scanReason: null, lookUps: (run) => lookUpsOf(alternatives, key, scope, run) };
+  return { scanReason: null, range: allKeys, lookUps: (run) => lookUpsOf(alternatives, key, scope, run) };
 }
 
 /** IN bends a string to the type of a number, but ksqlDB does not look a key up by such a string. */
 function checkListed({ column, constant, isListed }: Bound, key: readonly Field[]): void {
   const type = key.find(({ name }) => name === column)?.type;
   const isNumber = type !== undefined && ["INT", "BIGINT", "DOUBLE", "DECIMAL"].includes(type.kind);
+  if (type !== undefined && constant.kind === "literal" && constant.value === null)
+    throw refusal(`The key column ${column} is never NULL. Remove NULL from the list.`, constant.at);
   if (isListed && isNumber && constant.kind === "literal" && typeof constant.value === "string")
     throw refusal(
       `The key column ${column} is ${typeText(type)}. Write ${expressionText(constant)} without quotes.`,

@@ -7,9 +7,9 @@ import type { Source } from "../../catalog/source.ts";
 import { type Expression, nodesOf, type Query } from "../../syntax/tree.ts";
 import { type Analysis, analyze } from "../analysis/analyze.ts";
 import { Aggregator, groupingOf, inputsOf } from "../analysis/grouping.ts";
-import { needExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
-import { columnNode, predicateOf, projector, scopeOf, typeCondition } from "../layout.ts";
-import { RecordQuery } from "../record-query.ts";
+import { needExtensions, type PlanEnvironment, type QueryRun } from "../base/environment.ts";
+import { columnNode, predicateOf, projector, scopeOf, typeCondition } from "../base/layout.ts";
+import { RecordQuery } from "../steps/record-query.ts";
 import { typeColumns } from "../steps/row-steps.ts";
 import { type Collector, comparatorOf, groupCollector, sortCollector } from "./collect.ts";
 import { type KeyFilter, keyFilterOf } from "./look-ups.ts";
@@ -44,16 +44,7 @@ export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
     groupBy === null
       ? plainRows(analysis, [...selected, ...sortKeys], environment)
       : groupedRows(analysis, sortKeys, environment);
-  const keys = keyFilterOf(
-    source.type === "TABLE" ? where : null,
-    keyColumns(source.columns),
-    scopeOf([], environment),
-  );
-  if (source.type === "TABLE" && keys.scanReason !== null && !settings.get("ksql.query.pull.table.scan.enabled"))
-    throw refusal(
-      `The query must read the whole table, because ${keys.scanReason}. Set ksql.query.pull.table.scan.enabled to true to allow that.`,
-      where?.at ?? query.at,
-    );
+  const keys = keysOf(source, where, query, environment);
   const compare =
     sortKeys.length === 0
       ? null
@@ -84,6 +75,23 @@ export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
       });
     },
   };
+}
+
+function keysOf(
+  { columns, formats, type, window }: Source,
+  where: Expression | null,
+  { at }: Query,
+  environment: PlanEnvironment,
+): KeyFilter {
+  const { settings } = environment;
+  const key = keyColumns(columns);
+  const isOrdered = formats.key.name === "KAFKA" && key[0]?.type.kind === "VARCHAR" && window === null;
+  const usesRanges = isOrdered && settings.get("ksql.query.pull.range.scan.enabled");
+  const keys = keyFilterOf(type === "TABLE" ? where : null, key, scopeOf([], environment), usesRanges);
+  const readsAll = type === "TABLE" && keys.scanReason !== null && keys.range.from === null && keys.range.to === null;
+  if (!readsAll || settings.get("ksql.query.pull.table.scan.enabled")) return keys;
+  const nextStep = "Set ksql.query.pull.table.scan.enabled to true to allow that.";
+  throw refusal(`The query must read the whole table, because ${keys.scanReason}. ${nextStep}`, where?.at ?? at);
 }
 
 function checkClauses(query: Query, environment: PlanEnvironment): void {

@@ -2,11 +2,10 @@
 import type { Row, Value } from "@blumfeld/sql/values";
 import type { KeyValue, ValueAndTimestamp, Windowed } from "@blumfeld/streams";
 import type { KeyWindow } from "../../catalog/source.ts";
-import type { QueryRun } from "../environment.ts";
-import type { StoredTable } from "../persistent-plan.ts";
-import type { Key } from "../steps/relation.ts";
+import type { QueryRun } from "../base/environment.ts";
+import type { Key, StoredTable } from "../steps/relation.ts";
 import type { SourceRecord } from "../steps/source-rows.ts";
-import type { LookUp } from "./look-ups.ts";
+import type { KeyRange, LookUp } from "./look-ups.ts";
 import type { PullPlan } from "./pull-plan.ts";
 
 /** A row as a store has it. A store of sessions has no timestamps: a session's time is its end. */
@@ -16,7 +15,8 @@ export type StoredEntry = KeyValue<Key, ValueAndTimestamp<Row> | Row>;
 export interface TableStore {
   /** The key's row, or its windows or sessions that start within the bounds. It may return other windows of the key too. */
   find(lookUp: LookUp, window: KeyWindow | null): Promise<readonly StoredEntry[]>;
-  all(): AsyncIterable<readonly StoredEntry[]>;
+  /** All rows. It may skip those whose keys are not in the range. */
+  all(range: KeyRange): AsyncIterable<readonly StoredEntry[]>;
 }
 
 /** Throws an SqlError at once if a key in WHERE does not fit its column. */
@@ -39,7 +39,7 @@ export function pullTable(
     return resultsOf(row);
   };
   async function* batches() {
-    if (lookUps === null) for await (const entries of store.all()) yield entries.flatMap(rowsOf);
+    if (lookUps === null) for await (const entries of store.all(keys.range)) yield entries.flatMap(rowsOf);
     else for (const lookUp of lookUps) yield (await store.find(lookUp, source.window)).flatMap(rowsOf);
   }
   return plan.finish(batches(), run);

@@ -10,8 +10,8 @@ import { expressionText } from "../../syntax/text.ts";
 import type { Expression, WindowClause } from "../../syntax/tree.ts";
 import type { Analysis } from "../analysis/analyze.ts";
 import { Aggregator, aggregateName, type Grouping, inputsOf } from "../analysis/grouping.ts";
-import { hasExtensions, needExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
-import { columnNode, guarded, projector, rowMaker, scopeOf } from "../layout.ts";
+import { hasExtensions, needExtensions, type PlanEnvironment, type QueryRun } from "../base/environment.ts";
+import { columnNode, guarded, projector, rowMaker, scopeOf } from "../base/layout.ts";
 import {
   type Build,
   described,
@@ -70,6 +70,9 @@ export function aggregateStep(
       analysis,
       calls.find((_, index) => functions[index]!.retract === null),
     );
+  const unmergeable = window?.type === "SESSION" ? calls.find((_, index) => !aggregates[index]!.canMerge) : undefined;
+  if (unmergeable !== undefined)
+    throw refusal(`Sessions merge, and ${unmergeable.name} cannot. Give the function a method merge.`, unmergeable.at);
   if (!canHold(input.valueFormat, "value", stored))
     needExtensions(
       environment,

@@ -7,8 +7,8 @@ import { expressionText } from "../../syntax/text.ts";
 import type { Analysis } from "../analysis/analyze.ts";
 import type { CheckedJoin } from "../analysis/joins.ts";
 import type { QuerySource } from "../analysis/names.ts";
-import { needExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
-import { guarded, rowMaker, type Slot, scopeOf } from "../layout.ts";
+import { needExtensions, type PlanEnvironment, type QueryRun } from "../base/environment.ts";
+import { guarded, rowMaker, type Slot, scopeOf } from "../base/layout.ts";
 import {
   type Build,
   described,

@@ -4,8 +4,8 @@ import type { KStream, KTable, StreamsBuilder, Windowed } from "@blumfeld/stream
 import type { Field } from "../../base/columns.ts";
 import type { KeyWindow } from "../../catalog/source.ts";
 import type { Format } from "../../formats/format.ts";
-import type { QueryRun } from "../environment.ts";
-import type { Slot } from "../layout.ts";
+import type { QueryRun } from "../base/environment.ts";
+import type { Slot } from "../base/layout.ts";
 
 /** The values of a record's key columns, with the window if it has one. */
 export type Key = Row | Windowed<Row>;
@@ -52,6 +52,15 @@ export interface TableRelation extends Shape {
 }
 
 export type Relation = StreamRelation | TableRelation;
+
+/** The store from which pull queries read a table. */
+export interface StoredTable {
+  readonly store: string;
+  /** False if the keys are where the producers of the source have put them, which need not be their hash's partition. */
+  readonly isPartitionedByHash: boolean;
+  /** Returns the function that computes the table's value and header columns from a stored row. Null: HAVING excludes it. */
+  valuesOf(run: QueryRun): (stored: Row, key: Key) => Row | null;
+}
 
 export const described = (text: string, ...inputs: readonly Shape[]): Description => ({
   text,

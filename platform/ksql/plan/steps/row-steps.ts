@@ -6,8 +6,8 @@ import { typeExpression } from "../../expressions/index.ts";
 import { expressionText } from "../../syntax/text.ts";
 import { type Expression, nodesOf } from "../../syntax/tree.ts";
 import { checkNoMap } from "../analysis/keys.ts";
-import type { PlanEnvironment } from "../environment.ts";
-import { isSameSlot, predicateOf, projector, type Slot, scopeOf, typeCondition } from "../layout.ts";
+import type { PlanEnvironment } from "../base/environment.ts";
+import { isSameSlot, predicateOf, projector, type Slot, scopeOf, typeCondition } from "../base/layout.ts";
 import { type Build, described, type Key, keyRow, type Relation, type StreamRelation } from "./relation.ts";
 import type { Explosion } from "./table-functions.ts";
 

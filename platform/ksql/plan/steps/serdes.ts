@@ -7,7 +7,7 @@ import { type Field, keyColumns, valueColumns } from "../../base/columns.ts";
 import { SqlError } from "../../base/errors.ts";
 import type { Source } from "../../catalog/source.ts";
 import { checkFormat, type Format, rowSerde, wrappings } from "../../formats/index.ts";
-import type { Slot } from "../layout.ts";
+import type { Slot } from "../base/layout.ts";
 import type { Key, KeyShape } from "./relation.ts";
 
 export interface RecordSerdes {
@@ -86,12 +86,14 @@ export function internalSerdes(
   return { key: keySerde(internalKey(key), registry), value: nullable(rowSerde(own, "value", fields, registry)) };
 }
 
-/**
- * The format of a store to which CREATE OR REPLACE may add columns. Its old rows must stay readable, so the format
- * must find columns by their names.
- */
-export const growingFormat = (format: Format): Format =>
-  ["JSON_SR", "AVRO"].includes(format.name) ? format : jsonFormat;
+/** Whether rows stay readable when CREATE OR REPLACE changes their columns. */
+export const findsByName = ({ name }: Format): boolean => ["JSON", "JSON_SR", "AVRO"].includes(name);
+
+/** The format of a store in which CREATE OR REPLACE may add columns anywhere. */
+export const growingFormat = (format: Format): Format => (findsByName(format) ? format : jsonFormat);
+
+/** The format of a store in which CREATE OR REPLACE may add columns at the end. */
+export const appendedFormat = (format: Format): Format => (format.name === "DELIMITED" ? jsonFormat : format);
 
 /** The names of columns in internal topics. In a join they begin with the alias of their source. */
 export function storedFields(slots: readonly Slot[], isJoined: boolean): Field[] {

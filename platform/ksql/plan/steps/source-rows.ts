@@ -3,13 +3,15 @@
 import type { Row, Value } from "@blumfeld/sql/values";
 import type { ConsumedRecord, Windowed } from "@blumfeld/streams";
 import { keyColumns, valueColumns } from "../../base/columns.ts";
+import { refusal } from "../../base/errors.ts";
+import { streamsSetting } from "../../base/query-settings.ts";
 import { stringType } from "../../base/types.ts";
 import type { Source, TimestampColumn } from "../../catalog/source.ts";
 import { computeOf, typeExpression } from "../../expressions/index.ts";
 import type { Expression } from "../../syntax/tree.ts";
 import type { QuerySource } from "../analysis/names.ts";
-import { hasExtensions, type PlanEnvironment, type QueryRun } from "../environment.ts";
-import { columnNode, rowContextOf, type Slot, scopeOf } from "../layout.ts";
+import { hasExtensions, type PlanEnvironment, type QueryRun } from "../base/environment.ts";
+import { columnNode, rowContextOf, type Slot, scopeOf } from "../base/layout.ts";
 import { type Key, keyRow } from "./relation.ts";
 
 export type SourceRecord = Omit<ConsumedRecord<Key, Row | null>, "topic">;
@@ -33,7 +35,11 @@ export class SourceRows {
 
   /** Whether a record's value is its row already, and its timestamp the row's time. */
   get isPlain(): boolean {
-    return this.slots.length === this.#valueCount && this.#from.source.timestamp === null;
+    return (
+      this.slots.length === this.#valueCount &&
+      this.#from.source.timestamp === null &&
+      ownTimeOf(this.#environment) === null
+    );
   }
 
   /**
@@ -52,16 +58,20 @@ export class SourceRows {
    * Returns the function that turns a record's value into its row, in place, and returns the row's time. The time is -1
    * if the record has none, and must be skipped.
    */
-  completer(run: QueryRun): (record: SourceRecord) => number {
+  completer(run: QueryRun): (record: SourceRecord, partitionTime: number) => number {
     const append = this.appender();
     const { columns, timestamp } = this.#from.source;
+    const rowTimeIndex = this.slots.findIndex(({ name }) => name === "ROWTIME");
+    const ownTime = ownTimeOf(this.#environment);
     if (timestamp === null)
-      return (record) => {
-        if (record.value !== null) append(record, record.value as Value[]);
-        return record.timestamp;
+      return (record, partitionTime) => {
+        const row = record.value as Value[] | null;
+        if (row !== null) append(record, row);
+        const time = ownTime?.(record.timestamp, partitionTime, run) ?? record.timestamp;
+        if (row !== null && rowTimeIndex >= 0) row[rowTimeIndex] = time;
+        return time;
       };
     const timeOf = rowTimeReader(timestamp, this.slots, this.#environment, run, "KsqlTopic.Source");
-    const rowTimeIndex = this.slots.findIndex(({ name }) => name === "ROWTIME");
     // ksqlDB skips a tombstone because it has no time, and so keeps rows that were deleted.
     const keepsTombstones =
       hasExtensions(this.#environment) && valueColumns(columns).some(({ name }) => name === timestamp.column);
@@ -74,6 +84,24 @@ export class SourceRows {
       return time;
     };
   }
+}
+
+type OwnTime = (timestamp: number, partitionTime: number, run: QueryRun) => number;
+
+/** Java's timestamp extractors. Null: the record's timestamp counts, and a record without one is skipped. */
+const extractors: Readonly<Record<string, OwnTime | null>> = {
+  FailOnInvalidTimestamp: null,
+  LogAndSkipOnInvalidTimestamp: null,
+  UsePartitionTimeOnInvalidTimestamp: (timestamp, partitionTime) => (timestamp < 0 ? partitionTime : timestamp),
+  WallclockTimestampExtractor: (_timestamp, _partitionTime, run) => run.now(),
+};
+
+function ownTimeOf({ settings }: PlanEnvironment): OwnTime | null {
+  const className = streamsSetting(settings, "default.timestamp.extractor") ?? "FailOnInvalidTimestamp";
+  const name = className.replace("org.apache.kafka.streams.processor.", "");
+  if (Object.hasOwn(extractors, name)) return extractors[name]!;
+  const known = Object.keys(extractors).join(", ");
+  throw refusal(`default.timestamp.extractor is ${className}. Use one of ${known}, or TIMESTAMP in WITH.`);
 }
 
 const windowOf = ({ key }: SourceRecord) => (key as Windowed<Row> | null)?.window;

@@ -4,8 +4,8 @@ import type { OffsetReset } from "@blumfeld/streams";
 import { refusal } from "../../base/errors.ts";
 import { type QuerySettings, streamsSetting } from "../../base/query-settings.ts";
 import type { QuerySource } from "../analysis/names.ts";
-import type { PlanEnvironment } from "../environment.ts";
-import { rowMaker, type Slot } from "../layout.ts";
+import type { PlanEnvironment } from "../base/environment.ts";
+import { rowMaker, type Slot } from "../base/layout.ts";
 import {
   type Build,
   described,

@@ -4,8 +4,8 @@ import { refusal } from "../../base/errors.ts";
 import { typeTableFunction } from "../../expressions/index.ts";
 import { type Expression, type ExpressionOf, rewritten } from "../../syntax/tree.ts";
 import { checkCalls } from "../analysis/analyze.ts";
-import type { PlanEnvironment, QueryRun } from "../environment.ts";
-import { columnNode, guarded, type Slot, scopeOf } from "../layout.ts";
+import type { PlanEnvironment, QueryRun } from "../base/environment.ts";
+import { columnNode, guarded, type Slot, scopeOf } from "../base/layout.ts";
 
 export interface Explosion {
   /** The columns of the new rows. */

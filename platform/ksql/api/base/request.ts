@@ -1,12 +1,12 @@
 // Reads the body of a request with statements, and holds what its statements share.
 import type { Timers } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
-import { errorText, SqlError } from "../base/errors.ts";
-import type { Properties } from "../base/query-settings.ts";
-import type { Catalog } from "../catalog/catalog.ts";
-import { Session } from "../engine/index.ts";
-import type { PlanEnvironment } from "../plan/index.ts";
-import { type ScriptStatement, type Statement, statementLengthMax, statementsOf } from "../syntax/index.ts";
+import { errorText, SqlError } from "../../base/errors.ts";
+import type { Properties } from "../../base/query-settings.ts";
+import type { Catalog } from "../../catalog/catalog.ts";
+import { Session } from "../../engine/index.ts";
+import type { PlanEnvironment } from "../../plan/index.ts";
+import { type ScriptStatement, type Statement, statementLengthMax, statementsOf } from "../../syntax/index.ts";
 import type { Access, Backend } from "./backend.ts";
 import { apiError } from "./errors.ts";
 

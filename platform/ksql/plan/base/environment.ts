@@ -1,10 +1,10 @@
 // What planning a query needs, and what running it needs.
 import type { RegistryClient } from "@blumfeld/registry/client";
 import type { Row } from "@blumfeld/sql/values";
-import { type Place, refusal } from "../base/errors.ts";
-import type { QuerySettings } from "../base/query-settings.ts";
-import type { QueryInputs } from "../catalog/catalog.ts";
-import type { Functions } from "../functions/index.ts";
+import { type Place, refusal } from "../../base/errors.ts";
+import type { QuerySettings } from "../../base/query-settings.ts";
+import type { QueryInputs } from "../../catalog/catalog.ts";
+import type { Functions } from "../../functions/index.ts";
 
 export interface PlanEnvironment {
   readonly catalog: QueryInputs;

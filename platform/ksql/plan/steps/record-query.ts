@@ -2,14 +2,13 @@
 // consumer.
 import type { TypedExpression } from "@blumfeld/sql/expressions";
 import type { Row } from "@blumfeld/sql/values";
-import type { Expression } from "../syntax/tree.ts";
-import type { Analysis } from "./analysis/analyze.ts";
-import type { PlanEnvironment, QueryRun } from "./environment.ts";
-import { predicateOf, projector, scopeOf, typeCondition } from "./layout.ts";
-import { usedBy } from "./query-steps.ts";
-import { typeColumns } from "./steps/row-steps.ts";
-import { type SourceRecord, SourceRows } from "./steps/source-rows.ts";
-import { type Explosion, explosionOf } from "./steps/table-functions.ts";
+import type { Expression } from "../../syntax/tree.ts";
+import type { Analysis } from "../analysis/analyze.ts";
+import type { PlanEnvironment, QueryRun } from "../base/environment.ts";
+import { predicateOf, projector, scopeOf, typeCondition, usedBy } from "../base/layout.ts";
+import { typeColumns } from "./row-steps.ts";
+import { type SourceRecord, SourceRows } from "./source-rows.ts";
+import { type Explosion, explosionOf } from "./table-functions.ts";
 
 export class RecordQuery {
   readonly rows: SourceRows;
@@ -45,7 +44,7 @@ export class RecordQuery {
     return (record) => {
       if (record.value === null) return [];
       const value = [...record.value];
-      return complete({ ...record, value }) < 0 ? [] : resultsOf(value);
+      return complete({ ...record, value }, -1) < 0 ? [] : resultsOf(value);
     };
   }
 }

@@ -1,13 +1,13 @@
 // Which value stands where in the rows between two steps of a query, and the functions that compute with such rows.
 import type { Compute, TypedExpression } from "@blumfeld/sql/expressions";
 import type { Row, Value } from "@blumfeld/sql/values";
-import type { Field } from "../base/columns.ts";
-import { type Place, refusal } from "../base/errors.ts";
-import { typeText } from "../base/types.ts";
-import { resolveType } from "../catalog/types.ts";
-import { computeOf, type RowContext, type Scope, typeExpression } from "../expressions/index.ts";
-import { expressionText } from "../syntax/text.ts";
-import type { Expression, ExpressionOf } from "../syntax/tree.ts";
+import type { Field } from "../../base/columns.ts";
+import { type Place, refusal } from "../../base/errors.ts";
+import { typeText } from "../../base/types.ts";
+import { resolveType } from "../../catalog/types.ts";
+import { computeOf, type RowContext, type Scope, typeExpression } from "../../expressions/index.ts";
+import { expressionText } from "../../syntax/text.ts";
+import { type Expression, type ExpressionOf, nodesOf } from "../../syntax/tree.ts";
 import type { PlanEnvironment, QueryRun, RowOutcome } from "./environment.ts";
 
 /** A column of a source, by the source's alias. Columns that the query makes have no source. */
@@ -26,6 +26,14 @@ export const columnNode = ({ name, source }: Named, at: Place): ExpressionOf<"co
   args: [],
   at,
 });
+
+/** Tells which columns of the sources occur in the expressions. */
+export function usedBy(expressions: readonly (Expression | null)[]): (slot: Slot) => boolean {
+  const columns = expressions
+    .flatMap((expression) => (expression === null ? [] : nodesOf(expression)))
+    .filter((node) => node.kind === "column");
+  return (slot) => columns.some((column) => isSameSlot(column, slot));
+}
 
 export function scopeOf(slots: readonly Slot[], { catalog, functions, settings }: PlanEnvironment): Scope {
   return {

@@ -1,6 +1,6 @@
 // The errors of the REST API. A code's first three digits are its HTTP status.
 import { HttpError, httpErrorOf } from "@blumfeld/service";
-import { errorText, SqlError } from "../base/errors.ts";
+import { errorText, SqlError } from "../../base/errors.ts";
 
 export const errorCodes = {
   badRequest: 40000,

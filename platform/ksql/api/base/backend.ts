@@ -2,12 +2,12 @@
 // in memory (../tester). Refusals are an SqlError (status 400) or an HttpError.
 import type { User } from "@blumfeld/service";
 import type { Row } from "@blumfeld/sql/values";
-import type { Properties, QuerySettings } from "../base/query-settings.ts";
-import type { Catalog, PersistentQuery } from "../catalog/catalog.ts";
-import type { Source } from "../catalog/source.ts";
-import type { Change, Cluster, EncodedRecord } from "../engine/index.ts";
-import type { Functions } from "../functions/index.ts";
-import type { PullPlan, PushPlan, QueryRun } from "../plan/index.ts";
+import type { Properties, QuerySettings } from "../../base/query-settings.ts";
+import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
+import type { Source } from "../../catalog/source.ts";
+import type { Change, Cluster, EncodedRecord } from "../../engine/index.ts";
+import type { Functions } from "../../functions/index.ts";
+import type { PullPlan, PushPlan, QueryRun } from "../../plan/index.ts";
 
 export interface Backend {
   readonly serviceId: string;
