@@ -3,6 +3,8 @@ import type { Timers } from "./timers.ts";
 
 /** How many times the clock looks for new records while it waits for `idleMs`. */
 const looksPerWait = 4;
+/** A look that is this much too late shows that the process was stopped or paused. */
+const stallMs = 1000;
 
 export interface IdleOptions {
   /** How long no record must come before the wall clock moves the time. */
@@ -10,23 +12,30 @@ export interface IdleOptions {
   readonly timers: Timers;
   /** Whether the task has got all records that its topics have. */
   readonly isCaughtUp: () => boolean;
+  /** Whether a jump of the wall clock means that the task could not fetch. A test moves its clock in jumps. */
+  readonly hasRealClock: boolean;
 }
 
 export class IdleClock {
   /** The highest time of all records so far; -1 before the first record. */
   #time = -1;
   #isNew = false;
-  /** Whether the time is from before a restart. The input then counts as idle only when nothing is left to fetch. */
+  /** Whether the time is from before a restart or a stall. The input then counts as idle only when nothing is left to fetch. */
   #isResumed = false;
   /** The wall clock's time at which this object last noticed a new record. */
   #noticedAt = 0;
+  #lookedAt = Number.POSITIVE_INFINITY;
 
   /**
    * When no record has come for `idleMs`, calls `advance` again and again until the next record comes. `advance` gets the highest time of the records so far,
    * plus the wall-clock time since the last record.
    */
-  constructor({ isCaughtUp, timers, waitMs: idleMs }: IdleOptions, advance: (time: number) => void) {
-    timers.schedule(0, Math.ceil(idleMs / looksPerWait), (now) => {
+  constructor({ hasRealClock, isCaughtUp, timers, waitMs: idleMs }: IdleOptions, advance: (time: number) => void) {
+    const lookMs = Math.ceil(idleMs / looksPerWait);
+    timers.schedule(0, lookMs, (now) => {
+      // The records that were written during a stall have not been fetched yet. They must not become late.
+      if (hasRealClock && now - this.#lookedAt > lookMs + stallMs) this.resume(this.#time);
+      this.#lookedAt = now;
       if (this.#isNew || (this.#isResumed && !isCaughtUp())) {
         this.#isNew = false;
         this.#noticedAt = now;

@@ -89,6 +89,7 @@ export class RunningTask {
       taskId: name,
       collector: output.collector(id.partition, this.#changelogOffsets),
       openBytes,
+      hasRealClock: true,
       isBehind: (topic) => {
         const input = this.#inputs.get(topic);
         return input !== undefined && lagOf(input) !== 0;

@@ -28,6 +28,8 @@ export interface TaskContext extends Pick<OperatorHost, "onFailure"> {
   readonly processedCount: number;
   /** Whether the task has processed all records that its topics are known to have. */
   readonly isCaughtUp: boolean;
+  /** False if a test steers the wall clock. */
+  readonly hasRealClock: boolean;
   /** The task's id: the numbers of its subtopology and its partition, such as `0_3`. */
   readonly taskId: string;
   /** The number of the partition that this task reads in each of its topics. */

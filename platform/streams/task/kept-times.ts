@@ -30,5 +30,6 @@ export function keptTime({ differences, sentTimes }: TaskContext, name: string):
 
 /** The options with which an operator closes windows by the wall clock. Null if it does not. */
 export function idleOptions(task: TaskContext, waitMs: number | undefined): IdleOptions | null {
-  return waitMs === undefined ? null : { waitMs, timers: task.wallClockTimers, isCaughtUp: () => task.isCaughtUp };
+  if (waitMs === undefined) return null;
+  return { waitMs, timers: task.wallClockTimers, isCaughtUp: () => task.isCaughtUp, hasRealClock: task.hasRealClock };
 }

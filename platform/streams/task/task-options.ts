@@ -19,6 +19,8 @@ export interface TaskOptions {
   readonly globalStores: OpenStores;
   /** Whether the broker has, or may have, records of this topic that the task has not got yet. Default: it has none. */
   readonly isBehind?: (topic: string) => boolean;
+  /** Default: a test steers the wall clock. */
+  readonly hasRealClock?: boolean;
 }
 
 /** How far a task had come at its last commit. */

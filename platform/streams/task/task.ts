@@ -127,6 +127,10 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     return this.#inputs.isCaughtUp;
   }
 
+  get hasRealClock(): boolean {
+    return this.#options.hasRealClock === true;
+  }
+
   get globalStores(): OpenStores {
     return this.#options.globalStores;
   }
