@@ -14,6 +14,7 @@ import {
 import type { Whole } from "@blumfeld/sql/values";
 import { type Place, refusal } from "../base/errors.ts";
 import { decimalType, type SqlType, stringType, typeText } from "../base/types.ts";
+import type { RowContext } from "../functions/index.ts";
 import { asDecimal, type DecimalType, isNumber, widerNumber } from "../functions/values/families.ts";
 import { checkLength, decimalDigitsMax } from "../functions/values/limits.ts";
 import type { ArithmeticOperator } from "../syntax/tree.ts";
@@ -78,7 +79,9 @@ export function arithmetic(
   at: Place,
 ): TypedExpression {
   if (operator === "+" && left.type.kind === "VARCHAR" && right.type.kind === "VARCHAR")
-    return operation("+", [left, right], stringType, at, (args) => placed(concatenation(args), "+", at));
+    return operation("+", [left, right], stringType, at, (args, context) =>
+      placed(concatenation(args, context, at), "+", at),
+    );
   if (!isNumber(left.type) || !isNumber(right.type)) {
     const types = `${typeText(left.type)} ${operator} ${typeText(right.type)}`;
     throw refusal(`${types} cannot be computed; CAST the operands to numbers`, at);
@@ -97,14 +100,18 @@ export function arithmetic(
   return operation(operator, [left, right], type, at, (computes) => binary(operator, kernel, computes, at));
 }
 
-/** As in Java, a null is written as `null`. */
-const concatenation =
-  ([left, right]: readonly Compute[]): Compute =>
-  (row) => {
-    const text = `${left!(row)}${right!(row)}`;
+/** As in ksqlDB, a null is written as `null`. That is hardly ever meant, so it is reported. */
+function concatenation([first, second]: readonly Compute[], context: RowContext, at: Place): Compute {
+  const ofNull = rowError("an operand of + is null, and has become the word null; use CONCAT or IFNULL", at);
+  return (row) => {
+    const left = first!(row);
+    const right = second!(row);
+    if (left === null || right === null) context.report(ofNull);
+    const text = `${left}${right}`;
     checkLength(text.length);
     return text;
   };
+}
 
 const nullOperand = (operator: string, at: Place) =>
   rowError(`an operand of ${operator} is null; IFNULL can replace it with a number`, at);

@@ -17,7 +17,7 @@ export interface ScriptStatement {
 export type Variables = Readonly<Record<string, string>>;
 
 export function statementsOf(script: string): ScriptStatement[] {
-  let [line, lineStart, counted] = [1, 0, 0];
+  let [line, lineStart, counted] = [1, script.startsWith("\ufeff") ? 1 : 0, 0];
   return placedStatements(script, ksqlDialect).map(({ isComplete, start, text }) => {
     for (const end of script.slice(counted, start).matchAll(/\r\n|\r|\n/g))
       [line, lineStart] = [line + 1, counted + end.index + end[0].length];

@@ -1,5 +1,5 @@
 // Functions of dates and times. The default time zone is UTC, whatever the server's is.
-import { dateOf, dateParser, dayMs, utc } from "@blumfeld/core/java";
+import { dateFormatter, dateOf, dateParser, dayMs, utc } from "@blumfeld/core/java";
 import {
   addWhole,
   divideWhole,
@@ -66,10 +66,15 @@ const parseDays = byPattern((pattern) => {
 
 const parseLenientDate = perCall(({ context }) => {
   const parserOf = rememberLast((pattern) => dateParser(pattern, dateOf(Math.floor(context.now() / dayMs)).year));
+  const formatterOf = rememberLast((pattern) => dateFormatter(pattern));
+  const numbersIn = (text: string) => (text.match(/\d+/g) ?? []).map(Number);
   return (text: string, pattern: string) => {
     const ms = parserOf(pattern)(text);
     if (ms === null) throw new Error(`${shown(text)} does not fit the pattern ${shown(pattern)}`);
     if (calendarMs(ms) % dayMs !== 0) throw new Error(`${shown(text)} has a time of day; use PARSE_TIMESTAMP`);
+    const [meant, given] = [formatterOf(pattern)(ms), numbersIn(text)];
+    if (meant !== text && numbersIn(meant).some((number, index) => number !== given[index]))
+      context.report(new Error(`PARSE_DATE has read ${shown(text)} as ${meant}`));
     return ms / dayMs;
   };
 });
@@ -133,7 +138,7 @@ export const timeFunctions = [
   scalar("FORMAT_DATE", "Writes the date by the pattern.", formatDate(dateType)),
   scalar(
     "PARSE_DATE",
-    "Reads a date as Java's SimpleDateFormat does: what follows it is ignored, and 30 February is in March. The time of day must be 0.",
+    "Reads a date as Java's SimpleDateFormat does: what follows it is ignored, and 30 February is in March, with an entry in the processing log. The time of day must be 0.",
     strict({ string: stringType, pattern: stringType }, dateType, parseLenientDate),
   ),
   scalar(
