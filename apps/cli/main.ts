@@ -50,6 +50,8 @@ function kafkaToolOf(called: string | undefined): CommandRow | undefined {
  */
 export async function createProgram(io: CliIo, loaded: CommandRow | undefined): Promise<Command> {
   const program = programWithoutCommands(io);
+  // The subcommands of `blum ksql` have ksqlDB's options, such as --version and -d, each with a meaning of its own.
+  if (loaded?.name === "ksql") program.enablePositionalOptions();
   for (const row of loaded === undefined || commandTable.includes(loaded) ? commandTable : [loaded]) {
     if (row !== loaded) {
       program.addCommand(new Command(row.name).description(row.summary));

@@ -1,19 +1,47 @@
-// `blum ksql`: ksqlDB's tools.
-import { readFile } from "node:fs/promises";
+// `blum ksql`: ksqlDB's shell and its tools. Each tool's code is loaded only when the tool runs.
+import { withConnection } from "@blumfeld/terminal/connection/connection";
+import { collect } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
+import { createMigrationsCommand } from "../ksql/migrations-command.ts";
+import type { ShellFlags } from "../ksql/run-shell.ts";
+import { createTestCommand } from "../ksql/test-command.ts";
+
+const serverVariable = "BLUM_KSQL";
+/** Where `blum ksql start` and `blum start --with ksql` listen. */
+const serverDefault = "http://127.0.0.1:8088";
+
+const examples = `
+Examples:
+  blum ksql                                      a prompt
+  blum ksql https://ksql1:8088 -u ana            the same on another server, Blumfeld's or ksqlDB's
+  blum ksql "SELECT * FROM totals" --json        a line of JSON for each row
+  blum ksql --file setup.sql -d env=prod         all statements of a script, up to the first that fails
+  blum ksql start                                the server
+  blum ksql test tests/                          test statements without a broker
+  blum ksql migrations -c ksql-migrations.properties apply --all
+  blum ksql import --service-id default_         show what taking over from ksqlDB would do`;
 
 export function createKsqlCommand(io: CliIo): Command {
-  const ksql = new Command("ksql").description("ksqlDB's language on topics.");
-  ksql
-    .command("test")
-    .description("Run tests of statements without a broker.")
-    .requiredOption("--cases <file>", "run cases without expected results, one JSON object in each line")
-    .option("--json", "print the results as JSON lines")
-    .action(async ({ cases }: { cases: string }) => {
-      const { answerQuestion } = await import("@blumfeld/ksql/tester");
-      for (const line of (await readFile(cases, "utf8")).split("\n"))
-        if (line.trim() !== "") io.out(`${await answerQuestion(line)}\n`);
+  return withConnection(new Command("ksql"))
+    .description("ksqlDB's language on topics.")
+    .argument("[url-and-statements...]", "a server's URL, and statements to run; without statements, a prompt")
+    .option("--server <url>", `the server ($${serverVariable}; default ${serverDefault})`)
+    .option("-e, --execute <statements>", "run these statements")
+    .option("-f, --file <path>", "run a script; - stands for standard input")
+    .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect)
+    .option("-d, --define <name=value>", "a variable of the session; may be repeated", collect)
+    .option("--output <format>", "TABULAR, or JSON, which is the same as --json")
+    .option("-u, --user <name>", "log in as this user")
+    .option("-p, --password <password>", `the user's password ($${serverVariable}_PASSWORD)`)
+    .option("--config-file <file>", "a properties file with ssl.* settings, and settings of the session")
+    .option("--query-row-limit <count>", "end each query after this many rows")
+    .option("--query-timeout <ms>", "end each query and each PRINT after this time")
+    .addCommand(createTestCommand(io))
+    .addCommand(createMigrationsCommand(io))
+    .addHelpText("after", examples)
+    .action(async (args: string[], flags: ShellFlags) => {
+      const { runShell } = await import("../ksql/run-shell.ts");
+      await runShell(io, args, flags, io.environment[serverVariable] || serverDefault);
     });
-  return ksql;
 }

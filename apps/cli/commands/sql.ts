@@ -19,7 +19,7 @@ import { gatewayDefault, gatewayOf, gatewayVariable } from "../sql/gateway-addre
 import { openGatewaySession } from "../sql/gateway-session.ts";
 import { createJobsCommand } from "../sql/jobs-command.ts";
 import { counted } from "../sql/result-text.ts";
-import type { ShowOptions } from "../sql/result-views.ts";
+import { type ShowOptions, screenSize } from "../sql/result-views.ts";
 import { runStatement, warn, warnOfDropped } from "../sql/run-statements.ts";
 import { readScript, statementsOf } from "../sql/script.ts";
 import type { ShellSession } from "../sql/shell-session.ts";
@@ -106,9 +106,6 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
     await session.close();
   }
 }
-
-/** A terminal that does not know its size reports 0. */
-const screenSize = () => ({ columns: process.stdout.columns || 80, rows: process.stdout.rows || 24 });
 
 async function runPrompt(io: CliIo, session: ShellSession, options: ShowOptions): Promise<void> {
   await openShell(io, session, { ...options, keyboard: process.stdin, screen: process.stdout });

@@ -5,7 +5,7 @@ import { counted, tableLines } from "./result-text.ts";
 import type { ShownColumn, ShownRow } from "./shell-session.ts";
 import { cutToWidth } from "./text-width.ts";
 
-const redrawMs = 200;
+export const redrawMs = 200;
 const shownRowsMax = 20;
 /**
  * The lines that a drawing needs besides its rows: the head, the counts, the line with the cursor, and one line above. If a drawing began in the screen's first

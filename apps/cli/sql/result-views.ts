@@ -11,6 +11,12 @@ export interface ShowOptions {
   readonly screenSize: () => ScreenSize;
 }
 
+/** A terminal that does not know its size reports 0. */
+export const screenSize = (): ScreenSize => ({
+  columns: process.stdout.columns || 80,
+  rows: process.stdout.rows || 24,
+});
+
 export interface ResultView {
   add(rows: readonly ShownRow[]): void;
   /** Called when the statement has ended, has failed, or was stopped. */

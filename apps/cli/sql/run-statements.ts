@@ -18,11 +18,29 @@ export async function runStatement(
   signal: AbortSignal,
 ): Promise<boolean> {
   const startedMs = options.now();
+  const { first, rowCount } = await showPages(io, session.run(statement), options, signal, startedMs);
+  warnOfDropped(io, session);
+  // A live table has its own line of counts.
+  if (first === null || options.json || (first.isQuery && io.isTerminal)) return first !== null;
+  const took = `${((options.now() - startedMs) / 1000).toFixed(2)} s`;
+  const done = first.hasContent ? counted(rowCount, "row") : "OK";
+  io.error(`${colors.dim(`${first.jobId !== null && !first.isQuery ? `Job ${first.jobId} runs` : done} · ${took}`)}\n`);
+  return true;
+}
+
+/** Prints a result while its pages come in, until it ends or the signal aborts. */
+export async function showPages(
+  io: CliIo,
+  pages: AsyncIterable<ShownPage>,
+  options: ShowOptions,
+  signal: AbortSignal,
+  startedMs: number,
+): Promise<{ readonly first: ShownPage | null; readonly rowCount: number }> {
   let first: ShownPage | null = null;
   let view: ResultView | null = null;
   let rowCount = 0;
   try {
-    for await (const page of untilAborted(session.run(statement), signal)) {
+    for await (const page of untilAborted(pages, signal)) {
       if (first === null) for (const warning of page.warnings ?? []) warn(io, warning);
       first ??= page;
       view ??= resultView(io, first, options, startedMs);
@@ -32,13 +50,7 @@ export async function runStatement(
   } finally {
     view?.end();
   }
-  warnOfDropped(io, session);
-  // A live table has its own line of counts.
-  if (first === null || options.json || (first.isQuery && io.isTerminal)) return first !== null;
-  const took = `${((options.now() - startedMs) / 1000).toFixed(2)} s`;
-  const done = first.hasContent ? counted(rowCount, "row") : "OK";
-  io.error(`${colors.dim(`${first.jobId !== null && !first.isQuery ? `Job ${first.jobId} runs` : done} · ${took}`)}\n`);
-  return true;
+  return { first, rowCount };
 }
 
 /** Yields the pages until the signal aborts, without waiting for the page that is then on its way. */

@@ -7,13 +7,16 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { type Script, statementFailure } from "./statement-failure.ts";
 
-/** Reads a script in UTF-8, or in UTF-16 with a byte order mark. The path `-` stands for standard input. */
+/** The path `-` stands for standard input. */
 export async function readScript(io: CliIo, path: string): Promise<Script> {
   const chunks: Uint8Array[] = [];
   if (path !== "-") chunks.push(readFileSync(path));
   else for await (const chunk of io.input ?? process.stdin) chunks.push(chunk);
-  const bytes = Buffer.concat(chunks);
-  const file = path === "-" ? "standard input" : path;
+  return decodeScript(path === "-" ? "standard input" : path, Buffer.concat(chunks));
+}
+
+/** Reads a script in UTF-8, or in UTF-16 with a byte order mark. */
+export function decodeScript(file: string, bytes: Buffer): Script {
   const text = decodeText(bytes);
   const isUtf16 = bytes.length >= 2 && [0xfffe, 0xfeff].includes(bytes.readUInt16BE());
   // A wrong guess of the encoding would change the script's strings, and with them its results.

@@ -1,33 +1,36 @@
-// What Tab offers at the prompt of `blum sql`: keywords, tables, functions, and the columns of the tables that the statement names.
+// What Tab offers at the prompt: keywords, tables, functions, and the columns of the tables that the statement names.
 
 import { timedOut, within } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { completionsOf, parseScript, SqlError } from "@blumfeld/sql/syntax";
-import type { ShellSession } from "./shell-session.ts";
+import { completionsOf, type Keywords } from "@blumfeld/sql/syntax";
 
 /** How long Tab waits for names. The prompt takes no keys in this time. Names that come later are offered by the next Tab. */
 const lookupMsMax = 2_000;
 
-const plainName = /^[A-Za-z_]\w*$/;
+export const plainName = /^[A-Za-z_]\w*$/;
 const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
-/** Whether a name can be written without backticks. The parser knows the reserved words, such as `value`. */
-function isBare(name: string): boolean {
-  try {
-    return plainName.test(name) && parseScript(`DROP TABLE ${name}`).length === 1;
-  } catch (error) {
-    if (error instanceof SqlError) return false;
-    throw error;
-  }
+/** What a dialect knows of its names. */
+export interface CompletionSource {
+  /** The statements that list what can follow FROM. */
+  readonly tableLists: readonly string[];
+  /** Default: Flink's. */
+  readonly keywords?: Keywords;
+  /** Whether a name without backticks stands for its upper case. */
+  readonly foldsNames?: boolean;
+  /** Whether a name can be written without backticks. */
+  isBare(name: string): boolean;
+  /** The names in the result of one of `tableLists`, of SHOW FUNCTIONS, or of DESCRIBE. */
+  namesOf(statement: string): Promise<readonly string[]>;
 }
 
 export class ShellCompletion {
-  readonly #session: ShellSession;
+  readonly #source: CompletionSource;
   /** The first column of a statement's result, by statement. */
   readonly #names = new Map<string, Promise<readonly string[]>>();
 
-  constructor(session: ShellSession) {
-    this.#session = session;
+  constructor(source: CompletionSource) {
+    this.#source = source;
   }
 
   /** Forgets the names, because a statement may have changed them. */
@@ -37,8 +40,11 @@ export class ShellCompletion {
 
   /** Returns the candidates for the word between `before` and `after`, and that word. */
   async complete(before: string, after: string): Promise<[candidates: string[], word: string]> {
-    const [tables, functions] = await Promise.all([this.#namesOf("SHOW TABLES"), this.#namesOf("SHOW FUNCTIONS")]);
-    const words = new Set(Array.from(`${before}${after}`.matchAll(/`([^`]+)`|\w+/g), ([word, name]) => name ?? word));
+    const { foldsNames = false, isBare, keywords, tableLists } = this.#source;
+    const lists = await Promise.all([...tableLists, "SHOW FUNCTIONS"].map((statement) => this.#namesOf(statement)));
+    const [tables, functions] = [lists.slice(0, -1).flat(), lists.at(-1)!];
+    const nameIn = ([word, name]: RegExpMatchArray) => name ?? (foldsNames ? word.toUpperCase() : word);
+    const words = new Set(Array.from(`${before}${after}`.matchAll(/`([^`]+)`|\w+/g), nameIn));
     const named = tables.filter((table) => words.has(table));
     const columns = (await Promise.all(named.map((table) => this.#namesOf(`DESCRIBE ${quoted(table)}`)))).flat();
     const names = new Set([...tables, ...columns]);
@@ -49,12 +55,12 @@ export class ShellCompletion {
       return [[...names].map(quoted).filter((name) => name.startsWith(word)), word];
     }
     const others = [...columns, ...functions.filter((name) => plainName.test(name))];
-    const { candidates, word } = completionsOf(before, before.length, { tables, others });
+    const { candidates, word } = completionsOf(before, before.length, { tables, others }, keywords);
     // Keywords and functions follow the case of what was typed. Otherwise `ord` would have nothing in common with both `orders` and `ORDER BY`.
     const isLower = word !== "" && word === word.toLowerCase();
     const written = (name: string): string => {
-      if (names.has(name)) return isBare(name) ? name : quoted(name);
-      return isLower ? name.toLowerCase() : name;
+      if (names.has(name) && !isBare(name)) return quoted(name);
+      return isLower && (foldsNames || !names.has(name)) ? name.toLowerCase() : name;
     };
     return [[...new Set(candidates.map(written))], word];
   }
@@ -68,8 +74,7 @@ export class ShellCompletion {
   }
 
   async #lookUp(statement: string): Promise<string[]> {
-    const names: string[] = [];
-    for await (const { rows } of this.#session.run(statement)) names.push(...rows.map(({ cells }) => cells[0]!));
+    const names = await this.#source.namesOf(statement);
     // The names of columns come from records, and a control character in one would act like a key.
     return names.filter((name) => !/\p{Cc}/u.test(name));
   }

@@ -1,4 +1,4 @@
-// The statements that were typed at the prompt of `blum sql`. They are kept in a file, one on each line, the newest first.
+// The statements that were typed at the prompt. They are kept in a file, one on each line, the newest first.
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -28,9 +28,9 @@ export class ShellHistory {
   #path: string | null;
 
   /** The file lies beside the connection profiles. Only the user may read it, because statements may have passwords in their options. */
-  constructor(environment: CliIo["environment"], warn: (text: string) => void) {
+  constructor(environment: CliIo["environment"], name: string, warn: (text: string) => void) {
     const profiles = profilePath(environment);
-    this.#path = profiles === null ? null : join(dirname(profiles), "sql-history");
+    this.#path = profiles === null ? null : join(dirname(profiles), `${name}-history`);
     this.#warn = warn;
     this.#withFile((path) => {
       this.entries = readEntries(path);

@@ -8,6 +8,15 @@ export interface KnownNames {
   readonly others: readonly string[];
 }
 
+/** The words of a dialect. */
+export interface Keywords {
+  /** Those after which a table is expected. */
+  readonly beforeTables: ReadonlySet<string>;
+  /** Those with which a statement begins. */
+  readonly starts: readonly string[];
+  readonly words: readonly string[];
+}
+
 const beforeTables = new Set(["FROM", "JOIN", "INTO", "TABLE", "VIEW", "DESCRIBE", "DESC", "OVERWRITE"]);
 
 const starts = [
@@ -95,15 +104,16 @@ export function completionsOf(
   text: string,
   position: number,
   known: KnownNames,
+  keywords: Keywords = { beforeTables, starts, words },
 ): { readonly word: string; readonly candidates: readonly string[] } {
   const before = text.slice(0, position);
   const word = /[\w$`]*$/.exec(before)![0];
   const [previous, isFirst] = lastToken(before.slice(0, before.length - word.length));
   const expected = isFirst
-    ? starts
-    : beforeTables.has(previous?.key ?? "")
+    ? keywords.starts
+    : keywords.beforeTables.has(previous?.key ?? "")
       ? known.tables
-      : [...words, ...known.tables, ...known.others];
+      : [...keywords.words, ...known.tables, ...known.others];
   const wanted = word.toUpperCase();
   const candidates = expected.filter((each) => each.toUpperCase().startsWith(wanted) && each !== word);
   return { word, candidates: [...new Set(candidates)].sort() };
