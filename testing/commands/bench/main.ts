@@ -16,6 +16,7 @@ import {
   coordinatorProperties,
   coordinatorsMeasuredOnce,
 } from "./coordinator-measures.ts";
+import { ksqlNames, ksqlRows } from "./ksql/ksql-measures.ts";
 import { logFigures, makeSegments, measureLog } from "./log-measures.ts";
 import { type Figure, judge, type Measure, promisedRatio, type Row } from "./measure.ts";
 import { measureMqtt, mqttFigures } from "./mqtt/mqtt-measures.ts";
@@ -63,11 +64,13 @@ const usage = `npm run bench -- [MEASURE…] [options]
                     sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
                     state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
                     streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,
-                    streams-restore, streams-threads (two threads beside one)
+                    streams-restore, streams-threads (two threads beside one),
+                    ksql: ksqlDB's queries beside the same work in Streams, pull queries, idle queries; one by name too: ksql-filter, ksql-count,
+                    ksql-join, ksql-pull, ksql-idle
   --against kafka   run the same work on Apache Kafka (fetched with Maven) and print the ratios
   --against tansu   run what it can do of the same work on tansu, a broker in Rust that keeps records in memory (built by cargo)
   --against flink   only with sql: run the same queries on Apache Flink too
-  --against java    only with connect or streams: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
+  --against java    only with connect, streams or ksql: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
                     Kafka Streams
   --against debezium  only with cdc: run Debezium on Apache Kafka's Connect worker too
   --rounds N        rounds of each measure, in turn on each side; the median counts (default 3)
@@ -225,8 +228,9 @@ async function main(): Promise<void> {
     cdc: "debezium",
     sql: "flink",
     streams: "java",
+    ksql: "java",
   };
-  const peerOf = (name = ""): string | undefined => ownPeers[name.replace(/^(streams|cdc|sql)-.*/, "$1")];
+  const peerOf = (name = ""): string | undefined => ownPeers[name.replace(/^(streams|cdc|sql|ksql)-.*/, "$1")];
   const ownPeer = positionals.every((name) => peerOf(name) === peerOf(positionals[0]))
     ? peerOf(positionals[0])
     : undefined;
@@ -280,6 +284,8 @@ async function main(): Promise<void> {
     "sql-checkpoint",
     "streams",
     ...streamsNames.map((name) => `streams-${name}`),
+    "ksql",
+    ...ksqlNames.map((name) => `ksql-${name}`),
   ];
   const chosen = positionals.length === 0 ? byDefault : positionals.flatMap((name) => sets[name] ?? [name]);
   const unknown = chosen.find((name) => !names.includes(name));
@@ -344,18 +350,10 @@ async function main(): Promise<void> {
     rows.push(...(await ownRows("sql-checkpoint", sqlCheckpointFigures, rounds, measure)));
   }
   const ofStreams = wanted("streams") ? streamsNames : streamsNames.filter((name) => wanted(`streams-${name}`));
-  if (ofStreams.length > 0) {
-    const isAgainstJava = values.against === "java";
-    rows.push(
-      ...(await streamsRows({
-        isAgainstJava,
-        rounds,
-        isQuick: values.quick,
-        names: ofStreams,
-        command: values.broker,
-      })),
-    );
-  }
+  const ofKsql = ksqlNames.filter((name) => wanted("ksql") || wanted(`ksql-${name}`));
+  const beside = { isAgainstJava: values.against === "java", rounds, isQuick: values.quick, command: values.broker };
+  if (ofStreams.length > 0) rows.push(...(await streamsRows({ ...beside, names: ofStreams })));
+  if (ofKsql.length > 0) rows.push(...(await ksqlRows({ ...beside, names: ofKsql })));
   for (const name of connectMeasureNames)
     if (wanted(name)) {
       const isAgainstJava = values.against !== undefined;

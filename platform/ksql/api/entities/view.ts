@@ -37,7 +37,7 @@ export function statusCountOf({ states }: Pick<QueryFacts, "states">): Record<st
   return counts;
 }
 
-/** A query as lists show it. `skipped` is an addition to ksqlDB's members. */
+/** A query as lists show it. `processedCount` and `skipped` are additions to ksqlDB's members. */
 export function queryEntry(query: PersistentQuery, facts: QueryFacts) {
   const sink = sinkOf(query);
   return {
@@ -48,6 +48,7 @@ export function queryEntry(query: PersistentQuery, facts: QueryFacts) {
     statusCount: statusCountOf(facts),
     queryType: "PERSISTENT",
     state: stateOf(facts),
+    processedCount: facts.processedCount,
     skipped: facts.skipped,
   };
 }

@@ -18,6 +18,8 @@ export interface ApplicationPlan {
   readonly marks: readonly [first: number, last: number];
   /** How many worker threads process the orders. Default: the main thread processes them. The application in Java ignores this, and has one stream thread. */
   readonly threads?: number;
+  /** Default: that of Kafka Streams. */
+  readonly commitIntervalMs?: number;
 }
 
 export interface Application {
@@ -42,8 +44,16 @@ const threadTopology = "bench/streams/thread-topology";
 /** Bundles this project's application. `remove` deletes the bundle. */
 export async function openBlumfeld(): Promise<{ start: StartApplication; remove: () => void }> {
   const bundles = await Bundles.create([application, threadTopology]);
-  const start: StartApplication = ({ applicationId, bootstrap, marks, name, stateDirectory, threads }) => {
-    const options = { applicationId, bootstrapServers: bootstrap, stateDirectory };
+  const start: StartApplication = ({
+    applicationId,
+    bootstrap,
+    commitIntervalMs,
+    marks,
+    name,
+    stateDirectory,
+    threads,
+  }) => {
+    const options = { applicationId, bootstrapServers: bootstrap, stateDirectory, commitIntervalMs };
     const argument: ApplicationArgument = {
       name,
       marks,
@@ -57,13 +67,14 @@ export async function openBlumfeld(): Promise<{ start: StartApplication; remove:
 
 export async function openJava(): Promise<StartApplication> {
   const { args, command } = await javaProgram(["streams-bench"], "BenchMain", { streams: true, jvm: [javaHeap] });
-  return ({ applicationId, bootstrap, marks, name, stateDirectory }) => {
+  return ({ applicationId, bootstrap, commitIntervalMs, marks, name, stateDirectory }) => {
     const properties = {
       "application.id": applicationId,
       "bootstrap.servers": bootstrap,
       "state.dir": join(stateDirectory, "java"),
       "group.protocol": "streams",
       "consumer.auto.offset.reset": "earliest",
+      ...(commitIntervalMs !== undefined && { "commit.interval.ms": commitIntervalMs }),
     };
     const pairs = Object.entries(properties).map(([property, value]) => `${property}=${value}`);
     return started(command, [...args, name, marks.join(), ...pairs]);

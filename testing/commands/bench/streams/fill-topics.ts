@@ -12,9 +12,13 @@ const ordersPerMs = 20;
 const listLength = 10_000;
 const listsAtOnce = 4;
 
-const keyOf = (number: number): string => `customer-${String(number).padStart(9, "0")}`;
+export const keyOf = (number: number): string => `customer-${String(number).padStart(9, "0")}`;
 
-async function send(bootstrap: string, count: number, recordOf: (index: number) => ProducerRecord): Promise<void> {
+export async function send(
+  bootstrap: string,
+  count: number,
+  recordOf: (index: number) => ProducerRecord,
+): Promise<void> {
   await using producer = new Producer({ bootstrapServers: bootstrap, batchBytes: 64 * 1024 });
   const sending: Promise<unknown>[] = [];
   for (let start = 0; start < count; start += listLength) {

@@ -1,4 +1,7 @@
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Properties;
@@ -9,6 +12,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.ForeachAction;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Joined;
 import org.apache.kafka.streams.kstream.KStream;
@@ -52,10 +56,15 @@ final class BenchMain {
     private static void build(String measure, String[] marks, StreamsBuilder builder) {
         long first = Long.parseLong(marks[0]);
         long last = Long.parseLong(marks[1]);
-        KStream<String, String> orders = builder.stream("orders", Consumed.with(TEXT, TEXT)).peek((customer, order) -> {
+        ForeachAction<String, Object> count = (customer, order) -> {
             long seen = SEEN.incrementAndGet();
             if (seen == first || seen == last) say("" + seen);
-        });
+        };
+        if (measure.startsWith("json-")) {
+            buildJson(measure, builder.stream("orders", Consumed.with(TEXT, json(Order.class))).peek(count), builder);
+            return;
+        }
+        KStream<String, String> orders = builder.stream("orders", Consumed.with(TEXT, TEXT)).peek(count);
         switch (measure) {
             case "filter" -> orders.filter((customer, order) -> !order.startsWith("back"))
                 .mapValues(order -> order.toUpperCase())
@@ -73,6 +82,45 @@ final class BenchMain {
                 .to("results", Produced.with(TEXT, TEXT));
             default -> throw new IllegalArgumentException("no measure is called " + measure);
         }
+    }
+
+    record Order(long ID, String STATUS, String ITEM, double AMOUNT, String NOTE) {}
+    record Customer(String NAME, String CITY) {}
+    record Kept(long ID, String ITEM, double AMOUNT) {}
+    record Count(long N) {}
+    record Named(long ID, double AMOUNT, String NAME) {}
+
+    private static void buildJson(String measure, KStream<String, Order> orders, StreamsBuilder builder) {
+        switch (measure) {
+            case "json-filter" -> orders.filter((customer, order) -> !order.STATUS().equals("back"))
+                .mapValues(order -> new Kept(order.ID(), order.ITEM(), order.AMOUNT()))
+                .to("results", Produced.with(TEXT, json(Kept.class)));
+            case "json-count" -> orders.groupByKey()
+                .count(Materialized.as("counts"))
+                .toStream()
+                .mapValues(count -> new Count(count))
+                .to("results", Produced.with(TEXT, json(Count.class)));
+            default -> orders.join(builder.table("customers", Consumed.with(TEXT, json(Customer.class))), (order, customer) -> new Named(order.ID(), order.AMOUNT(), customer.NAME()))
+                .to("results", Produced.with(TEXT, json(Named.class)));
+        }
+    }
+
+    /** Jackson, which binds objects to records. */
+    private static <T> Serde<T> json(Class<T> type) {
+        ObjectMapper mapper = new ObjectMapper();
+        return Serdes.serdeFrom((topic, value) -> {
+            try {
+                return mapper.writeValueAsBytes(value);
+            } catch (IOException error) {
+                throw new UncheckedIOException(error);
+            }
+        }, (topic, bytes) -> {
+            try {
+                return bytes == null ? null : mapper.readValue(bytes, type);
+            } catch (IOException error) {
+                throw new UncheckedIOException(error);
+            }
+        });
     }
 
     private BenchMain() {}
