@@ -216,6 +216,18 @@ export const publishedPackages: readonly PublishedPackage[] = [
     optional: koffi,
   },
   {
+    name: "@blumfeld/ksql",
+    folder: "platform/ksql",
+    description: "ksqlDB's language and REST API on any Kafka cluster, without a JVM, inside a Node program.",
+    keywords: ["kafka", "ksqldb", "sql", "stream-processing"],
+    entries: { ".": "platform/ksql/index.ts" },
+    commands: {},
+    isClient: true,
+    needsRequire: true,
+    uses: ["@blumfeld/client"],
+    optional: koffi,
+  },
+  {
     name: "@blumfeld/testkit",
     folder: "apps/testkit",
     description:
