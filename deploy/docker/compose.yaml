@@ -20,6 +20,7 @@ services:
       - 127.0.0.1:8082:8082 # REST proxy
       - 127.0.0.1:8083:8083 # Kafka Connect
       - 127.0.0.1:8084:8084 # SQL gateway
+      - 127.0.0.1:8088:8088 # ksqlDB
       - 127.0.0.1:1883:1883 # MQTT
     # The volume has the broker's data and, in data-services, the SQL jobs.
     volumes: [blumfeld:/var/lib/blumfeld]
