@@ -119,7 +119,14 @@ export const commandTable: readonly CommandRow[] = [
   {
     name: "ksql",
     summary: "run ksqlDB's SQL: a prompt, tests, migrations, and moving from ksqlDB",
-    load: async (io) => (await import("./commands/ksql.ts")).createKsqlCommand(io),
+    load: async (io) => {
+      const command = (await import("./commands/ksql.ts")).createKsqlCommand(io);
+      if (command.commands.some((each) => each.name() === "start")) return command;
+      const { createServiceCommand } = await import("./services/service-command.ts");
+      return command.addCommand(
+        createServiceCommand(io, serviceTable.find(({ name }) => name === "ksql")!).commands[0]!,
+      );
+    },
   },
   {
     name: "mirror",
@@ -171,9 +178,9 @@ export const commandTable: readonly CommandRow[] = [
     summary: "print the completion script of bash, zsh or fish",
     load: async (io) => (await import("./commands/completion.ts")).createCompletionCommand(io, commandTable),
   },
-  // Each service has a command of its own, such as `blum registry`. The SQL service has none here, because `blum sql start` belongs to the command `sql` above.
+  // Each service has a command of its own, such as `blum registry`. `blum sql start` and `blum ksql start` belong to the commands above.
   ...serviceTable
-    .filter(({ name }) => name !== "sql")
+    .filter(({ name }) => name !== "sql" && name !== "ksql")
     .map((row) => ({
       name: row.name,
       summary: `start ${titleWithArticle(row)}, beside any Kafka cluster`,

@@ -22,7 +22,7 @@ export { closeCodes, type TextSocket } from "./http/text-socket.ts";
 export { type Leader, LeaderElection, type LeaderElectionOptions } from "./leader-election/leader-election.ts";
 export type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
 export { RecentAnswer } from "./login/recent-answer.ts";
-export type { User } from "./login/user.ts";
+export { authorizationOf, type User } from "./login/user.ts";
 export type { Access } from "./rights/audit.ts";
 export { type Owner, ownerIn } from "./rights/owners.ts";
 export { type Host, hostsIn, type PlaceRefusal, Places } from "./rights/places.ts";

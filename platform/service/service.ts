@@ -87,6 +87,8 @@ export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinition
    * the service for its users. Throws an HttpError 503 if too many logins are being checked.
    */
   readonly logInByExchange: (mechanism: ScramMechanism) => LoginExchange;
+  /** Whether requests need a login or a client certificate. */
+  readonly hasLogin: boolean;
   /** Decides what a user may do, and watches work that outlasts a request. */
   readonly rights: Omit<Rights, "close">;
   /** Lets stored work run as its owner. */

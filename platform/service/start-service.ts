@@ -202,6 +202,7 @@ export async function startService<D extends ServiceDefinitions>(
       logInWithPassword: (name, password) => logins.withPassword(name, password),
       logInWithToken: (token) => logins.withToken(token),
       logInByExchange: (mechanism) => logins.exchange(mechanism),
+      hasLogin: factsFrom(http).hasLogin,
       rights,
       owners,
       audit,

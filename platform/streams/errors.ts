@@ -9,3 +9,6 @@ export class TopologyError extends Error {
 export class StreamsError extends Error {
   override readonly name = "StreamsError";
 }
+
+/** A query with `isLocal` has asked for a partition that this instance does not have now. */
+export class StoreElsewhere extends StreamsError {}

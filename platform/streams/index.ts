@@ -36,7 +36,7 @@ export { type BufferLimits, Suppressed, type TimeLimitOptions, type WindowCloseO
 export { TimeWindowedKStream } from "./dsl/time-windowed-kstream.ts";
 export type { TypedTopic } from "./dsl/topics.ts";
 export { SessionWindows, SlidingWindows, TimeWindows, UnlimitedWindows } from "./dsl/windows.ts";
-export { StreamsError, TopologyError } from "./errors.ts";
+export { StoreElsewhere, StreamsError, TopologyError } from "./errors.ts";
 export type { Timer } from "./operators/index.ts";
 export type { ErrorDecision, FailedRecord, StreamsOptions, UnreadableRecord } from "./options.ts";
 export type { Optimization } from "./plan/plan.ts";
@@ -69,6 +69,7 @@ export type { KafkaStreamsOptions, ProcessingGuarantee, UncaughtErrorDecision } 
 export type { StandbyUpdateListener, StateRestoreListener } from "./runtime/store-listeners.ts";
 export type { HostInfo, KeyQueryMetadata, StreamsMetadata } from "./runtime/store-places.ts";
 export type { PageOptions, StorePage, StoreQuery, StoreQueryOptions } from "./runtime/store-queries.ts";
+export { StreamsMemory } from "./runtime/streams-memory.ts";
 export type { StoreLag } from "./runtime/threads/application-queries.ts";
 export type { TaskMetadata, ThreadMetadata } from "./runtime/threads/application-thread.ts";
 export { type CloseOptions, KafkaStreams, type StreamsState } from "./runtime/threads/kafka-streams.ts";

@@ -46,7 +46,7 @@ Examples:
   blum start --memory --listen 0               nothing is kept; a free port
   blum start --secure                          encrypted, with logins: certificates and users are made here
   blum start --brokers 3                       three brokers, each a process: ports 9092, 9093, 9094
-  blum start --with all                        with Schema Registry, Connect, REST proxy, MQTT, SQL and console
+  blum start --with all                        with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB and console
   blum start --set log.retention.hours=24 --metrics :9400
 
 SIGTERM and the first Ctrl+C stop cleanly; the second Ctrl+C stops at once.

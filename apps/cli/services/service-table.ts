@@ -1,5 +1,6 @@
 // The services that `blum NAME start` and `blum start --with NAME` run. A service's module is loaded only in the process that runs it.
 import type { Service } from "@blumfeld/service";
+import { ksqlRow } from "./ksql-row.ts";
 import { registryLoginIn, type ServiceRow } from "./service-row.ts";
 import { sqlRow } from "./sql-row.ts";
 
@@ -46,6 +47,7 @@ export const serviceTable: readonly ServiceRow[] = [
     load: async () => (await import("@blumfeld/mqtt")).mqttService,
   },
   sqlRow,
+  ksqlRow,
   {
     name: "console",
     title: "Web console",
@@ -73,5 +75,5 @@ export const serviceTable: readonly ServiceRow[] = [
 
 /** The service's title as it stands in a sentence: "the REST Proxy", but "Kafka Connect", which is a proper name. */
 export function titleWithArticle({ title }: ServiceRow): string {
-  return title.startsWith("Kafka ") ? title : `the ${title}`;
+  return /^(Kafka |ksqlDB)/.test(title) ? title : `the ${title}`;
 }

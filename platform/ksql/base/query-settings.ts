@@ -62,6 +62,14 @@ export const querySettings = defineServiceSettings({
   ),
   "ksql.query.pull.stream.enabled": setting(bool(true, low), "Whether pull queries may read streams."),
   "ksql.query.pull.limit.clause.enabled": setting(bool(true, low), "Whether pull queries may have LIMIT."),
+  "ksql.query.pull.enable.standby.reads": setting(
+    bool(false, medium),
+    "Whether a pull query may read a standby copy while no server has the active one.",
+  ),
+  "ksql.query.pull.max.allowed.offset.lag": setting(
+    long(null, medium, atLeast(0)),
+    "The most records that such a copy may be behind. Default: any number.",
+  ),
   "ksql.query.push.v2.enabled": setting(
     bool(false, medium),
     "Whether push queries that only filter and project the new results of a persistent query share one consumer.",

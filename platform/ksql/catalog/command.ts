@@ -1,5 +1,7 @@
 // A command is an accepted statement with all that was looked up for it. It is plain JSON, and applying it needs
 // neither the cluster nor the registry. So every server builds the same catalog from the same commands.
+import type { PartitionOffset } from "@blumfeld/client";
+import type { Owner } from "@blumfeld/service";
 import type { Column } from "../base/columns.ts";
 import type { Properties } from "../base/query-settings.ts";
 import { typeText } from "../base/types.ts";
@@ -23,6 +25,10 @@ export interface StoredQuery {
   readonly properties: Properties;
   /** The server's own values of the query settings. A later change of them must not change this query's plan. */
   readonly defaults: Properties;
+  /** The user as whom it runs. Without one, it runs as the server. */
+  readonly owner?: Owner;
+  /** For the sources that it reads from their end: where that was when the query was created. */
+  readonly startOffsets?: readonly PartitionOffset[];
 }
 
 export interface Command {
@@ -38,6 +44,12 @@ export interface Command {
   readonly terminate?: readonly string[];
   readonly pause?: readonly string[];
   readonly resume?: readonly string[];
+  /** The user who has sent the statement, and owns the source or the type that it adds. */
+  readonly user?: string;
+  /** ALTER SYSTEM: new defaults for all servers. */
+  readonly system?: Properties;
+  /** POST /ksql/terminate: the servers that run now stop. */
+  readonly endsService?: boolean;
 }
 
 export const storedSource = (source: Source): StoredSource => ({

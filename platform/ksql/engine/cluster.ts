@@ -70,12 +70,14 @@ export class Draft {
 
 /**
  * Creates the topic and registers the schemas, then calls `commit`, which stores the command. If anything fails, what
- * was made is removed again. `commit` must fail only if the command is certainly not stored.
+ * was made is removed again. `commit` must fail only if the command is certainly not stored. `isAdopted`: whether
+ * another statement has come to use it meanwhile, so that it must stay.
  */
 export async function withCreations<Result>(
   effects: Effects,
   cluster: Cluster,
   commit: () => Promise<Result>,
+  isAdopted: () => boolean = () => false,
 ): Promise<Result> {
   const { createTopic, register = [] } = effects;
   const undo: (() => Promise<unknown>)[] = [];
@@ -92,6 +94,7 @@ export async function withCreations<Result>(
     }
     return await commit();
   } catch (error) {
+    if (isAdopted()) throw error;
     const failures = (await Promise.allSettled(undo.map((step) => step()))).filter(
       ({ status }) => status === "rejected",
     );

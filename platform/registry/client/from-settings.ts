@@ -33,3 +33,11 @@ export function registryConnectionFrom(
     );
   }
 }
+
+export const withoutLogins = (urls: string): string => urls.replaceAll(/(^|,|\/\/)[^/,?#\\]*@/g, "$1");
+
+/** Keeps only the address and whom to trust, so that a service can call the registry as a user. A keystore is a login too. */
+export function withoutOwnLogin({ tls, url }: RegistryConnection): RegistryConnection {
+  const trust = Object.entries(tls?.settings ?? {}).filter(([name]) => !/^ssl\.key(store)?\./.test(name));
+  return { url: withoutLogins(String(url)), ...(trust.length > 0 && { tls: { settings: Object.fromEntries(trust) } }) };
+}

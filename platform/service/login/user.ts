@@ -1,5 +1,6 @@
 // The Kafka user who sends a request. A service acts on the cluster through clients that log in as this user, so that the cluster's ACLs decide.
 import type { Admin, ClientOptions } from "@blumfeld/client";
+import { basicAuthorization } from "@blumfeld/host/http";
 
 /** `admin` and `clientOptions` reject with an HttpError 401 once the login is no longer valid. */
 export interface User {
@@ -22,4 +23,14 @@ export interface User {
 export interface OpenUser {
   readonly user: User;
   close(): Promise<void>;
+}
+
+/** The header `Authorization` with which a service calls another one as this user. Null if the user has no login. */
+export async function authorizationOf(user: User): Promise<string | null> {
+  const delegated = await user.authorization();
+  if (delegated !== null) return delegated;
+  const { sasl } = await user.clientOptions();
+  if (sasl?.mechanism === "OAUTHBEARER") return `Bearer ${await sasl.token()}`;
+  if (sasl === undefined || !("password" in sasl)) return null;
+  return basicAuthorization(`${sasl.username}:${sasl.password}`);
 }

@@ -33,13 +33,15 @@ export function loadFunction(place: string, rights: ModuleRights | null = null):
   } catch (error) {
     throw new SqlError("run", `There is no file ${path} with the function ${name}.`, null, { cause: error });
   }
-  const found = load(path, require)[name];
+  const found = loadModule(path)[name];
   if (isUserFunction(found)) return found;
   const makers = "scalarFunction, tableFunction, aggregateFunction or another such function";
   throw new SqlError("run", `${path} exports no ${name} that was made with ${makers} of @blumfeld/sql/functions.`);
 }
 
-function load(path: string, require: NodeJS.Require): Readonly<Record<string, unknown>> {
+/** The exports of the file at an absolute path. Throws an SqlError if it cannot be loaded. */
+export function loadModule(path: string): Readonly<Record<string, unknown>> {
+  const require = createRequire(path);
   if (/\.[cm]?ts$/.test(path) && !("typescript" in process.features && process.features.typescript))
     throw new SqlError(
       "run",

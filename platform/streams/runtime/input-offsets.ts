@@ -1,6 +1,6 @@
 // Finds the partitions that a task reads, and the offset at which it begins in each: the offset that the group has committed or, if there is none, the one that
 // the topic's offset reset policy gives.
-import type { CommittedOffset, Consumer, TopicPartitionInput } from "@blumfeld/client";
+import type { CommittedOffset, Consumer, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
 import { StreamsError } from "../errors.ts";
 import type { OffsetReset } from "../topology/offset-reset.ts";
@@ -15,6 +15,7 @@ export interface InputOffsetsOptions {
   readonly clock: Clock;
   /** Where a new application begins to read a topic if the topic's source does not say where. */
   readonly autoOffsetReset: OffsetReset;
+  readonly startOffsets?: readonly PartitionOffset[] | undefined;
 }
 
 export class InputOffsets {
@@ -34,7 +35,7 @@ export class InputOffsets {
     partition: number,
     signal: AbortSignal,
   ): Promise<TaskInput[]> {
-    const { autoOffsetReset, consumer, group } = this.#options;
+    const { autoOffsetReset, consumer, group, startOffsets = [] } = this.#options;
     const inputs: TopicPartitionInput[] = [];
     for (const topic of topics) {
       const partitions = await consumer.partitionsFor(topic, { signal });
@@ -47,7 +48,11 @@ export class InputOffsets {
       const source = sources.get(input.topic);
       // A repartition topic is read from its first record, because all of its records are for this application.
       const reset = source === undefined ? "earliest" : (source.offsetReset ?? autoOffsetReset);
-      if (committed[index] == null && reset !== "earliest")
+      if (committed[index] != null) continue;
+      const given = startOffsets.filter(({ topic }) => topic === input.topic);
+      const start = given.find((each) => each.partition === partition);
+      if (start !== undefined) starts.set(input.topic, { ...input, offset: start.offset });
+      else if (given.length === 0 && reset !== "earliest")
         starts.set(input.topic, await this.#startOf(input, reset, signal));
     }
     // These offsets are committed now, so that the task begins there again if it fails before its first own commit, here or in another instance. It then reads

@@ -1,8 +1,9 @@
 // The settings of a running application.
-import type { ClientOptions } from "@blumfeld/client";
+import type { ClientOptions, PartitionOffset } from "@blumfeld/client";
 import { promiseTimeoutOf, type StreamsOptions } from "../options.ts";
 import { checkOffsetReset, type OffsetReset } from "../topology/offset-reset.ts";
 import type { StreamsClients } from "./client-settings.ts";
+import type { StreamsMemory } from "./streams-memory.ts";
 
 /** Kafka's `processing.guarantee`. */
 export type ProcessingGuarantee = "at_least_once" | "exactly_once_v2";
@@ -87,6 +88,21 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    * Where a new application begins to read the topics of sources that have no `offsetReset`. Default: "earliest". Kafka's `auto.offset.reset`.
    */
   readonly autoOffsetReset?: OffsetReset;
+  /**
+   * Where a new application begins to read these partitions, whatever the offset reset of their topic is. Other
+   * partitions of these topics are read from their first record.
+   */
+  readonly startOffsets?: readonly PartitionOffset[];
+  /**
+   * For a process with many applications: the memory for stores and caches, which all that get this object share. It
+   * needs a topology that is given directly. Default: each thread has its own.
+   */
+  readonly memory?: StreamsMemory;
+  /**
+   * For a process with many applications: how long a thread whose tasks have nothing to do may sleep. A record wakes it
+   * at once, but a rebalance may wait this long. Default: 100.
+   */
+  readonly idleSleepMsMax?: number;
   /** The time between two commits, in milliseconds. Default: 30,000, or 100 with "exactly_once_v2". Kafka's `commit.interval.ms`. */
   readonly commitIntervalMs?: number;
   /**
@@ -133,6 +149,7 @@ export interface ResolvedOptions {
   readonly repartitionPurgeIntervalMs: number;
   readonly stateDirectory: string;
   readonly bufferedRecordsMax: number;
+  readonly idleSleepMsMax: number;
   readonly stateCleanupDelayMs: number;
   readonly streamThreads: number;
   readonly taskTimeoutMs: number;
@@ -161,6 +178,7 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   const numbers = {
     bufferedRecordsMax,
     commitIntervalMs: commitIntervalMs ?? (isExactlyOnce ? 100 : 30_000),
+    idleSleepMsMax: options.idleSleepMsMax ?? 100,
     repartitionPurgeIntervalMs,
     stateCleanupDelayMs,
     streamThreads,
@@ -255,6 +273,9 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     clients: true,
     topicSettings: true,
     autoOffsetReset: true,
+    startOffsets: true,
+    memory: true,
+    idleSleepMsMax: true,
     groupProtocol: true,
     standbyReplicas: true,
     groupInstanceId: true,

@@ -1,20 +1,11 @@
 // The folder with an application's stores on disk: a folder for each task, and in it one for each store. Beside the stores is a file with the time at which
 // this instance last had the task's whole state.
 import type { Disk, DiskLock } from "@blumfeld/core/base";
-import {
-  BlockCache,
-  MemoryStore,
-  MemtableRoom,
-  openDiskStore,
-  StateDamagedError,
-  type StateStore,
-} from "@blumfeld/state";
+import { MemoryStore, openDiskStore, StateDamagedError, type StateStore } from "@blumfeld/state";
 import { StreamsError } from "../errors.ts";
 import type { StoreType } from "../stores/options.ts";
+import { StreamsMemory } from "./streams-memory.ts";
 
-/** All stores of a thread share this memory: `cacheBytes` for data that was read from disk, and `changesBytes` for their newest changes. */
-const cacheBytes = 32 * 1024 * 1024;
-const changesBytes = 16 * 1024 * 1024;
 const usedFile = "last-used";
 /** The file `last-used` of a task is written again after this time at the earliest. */
 const markEveryMs = 60_000;
@@ -24,7 +15,7 @@ const deletedSuffix = ".deleted";
 export class StateDirectory {
   readonly #path: string;
   readonly #disk: Disk;
-  readonly #shared = { cache: new BlockCache(cacheBytes), memtableBytes: new MemtableRoom(changesBytes) };
+  readonly #shared: StreamsMemory["ofStores"];
   /** For each task, the time in its file `last-used`. */
   readonly #marked = new Map<string, number>();
   readonly #thread: string | null;
@@ -35,7 +26,14 @@ export class StateDirectory {
    * `thread`: the name of the worker thread to which this object belongs. The threads of an application share the folder, and the application's main thread
    * locks it for all of them. Null: this object locks the folder.
    */
-  constructor(parent: string, applicationId: string, disk: Disk, thread: string | null = null) {
+  constructor(
+    parent: string,
+    applicationId: string,
+    disk: Disk,
+    thread: string | null = null,
+    memory = new StreamsMemory(),
+  ) {
+    this.#shared = memory.ofStores;
     this.#path = `${parent}/${applicationId}`;
     this.#disk = disk;
     this.#thread = thread;

@@ -4,7 +4,7 @@ import { setMaxListeners } from "node:events";
 import { sleep } from "@blumfeld/core/base";
 import { callHttp, HttpFailure } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
-import { StreamsError } from "../errors.ts";
+import { StoreElsewhere, StreamsError } from "../errors.ts";
 import type { KeyValue, Windowed } from "../stores/api.ts";
 import { fromPackedJson, toPackedJson } from "./packed-json.ts";
 import { authorizationOf, type QueryLogin, type StoreAnswer, type StoreQuestion } from "./query-server.ts";
@@ -43,6 +43,8 @@ export interface StoreQuery<K, V> {
   page<EntryKey = K>(options?: PageOptions<K>): Promise<StorePage<EntryKey, V>>;
   /** About how many entries the store has in all partitions. */
   approximateNumEntries(): Promise<number>;
+  /** How many partitions the store has. */
+  partitionCount(): Promise<number>;
 }
 
 export interface PageOptions<K> {
@@ -69,6 +71,8 @@ export interface StoreQueryOptions {
   readonly partition?: number;
   /** Whether the copies of standby tasks may answer too. They may be a little behind, but answer also while the partition moves. Default: false. */
   readonly includesStandby?: boolean;
+  /** Whether only this instance is asked. A read of a partition that it lacks then rejects at once with StoreElsewhere. Default: false. */
+  readonly isLocal?: boolean;
 }
 
 export interface StoreQueriesOptions {
@@ -92,14 +96,16 @@ export class StoreQueries {
 
   query<K, V>(store: string, options: StoreQueryOptions, signal: AbortSignal): StoreQuery<K, V> {
     const { places } = this.#options;
-    const { includesStandby = false, partition: chosen } = options;
+    const { includesStandby = false, isLocal = false, partition: chosen } = options;
     const isGlobal = places.isGlobal(store);
     // Each partition is asked on its own, and each question may add a listener to the signal. Without this call, Node.js would warn of a leak from eleven
     // listeners on.
     setMaxListeners(0, signal);
     const codec = places.codecOf(store);
     const ask = (partition: number, read: StoreRead) =>
-      this.#ask(store, { ...read, partition, includesStandby }, isGlobal, signal);
+      isLocal
+        ? this.#askHere(store, { ...read, partition, includesStandby })
+        : this.#ask(store, { ...read, partition, includesStandby }, isGlobal, signal);
     const decoded = (answer: unknown) => (codec === null ? answer : codec.decode(answer));
     const keyOf = async (key: unknown) => (key === null || key === undefined ? null : codec!.encodeKey(key));
     /** The first `keyCount` arguments are keys. */
@@ -153,6 +159,7 @@ export class StoreQueries {
       range: lists("range", 2),
       reverseRange: lists("reverseRange", 2),
       page,
+      partitionCount: async () => (isGlobal ? 1 : places.partitionCount(store, signal)),
       all: lists("all"),
       reverseAll: lists("reverseAll"),
       approximateNumEntries: async () =>
@@ -162,6 +169,12 @@ export class StoreQueries {
         ),
     };
     return query as unknown as StoreQuery<K, V>;
+  }
+
+  async #askHere(store: string, question: StoreQuestion): Promise<unknown> {
+    const own = await this.#options.answer(store, question);
+    if (own !== null) return own.result;
+    throw new StoreElsewhere(`this instance does not have partition ${question.partition} of the store ${store} now`);
   }
 
   async #ask(store: string, question: StoreQuestion, isGlobal: boolean, signal: AbortSignal): Promise<unknown> {

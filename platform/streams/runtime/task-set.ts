@@ -131,6 +131,11 @@ export class TaskSet {
     return hasMore;
   }
 
+  /** The time by the wall clock until which the tasks have nothing to do, unless a record comes. */
+  get restsUntilMs(): number {
+    return Math.min(...this.tasks.map(({ task }) => (task.hasRecords ? 0 : task.wallClockTimers.nextAt)));
+  }
+
   /** Whether asynchronous functions of the program are in progress. */
   get isWaiting(): boolean {
     return this.tasks.some(({ task }) => task.isWaiting);

@@ -7,7 +7,14 @@ export interface CachedUpdates {
   flush(): void;
 }
 
+/** A bound for several caches together, and how many bytes they have. */
+export interface CacheBudget {
+  readonly bytesMax: number;
+  bytes: number;
+}
+
 export class RecordCache {
+  readonly #budget: CacheBudget;
   readonly #bytesMax: number;
   #bytes = 0;
   /**
@@ -16,7 +23,8 @@ export class RecordCache {
    */
   #spare: WaitingUpdates | null = null;
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, budget: CacheBudget = { bytesMax, bytes: 0 }) {
+    this.#budget = budget;
     this.#bytesMax = bytesMax;
   }
 
@@ -31,11 +39,13 @@ export class RecordCache {
    */
   added(bytes: number, updates: CachedUpdates): void {
     this.#bytes += bytes;
-    if (this.#bytes > this.#bytesMax) updates.flush();
+    this.#budget.bytes += bytes;
+    if (this.#bytes > this.#bytesMax || this.#budget.bytes > this.#budget.bytesMax) updates.flush();
   }
 
   removed(bytes: number): void {
     this.#bytes -= bytes;
+    this.#budget.bytes -= bytes;
   }
 
   /**

@@ -1,9 +1,8 @@
 // The gateway's own cluster and registry: by which addresses tables name them, and how a user logs in there.
 
-import type { ClientOptions } from "@blumfeld/client";
-import { basicAuthorization } from "@blumfeld/host/http";
 import type { RegistryConnection } from "@blumfeld/registry/client";
-import type { ServiceContext, User } from "@blumfeld/service";
+import { withoutLogins, withoutOwnLogin } from "@blumfeld/registry/client/from-settings";
+import { authorizationOf, type ServiceContext, type User } from "@blumfeld/service";
 import { defaultRegistryUrl } from "../../catalog/registered-schemas.ts";
 import { addressesIn } from "../../connectors/addresses.ts";
 import type { LoginData } from "../../connectors/kafka/cluster-login.ts";
@@ -11,8 +10,6 @@ import { withProtocol } from "./table-places.ts";
 
 /** How long the cluster may take to name its brokers. */
 const clusterMsMax = 10_000;
-
-const withoutLogins = (urls: string): string => urls.replaceAll(/(^|,|\/\/)[^/,?#\\]*@/g, "$1");
 
 export class HomeCluster {
   readonly #context: Pick<ServiceContext, "admin" | "cluster">;
@@ -62,19 +59,7 @@ export class HomeCluster {
     const registry = this.#registry;
     if (registry === undefined || sasl === this.#context.cluster.sasl)
       return { ...cluster, registry, authorization: null };
-    const authorization = (await user.authorization()) ?? (await headerOf(sasl));
+    const authorization = await authorizationOf(user);
     return { ...cluster, registry: withoutOwnLogin(registry), authorization };
   }
-}
-
-async function headerOf(sasl: ClientOptions["sasl"]): Promise<string | null> {
-  if (sasl?.mechanism === "OAUTHBEARER") return `Bearer ${await sasl.token()}`;
-  if (sasl === undefined || !("password" in sasl)) return null;
-  return basicAuthorization(`${sasl.username}:${sasl.password}`);
-}
-
-/** Keeps only the address and whom to trust. A keystore is a login too. */
-function withoutOwnLogin({ tls, url }: RegistryConnection): RegistryConnection {
-  const trust = Object.entries(tls?.settings ?? {}).filter(([name]) => !/^ssl\.key(store)?\./.test(name));
-  return { url: withoutLogins(String(url)), ...(trust.length > 0 && { tls: { settings: Object.fromEntries(trust) } }) };
 }

@@ -54,6 +54,9 @@ export class StreamThread implements ApplicationThread {
   readonly #damagedFiles = new DamagedFiles();
   #state: StreamsState = "created";
   #isPaused = false;
+  #nextCommitMs = 0;
+  /** Whether records were processed since the last commit. */
+  #hasUncommitted = false;
   /** Resolves when the thread has stopped and everything is closed. Null before the start. */
   #running: Promise<void> | null = null;
   /** The time since when errors have kept the tasks from committing anything. Null: the last commit succeeded. */
@@ -256,7 +259,7 @@ export class StreamThread implements ApplicationThread {
     const { commits, globalTables, options, processedRecords, retention, running, tasks } = this.#parts;
     const { commitIntervalMs, repartitionPurgeIntervalMs } = options;
     const meter = this.#meter;
-    let nextCommitMs = this.#clock.monotonicMs() + commitIntervalMs;
+    this.#nextCommitMs = this.#clock.monotonicMs() + commitIntervalMs;
     let nextPurgeMs = this.#clock.monotonicMs() + repartitionPurgeIntervalMs;
     let hasMore = false;
     while (!signal.aborted) {
@@ -265,18 +268,19 @@ export class StreamThread implements ApplicationThread {
         await commits.ready(signal);
         if (await globalTables.isTooOld(retention)) await this.#refillGlobalTables();
         if (await globalTables.update(signal)) hasMore = true;
-        if (this.#isPaused) await sleep(systemTimers, pollMs, signal);
+        if (this.#isPaused) await sleep(systemTimers, this.#restMs(), signal);
         else hasMore = await this.#processTurn(hasMore);
         await commits.output.room();
         this.#givenUp.signal.throwIfAborted();
-        if (this.#clock.monotonicMs() < nextCommitMs && !running.needsCommit) continue;
+        if (this.#clock.monotonicMs() < this.#nextCommitMs && !running.needsCommit) continue;
         // The thread no longer counts as failing if it has committed something, or if no records are left to process.
         const commitMs = meter.now();
         const hasCommitted = await running.commit();
         if (hasCommitted) meter.committed(commitMs);
         if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) this.#failingSinceMs = null;
         const now = this.#clock.monotonicMs();
-        nextCommitMs = now + commitIntervalMs;
+        this.#nextCommitMs = now + commitIntervalMs;
+        this.#hasUncommitted = false;
         if (now < nextPurgeMs) continue;
         processedRecords.delete();
         nextPurgeMs = now + repartitionPurgeIntervalMs;
@@ -296,7 +300,7 @@ export class StreamThread implements ApplicationThread {
     const { signal } = this.#stop;
     const { consumer, group, inputs, lostInput, running } = this.#parts;
     const meter = this.#meter;
-    const waitMs = hasMore ? 0 : running.isWaiting || inputs.isPreparing ? waitingPollMs : pollMs;
+    const waitMs = hasMore ? 0 : running.isWaiting || inputs.isPreparing ? waitingPollMs : this.#restMs();
     const polledMs = meter.now();
     const fetched = await consumer.poll(waitMs, { signal }).catch(async (error: unknown) => {
       await lostInput.skip(error, signal);
@@ -307,12 +311,23 @@ export class StreamThread implements ApplicationThread {
     const processMs = meter.now();
     const before = running.processedCount;
     const isReady = running.process();
+    this.#hasUncommitted ||= running.processedCount > before;
     meter.processed(processMs, running.processedCount - before);
     if (meter.now() - processMs < slowTurnMs) return isReady || (running.isHeld && running.oneEnded(waitingPollMs));
     // A heartbeat needs several rounds of the event loop, and each further turn would delay one of them.
     if (group.lease.isValid) await sleep(systemTimers, 1, signal);
     else await settledOrAborted(group.lease.renewed(), AbortSignal.timeout(heartbeatWaitMsMax));
     return isReady;
+  }
+
+  /** How long the thread may wait for records: longer than `pollMs` only if nothing else can become due meanwhile. */
+  #restMs(): number {
+    const { options, running, tasks } = this.#parts;
+    if (options.idleSleepMsMax <= pollMs) return options.idleSleepMsMax;
+    if (this.#state !== "running" || tasks.hasNewAssignment) return pollMs;
+    const untilTimerMs = this.#isPaused ? Number.POSITIVE_INFINITY : running.restsUntilMs - this.#clock.wallMs();
+    const untilCommitMs = this.#hasUncommitted ? this.#nextCommitMs - this.#clock.monotonicMs() : untilTimerMs;
+    return Math.max(pollMs, Math.min(options.idleSleepMsMax, untilTimerMs, untilCommitMs));
   }
 
   /** Reads the global tables again. The tasks use their stores, so they are committed, and opened again afterwards. */

@@ -86,7 +86,7 @@ export interface ThreadParts {
 
 export function threadParts(topology: Topology, streams: KafkaStreamsOptions, place: ThreadPlace): ThreadParts {
   const options = resolveOptions(streams, temporaryDirectory());
-  const { applicationId, cacheBytesMax = cacheBytesDefault, ports } = streams;
+  const { applicationId, cacheBytesMax = cacheBytesDefault, memory, ports } = streams;
   const { logger } = place;
   const { bufferedRecordsMax, commitIntervalMs, isExactlyOnce, stateCleanupDelayMs, stateDirectory } = options;
   const clock = ports?.clock ?? systemClock;
@@ -135,7 +135,13 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const processedRecords = new ProcessedRecords(admin, new Set(repartitionTopics), logger);
   const { claims, isWorker, tell } = place;
-  const directory = new StateDirectory(stateDirectory, applicationId, new FileDisk(), isWorker ? place.name : null);
+  const directory = new StateDirectory(
+    stateDirectory,
+    applicationId,
+    new FileDisk(),
+    isWorker ? place.name : null,
+    memory,
+  );
   const ofGlobal = streams.handlesGlobalErrors === false ? { ...streams, processingErrorHandler: undefined } : streams;
   const globalTables = new GlobalTables(definition, ofGlobal, newConsumer("globalConsumer"), directory, clock, tell);
   const inputs = new TaskInputs(consumer, clock, bufferedRecordsMax, new RecordPreparation(definition, streams));
@@ -143,7 +149,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const { autoOffsetReset } = options;
   const lostInput = new LostInput({ consumer, ends, group, running, autoOffsetReset, logger });
   const retention = new TombstoneRetention(admin);
-  const cache = cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax);
+  const cache = cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax, memory?.cacheBudget);
   const states = new TaskStates({
     newTask: (id, isRebuilt) =>
       new RunningTask({
@@ -168,7 +174,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const tasks = new TaskManager({
     group,
     parts,
-    inputOffsets: new InputOffsets({ group, consumer, clock, autoOffsetReset }),
+    inputOffsets: new InputOffsets({ group, consumer, clock, autoOffsetReset, startOffsets: streams.startOffsets }),
     consumer,
     running,
     standbys,

@@ -1,0 +1,139 @@
+// Checks a change against all stored commands, performs its effects, and stores its command.
+import { backoffMs, sleep, withJitter } from "@blumfeld/core/base";
+import type { User } from "@blumfeld/service";
+import type { StoredChange } from "../../api/index.ts";
+import { errorText, refusal } from "../../base/errors.ts";
+import type { Catalog } from "../../catalog/catalog.ts";
+import type { Command } from "../../catalog/command.ts";
+import { type Change, type Effects, environmentOf, performDeletions, withCreations } from "../../engine/index.ts";
+import { unavailable } from "../failures.ts";
+import { applicationIdOf } from "../names.ts";
+import type { Parts } from "../parts.ts";
+import type { Cleaner } from "../queries/cleaner.ts";
+import type { PersistentQueries } from "../queries/persistent-queries.ts";
+import { startOffsetsOf, TopicAppeared, UserCluster } from "../users/user-cluster.ts";
+import { type CommandLog, UnknownOutcome } from "./command-log.ts";
+
+export type Prepare = (catalog: Catalog, queryNumber: number) => Promise<Change>;
+
+const attemptsMax = 20;
+const leftoverRetryMs = 250;
+const leftoverRetriesMax = 40;
+
+export class Changes {
+  readonly #parts: Parts;
+  readonly #log: CommandLog;
+  readonly #queries: PersistentQueries;
+  readonly #cleaner: Cleaner;
+  /** The changes of one server take turns, so that only servers race. */
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: Parts, log: CommandLog, queries: PersistentQueries, cleaner: Cleaner) {
+    this.#parts = parts;
+    this.#log = log;
+    this.#queries = queries;
+    this.#cleaner = cleaner;
+  }
+
+  /** Rejects if the user may not make the change, or if a limit forbids it. */
+  async check(user: User, change: Change, catalog: Catalog): Promise<void> {
+    const { context, permissions, serviceId } = this.#parts;
+    await permissions.requireChange(user, change, catalog, this.#log.history);
+    const query = change.command?.query;
+    if (query === undefined) return;
+    const limit = context.settings.get("ksql.query.persistent.active.limit");
+    if (!catalog.queries.has(query.id) && catalog.queries.size >= limit)
+      throw refusal(
+        `There are ${catalog.queries.size} persistent queries, and ksql.query.persistent.active.limit is ${limit}. Terminate one, or raise the limit.`,
+      );
+    const groupId = applicationIdOf(serviceId, query.id);
+    await permissions.requireGroup(user, groupId, groupId.replace(/\d+$/, ""));
+    await context.owners.of(user);
+  }
+
+  async perform(user: User, prepare: Prepare): Promise<StoredChange> {
+    const stored = this.#last.then(() => this.#attempt(user, prepare, 0, {}));
+    // The caller gets the error.
+    this.#last = stored.catch(() => {});
+    const change = await stored;
+    if (change instanceof UnknownOutcome)
+      throw unavailable(`${change.message}. It may take effect later: check with SHOW before you send it again.`);
+    if (change.command?.terminate !== undefined) await this.#queries.stopped();
+    const cluster = new UserCluster(user, this.#parts.neighbours.registryOf(user));
+    await performDeletions(change.effects, cluster).catch((error: unknown) => {
+      const left = [change.effects.deleteTopic, ...(change.effects.deleteSubjects ?? [])].join(", ");
+      throw unavailable(`${change.message} But the deletion has failed: ${errorText(error)}. Delete ${left} yourself.`);
+    });
+    return change;
+  }
+
+  /** An attempt that loses a race makes the next one within its own creations, which are undone only if all fail. */
+  async #attempt(user: User, prepare: Prepare, attempt: number, made: Effects): Promise<StoredChange | UnknownOutcome> {
+    const log = this.#log;
+    const { random, timers } = this.#parts.context;
+    if (attempt === attemptsMax)
+      throw unavailable("Other servers keep changing the catalog. Send the statement again.");
+    if (attempt > 0) await sleep(timers, withJitter(backoffMs(5, 500, attempt), random, 0.9));
+    await log.readToEnd().catch((error: unknown) => Promise.reject(unavailable(errorText(error))));
+    const { catalog, last, queryNumber } = log.history;
+    const change = await prepare(catalog, queryNumber);
+    if (change.command === null) return { ...change, sequenceNumber: -1 };
+    await this.check(user, change, catalog);
+    await this.#removeLeftovers(change.command);
+    const isMade = made.createTopic !== undefined && made.createTopic.name === change.effects.createTopic?.name;
+    const effects = isMade ? { ...change.effects, createTopic: undefined } : change.effects;
+    let isCreated = false;
+    const store = async () => {
+      isCreated = true;
+      const command = await this.#completed(user, change.command!, catalog);
+      const sequenceNumber = await log.append(change.id, command, last).catch((error: unknown) => {
+        if (error instanceof UnknownOutcome) return error;
+        throw error;
+      });
+      if (sequenceNumber === null) return this.#attempt(user, prepare, attempt + 1, { ...made, ...change.effects });
+      return sequenceNumber instanceof UnknownOutcome ? sequenceNumber : { ...change, command, sequenceNumber };
+    };
+    const cluster = new UserCluster(user, this.#parts.neighbours.registryOf(user));
+    const topic = change.command.source?.topic ?? "";
+    return withCreations(effects, cluster, store, () => this.#isAdopted(topic, catalog)).catch((error: unknown) => {
+      if (isCreated || !(error instanceof TopicAppeared)) throw error;
+      return this.#attempt(user, prepare, attempt + 1, made);
+    });
+  }
+
+  /** Whether the winner of a race has come to use the topic. */
+  #isAdopted(topic: string, before: Catalog): boolean {
+    const { sources } = this.#log.history.catalog;
+    return [...sources.values()].some((each) => each.topic === topic && each !== before.sources.get(each.name));
+  }
+
+  /** Adds who has sent the command, and where its query begins. */
+  async #completed(user: User, command: Command, catalog: Catalog): Promise<Command> {
+    const { context, functions } = this.#parts;
+    const signed = { ...command, user: user.name ?? undefined };
+    if (command.query === undefined) return signed;
+    const query = catalog.with(command).queries.get(command.query.id)!;
+    const replaced = catalog.queries.get(query.id);
+    const sources = query.sources.map((name) => query.inputs.sources.get(name)!);
+    const startOffsets =
+      replaced === undefined
+        ? await startOffsetsOf(await user.admin(), sources, environmentOf(query, functions).settings)
+        : replaced.startOffsets;
+    return {
+      ...signed,
+      query: { ...command.query, owner: (await context.owners.of(user)) ?? undefined, startOffsets },
+    };
+  }
+
+  /** A query with the id of a terminated one must not go on from its offsets and its state. */
+  async #removeLeftovers({ query }: Command): Promise<void> {
+    if (query === undefined || !this.#log.history.terminated.has(query.id)) return;
+    const { context, serviceId } = this.#parts;
+    await this.#queries.stopped();
+    for (let retries = 0; (await this.#cleaner.sweep()).includes(applicationIdOf(serviceId, query.id)); retries++) {
+      if (retries === leftoverRetriesMax)
+        throw unavailable(`A server still runs the earlier query ${query.id}. Try again later, or choose another id.`);
+      await sleep(context.timers, leftoverRetryMs);
+    }
+  }
+}

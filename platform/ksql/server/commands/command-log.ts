@@ -1,0 +1,139 @@
+// Follows a command topic, and appends to it.
+import { type ClientOptions, Consumer, KafkaError, type Message, Producer } from "@blumfeld/client";
+import { type Logger, sleep, unlessAborted } from "@blumfeld/core/base";
+import { systemRandom, systemTimers } from "@blumfeld/host/process";
+import { errorText, refusal } from "../../base/errors.ts";
+import type { Command } from "../../catalog/command.ts";
+import { unavailable } from "../failures.ts";
+import { commandVersion, History, type StoredCommand, storedCommandIn } from "./history.ts";
+
+const writeMsMax = 30_000;
+const retryMs = 500;
+/** The brokers have certainly not stored a record that failed with one of these. */
+const refusedCodes = /AUTHORIZATION_FAILED|TOO_LARGE|INVALID_RECORD|POLICY_VIOLATION/;
+
+/** The command may be stored or not, so what was made for it must stay. */
+export class UnknownOutcome extends Error {}
+
+export class CommandLog {
+  readonly history = new History();
+  /** Why the log has stopped reading. Null while it reads. */
+  failure: unknown = null;
+  /** Called after commands were applied, once the first reading has reached the end. */
+  onChange: () => void = () => {};
+  readonly #where: { readonly topic: string; readonly partition: number };
+  readonly #client: ClientOptions;
+  readonly #logger: Logger | undefined;
+  readonly #consumer: Consumer;
+  readonly #stop = new AbortController();
+  /** For the token of each record that is being written, the offset at which it counts. */
+  readonly #written = new Map<string, number | null>();
+  readonly #waiting = new Set<{ readonly offset: number; readonly resolve: () => void }>();
+  #producer: Producer | null = null;
+  #position = 0;
+  #reading: Promise<void> | null = null;
+
+  constructor(client: ClientOptions, topic: string) {
+    this.#where = { topic, partition: 0 };
+    this.#client = client;
+    this.#logger = client.logger;
+    this.#consumer = new Consumer({ ...client, autoOffsetReset: "earliest", fetchWaitMsMax: 5000 });
+  }
+
+  /** Resolves when all stored commands are applied. */
+  async start(): Promise<void> {
+    const [first] = await this.#consumer.beginningOffsets([this.#where]);
+    this.#position = first!.offset;
+    this.#consumer.assign([{ ...this.#where, startAt: first!.offset }]);
+    this.#reading = this.#read();
+    await this.readToEnd();
+  }
+
+  async readToEnd(): Promise<void> {
+    const [end] = await this.#consumer.endOffsets([this.#where], { signal: this.#stop.signal });
+    await this.reached(end!.offset - 1);
+  }
+
+  /** Resolves when the record at this offset has been read. */
+  async reached(offset: number, signal?: AbortSignal): Promise<void> {
+    this.#stop.signal.throwIfAborted();
+    if (offset < this.#position) return;
+    const wait = { offset, resolve: () => {} };
+    const read = new Promise<void>((resolve) => Object.assign(wait, { resolve }));
+    this.#waiting.add(wait);
+    await unlessAborted(unlessAborted(read, this.#stop.signal), signal).finally(() => {
+      this.#waiting.delete(wait);
+      wait.resolve();
+    });
+  }
+
+  /**
+   * Stores a command that was checked when `history.last` was `after`. Resolves with its offset once it is applied, or
+   * with null if another command came first. Any error but UnknownOutcome means that the command is not stored.
+   */
+  async append(id: string, command: Command, after: number): Promise<number | null> {
+    this.#stop.signal.throwIfAborted();
+    const token = systemRandom.bytes(8).toString("hex");
+    const stored = { version: commandVersion, after, id, command, token };
+    this.#written.set(token, null);
+    try {
+      await this.#write(stored);
+      return this.#written.get(token)!;
+    } catch (error) {
+      if (error instanceof KafkaError && /TOO_LARGE/.test(error.code))
+        throw refusal(`The statement is too large for the topic ${this.#where.topic}: ${error.message}`);
+      if (error instanceof KafkaError && refusedCodes.test(error.code))
+        throw unavailable(`The server cannot write to ${this.#where.topic}: ${error.message}`);
+      // After an empty record with the same predecessor, the command either counts already or never will.
+      await this.#write({ ...stored, command: null, token: "" }).catch((cause: unknown) => {
+        throw new UnknownOutcome(`The cluster has not confirmed the statement: ${errorText(cause)}`);
+      });
+      return this.#written.get(token)!;
+    } finally {
+      this.#written.delete(token);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort(new Error("The server is stopping."));
+    await this.#reading;
+    await Promise.all([this.#consumer.close(), this.#producer?.close({ timeoutMs: 0 })]);
+  }
+
+  async #write(stored: StoredCommand): Promise<void> {
+    const timeouts = { deliveryTimeoutMs: writeMsMax, requestTimeoutMs: writeMsMax / 2, blockMsMax: writeMsMax };
+    this.#producer ??= new Producer({ ...this.#client, ...timeouts, lingerMs: 0, allowAutoTopicCreation: false });
+    const record = { ...this.#where, key: JSON.stringify(stored.id), value: JSON.stringify(stored) };
+    await this.reached((await this.#producer.send(record)).offset);
+  }
+
+  async #read(): Promise<void> {
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      const { last } = this.history;
+      try {
+        for (const message of await this.#consumer.poll(60_000, { signal })) this.#apply(message);
+      } catch (error) {
+        if (error instanceof KafkaError && error.retriable) await sleep(systemTimers, retryMs, signal);
+        else if (!signal.aborted) this.#fail(error);
+      }
+      if (this.history.last !== last) this.onChange();
+      for (const { offset, resolve } of this.#waiting) if (offset < this.#position) resolve();
+    }
+  }
+
+  #apply(message: Message): void {
+    const { offset } = message;
+    const stored = storedCommandIn(message.valueText());
+    if (stored === null) this.#logger?.warn({ ...this.#where, offset }, "a record that is no command is skipped");
+    else if (this.history.add(offset, stored) && this.#written.has(stored.token))
+      this.#written.set(stored.token, offset);
+    this.#position = offset + 1;
+  }
+
+  #fail(cause: unknown): void {
+    this.failure = new Error(`The server cannot read ${this.#where.topic}: ${errorText(cause)}`);
+    this.#logger?.error({ err: this.failure }, "the queries go on, but the server takes no more changes");
+    this.#stop.abort(this.failure);
+  }
+}

@@ -1,0 +1,120 @@
+// What the records of a command topic add up to. Each record names the command after which it was checked, and counts
+// only if that is still the last one. So all servers agree on the winner of a race, without a lock.
+import type { Properties } from "../../base/query-settings.ts";
+import { Catalog } from "../../catalog/catalog.ts";
+import type { Command } from "../../catalog/command.ts";
+
+export const commandVersion = 1;
+
+/** The value of a record. */
+export interface StoredCommand {
+  readonly version: number;
+  /** The offset of the last record that counted when this one was made, or -1. */
+  readonly after: number;
+  /** ksqlDB's id of the command, such as stream/`ORDERS`/create. */
+  readonly id: string;
+  /** Null: the record only keeps a write with an unknown outcome from counting later. */
+  readonly command: Command | null;
+  /** Random, so that a server recognizes its own record. */
+  readonly token: string;
+}
+
+export interface CommandStatus {
+  readonly statement: string;
+  readonly queryId: string | null;
+  /** The topics of the sources that the statement is about. */
+  readonly topics: readonly string[];
+}
+
+/** A server that went on after such a record would have another catalog than the others. */
+export class UnreadableHistory extends Error {}
+
+export class History {
+  catalog = Catalog.empty;
+  /** The offset of the last record that counts. */
+  last = -1;
+  /** What ALTER SYSTEM has set. */
+  system: Properties = {};
+  /** The offset of the last command that has ended the service. */
+  endedAt = -1;
+  readonly statuses = new Map<string, CommandStatus>();
+  /** For each query, the offset of the command that has created it. */
+  readonly createdAt = new Map<string, number>();
+  /** The ids of the queries that were terminated. */
+  readonly terminated = new Set<string>();
+  readonly sourceOwners = new Map<string, string | null>();
+  readonly typeOwners = new Map<string, string | null>();
+  #highestNumber = -1;
+
+  /** The number for the id of the next query. Imported queries may have higher numbers than their offsets. */
+  get queryNumber(): number {
+    return Math.max(this.last, this.#highestNumber) + 1;
+  }
+
+  /** Returns whether the record counts. Throws UnreadableHistory. */
+  add(offset: number, { after, command, id, version }: StoredCommand): boolean {
+    if (version > commandVersion)
+      throw new UnreadableHistory(
+        `the command at offset ${offset} has version ${version}, and this server reads up to ${commandVersion}; upgrade it`,
+      );
+    if (after > this.last)
+      throw new UnreadableHistory(`the command at offset ${after} is missing; restore the topic from a copy`);
+    if (after < this.last) return false;
+    if (command !== null) this.#apply(offset, id, command);
+    this.last = offset;
+    return true;
+  }
+
+  #apply(offset: number, id: string, command: Command): void {
+    const {
+      dropSource,
+      pause = [],
+      query,
+      resume = [],
+      source,
+      statement,
+      terminate = [],
+      type,
+      user = null,
+    } = command;
+    const before = this.catalog;
+    this.catalog = before.with(command);
+    if (source !== undefined && !before.sources.has(source.name)) this.sourceOwners.set(source.name, user);
+    if (type !== undefined) this.typeOwners.set(type.name, user);
+    for (const ended of terminate) {
+      this.terminated.add(ended);
+      this.createdAt.delete(ended);
+    }
+    if (query !== undefined && !this.createdAt.has(query.id)) {
+      this.createdAt.set(query.id, offset);
+      this.terminated.delete(query.id);
+      const number = Number(/^(?:C[ST]AS|CST|INSERTQUERY)_(?:.*_)?(\d{1,15})$/.exec(query.id)?.[1] ?? -1);
+      this.#highestNumber = Math.max(this.#highestNumber, number);
+    }
+    this.system = { ...this.system, ...command.system };
+    if (command.endsService === true) this.endedAt = offset;
+    const queries = [...terminate, ...pause, ...resume].map((each) => before.queries.get(each));
+    const sources = [
+      source,
+      before.sources.get(dropSource ?? ""),
+      ...[...queries, query && this.catalog.queries.get(query.id)].flatMap((each) => [
+        ...(each?.inputs.sources.values() ?? []),
+      ]),
+    ];
+    const topics = sources.flatMap((each) => each?.topic ?? []);
+    this.statuses.set(id, { statement, queryId: query?.id ?? null, topics });
+  }
+}
+
+/** Null for a record of another program, which every server skips. */
+export function storedCommandIn(text: string | null): StoredCommand | null {
+  let stored: Partial<StoredCommand> | null;
+  try {
+    stored = JSON.parse(text ?? "null") as Partial<StoredCommand> | null;
+  } catch {
+    return null;
+  }
+  if (typeof stored?.version !== "number") return null;
+  const isWhole = Number.isSafeInteger(stored.after) && typeof stored.command === "object";
+  return isWhole || stored.version > commandVersion ? (stored as StoredCommand) : null;
+}

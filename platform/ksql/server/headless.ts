@@ -1,0 +1,92 @@
+// Headless mode: builds the catalog from a script at each start. The ids of its queries follow their order in it.
+import { FileDisk } from "@blumfeld/host/disk";
+import { ServiceRefused } from "@blumfeld/service";
+import { errorText, refusal } from "../base/errors.ts";
+import type { Properties } from "../base/query-settings.ts";
+import { Catalog } from "../catalog/catalog.ts";
+import { type Cluster, Draft, type Effects, isChange, prepareChange, Session, withCreations } from "../engine/index.ts";
+import type { Functions } from "../functions/index.ts";
+import { statementsOf } from "../syntax/script.ts";
+import type { CommandLog } from "./commands/command-log.ts";
+import type { Parts } from "./parts.ts";
+import { checkProperty } from "./streams-settings.ts";
+import { TopicAppeared, UserCluster } from "./users/user-cluster.ts";
+
+const allowed: ReadonlySet<string> = new Set(["createSource", "createAs", "createType", "insertSelect"]);
+const attemptsMax = 10;
+
+/** Checks the whole script without changing anything. Throws an SqlError. */
+export async function planScript(script: string, defaults: Properties, functions: Functions, cluster: Cluster) {
+  const draft = new Draft(cluster);
+  const effects: Effects[] = [];
+  let [catalog, session] = [Catalog.empty, new Session(defaults)];
+  for (const part of statementsOf(script)) {
+    const statement = session.parse(part);
+    if (statement.kind === "set") checkProperty(statement.name, statement.value);
+    const changed = session.with(statement);
+    if (changed !== null) session = changed;
+    else if (isChange(statement) && allowed.has(statement.kind)) {
+      const { properties, settings } = session;
+      const environment = {
+        catalog,
+        functions,
+        settings,
+        draft,
+        defaults,
+        properties,
+        queryNumber: catalog.queries.size,
+      };
+      const change = await prepareChange(statement, environment);
+      if (change.command !== null) catalog = catalog.with(change.command);
+      draft.add(change.effects);
+      effects.push(change.effects);
+    } else
+      throw refusal(
+        "A headless server runs only SET, UNSET, DEFINE, CREATE and INSERT … SELECT. Remove this statement.",
+        statement.at,
+      );
+  }
+  if (catalog.queries.size === 0)
+    throw refusal("The script has no persistent query. Add one, or remove ksql.queries.file.");
+  return { catalog, effects };
+}
+
+/** The defaults of the service's first start. A later change of them must not change the plans of its queries. */
+async function firstDefaults(log: CommandLog, own: Properties): Promise<Properties> {
+  if (log.history.last < 0) await log.append("settings", { statement: "", system: own }, -1);
+  return log.history.system;
+}
+
+export async function headlessCatalog(
+  { context, functions, neighbours }: Parts,
+  log: CommandLog,
+  own: Properties,
+): Promise<Catalog> {
+  const file = context.settings.get("ksql.queries.file")!;
+  const cluster = new UserCluster(context.owners.userOf(null), neighbours.registry);
+  const isFirst = log.history.last < 0;
+  for (let attempt = 1; ; attempt++) {
+    let isRace = false;
+    try {
+      const script = new FileDisk().readFile(file).toString();
+      const { catalog, effects } = await planScript(script, isFirst ? own : log.history.system, functions, cluster);
+      const create = async (index: number): Promise<unknown> =>
+        index === effects.length
+          ? firstDefaults(log, own)
+          : withCreations(
+              effects[index]!,
+              cluster,
+              () => create(index + 1),
+              () => isRace,
+            ).catch((error: unknown) => {
+              // Another server runs the same script, and uses what this one has made.
+              isRace ||= error instanceof TopicAppeared;
+              throw error;
+            });
+      await create(0);
+      return catalog;
+    } catch (error) {
+      if (!isRace || attempt === attemptsMax) throw new ServiceRefused(`${file}: ${errorText(error)}`, "", error);
+    }
+  }
+}

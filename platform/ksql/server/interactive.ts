@@ -1,0 +1,103 @@
+// A server that takes statements: connects the command topic, the queries and the REST API.
+import type { StartedService } from "@blumfeld/service";
+import { declareRoutes } from "../api/index.ts";
+import { errorText } from "../base/errors.ts";
+import { querySettingsOf } from "../base/query-settings.ts";
+import { type ChangeStatement, Draft, prepareChange } from "../engine/index.ts";
+import { parseStatement } from "../syntax/parse.ts";
+import { type BackendParts, ClusterBackend } from "./cluster-backend.ts";
+import { Changes } from "./commands/changes.ts";
+import type { CommandLog } from "./commands/command-log.ts";
+import { originalCommandTopicOf } from "./names.ts";
+import type { Parts } from "./parts.ts";
+import { Peers } from "./peers.ts";
+import { Cleaner } from "./queries/cleaner.ts";
+import type { PersistentQueries } from "./queries/persistent-queries.ts";
+import { PullQueries } from "./reads/pull-queries.ts";
+import { PushQueries } from "./reads/push-queries.ts";
+import { declarePeerRoutes } from "./service-facts.ts";
+import { streamsOptionsOf } from "./streams-settings.ts";
+import { Producers } from "./users/producers.ts";
+
+/** Registers something to close when the server stops, or fails to start. The last one is closed first. */
+export type Closing = (part: { close(): Promise<void> }) => void;
+
+export async function serveStatements(
+  base: Pick<BackendParts, "parts" | "log" | "queries" | "own">,
+  closing: Closing,
+): Promise<Pick<StartedService, "stopping">> {
+  const { log, own, parts, queries } = base;
+  const { context } = parts;
+  const { history } = log;
+  const [cleaner, peers] = [new Cleaner(parts, log), new Peers(parts)];
+  const pushes = new PushQueries(parts, history, cleaner);
+  const pulls = new PullQueries(parts, history, queries, peers);
+  const producers = new Producers(context, streamsOptionsOf(own.streams).clients?.producer);
+  const changes = new Changes(parts, log, queries, cleaner);
+  const clusterId = (await context.admin.describeCluster()).clusterId ?? "";
+  const server = { ...base, clusterId, cleaner, peers, pushes, pulls, producers, changes };
+  const backend = new ClusterBackend(server);
+  for (const part of [cleaner, { close: () => closePushes(pushes, cleaner) }, peers, producers]) closing(part);
+  if (log.failure === null) await queries.removeOldState(history);
+  follow(log, queries, cleaner, () => backend.isTerminating || context.end());
+  await declareProcessingLog(server, backend);
+  await warnOfOriginal(parts, log);
+  cleaner.start();
+  peers.start();
+  context.meter.gauge(
+    "blumfeld_ksql_push_queries",
+    "Push queries and PRINTs that run on this server.",
+    () => pushes.count,
+  );
+  context.meter.gauge("blumfeld_ksql_pull_queries", "Pull queries that run on this server.", () => pulls.runningCount);
+  declarePeerRoutes(server);
+  return declareRoutes(context.http, backend);
+}
+
+/** A server that stops may be the last, so it deletes the topics of its push queries itself. */
+async function closePushes(pushes: PushQueries, cleaner: Cleaner): Promise<void> {
+  const hasApplications = cleaner.pushing.size > 0;
+  await pushes.close();
+  if (hasApplications) await cleaner.sweep();
+}
+
+/** The history has been read to its end by now, so a query that a later command has ended never starts. */
+function follow(log: CommandLog, queries: PersistentQueries, cleaner: Cleaner, end: () => void): void {
+  const { history } = log;
+  const { endedAt } = history;
+  log.onChange = () => {
+    if (queries.follow(history)) void queries.stopped().then(() => cleaner.wake());
+    if (history.endedAt !== endedAt) end();
+  };
+  log.onChange();
+}
+
+/** Only once: a stream that a user has dropped stays dropped. */
+async function declareProcessingLog({ log, parts }: BackendParts, backend: ClusterBackend): Promise<void> {
+  const { context, functions, processingLog } = parts;
+  const { statement } = processingLog;
+  const isKnown = [...log.history.statuses.values()].some(({ topics }) => topics.includes(processingLog.topic));
+  if (statement === null || isKnown || log.failure !== null) return;
+  const access = backend.as(context.owners.userOf(null));
+  const rest = { functions, settings: querySettingsOf(), defaults: {}, properties: {} };
+  await access
+    .change((catalog, queryNumber) =>
+      prepareChange(parseStatement(statement) as ChangeStatement, {
+        ...rest,
+        catalog,
+        queryNumber,
+        draft: new Draft(access.cluster),
+      }),
+    )
+    .catch((error: unknown) => context.logger.warn({ error: errorText(error) }, "the processing log has no stream"));
+}
+
+async function warnOfOriginal({ context, processingLog, serviceId }: Parts, { history }: CommandLog): Promise<void> {
+  if ([...history.statuses.values()].some(({ topics }) => !topics.includes(processingLog.topic))) return;
+  const topic = originalCommandTopicOf(serviceId);
+  if ((await context.admin.describeTopics([topic]))[0]!.error !== null) return;
+  context.logger.warn(
+    { topic },
+    "ksqlDB has stored statements for this service id, and this server does not read them: stop ksqlDB, and run blum ksql import before you create queries here",
+  );
+}

@@ -1,0 +1,122 @@
+// The service with ksqlDB's REST API. It reads its settings and its commands, and runs headless or takes statements.
+import { defineService, type Service, ServiceRefused, type StartedService } from "@blumfeld/service";
+import { errorBody, mediaTypes } from "../api/index.ts";
+import { errorText, SqlError } from "../base/errors.ts";
+import { builtInFunctions } from "../functions/index.ts";
+import { ensureCommandTopic } from "./command-topic.ts";
+import { CommandLog } from "./commands/command-log.ts";
+import { headlessCatalog } from "./headless.ts";
+import { type Closing, serveStatements } from "./interactive.ts";
+import { declareMetrics, visibleMetrics } from "./metrics.ts";
+import { commandTopicOf, configTopicOf } from "./names.ts";
+import type { Parts } from "./parts.ts";
+import { Applications } from "./queries/applications.ts";
+import { PersistentQueries } from "./queries/persistent-queries.ts";
+import { ProcessingLog } from "./queries/processing-log.ts";
+import { StateFolder } from "./queries/state-folder.ts";
+import { type Context, olderNames, type ServerSettings, serverSettings } from "./server-settings.ts";
+import { serverPropertiesOf, streamsPrefixes } from "./streams-settings.ts";
+import { functionsIn } from "./user-modules.ts";
+import { Neighbours } from "./users/neighbours.ts";
+import { Permissions } from "./users/permissions.ts";
+
+export const ksqlService: Service<ServerSettings> = defineService({
+  name: "ksql",
+  title: "ksqlDB",
+  port: 8088,
+  settings: serverSettings,
+  olderNames,
+  clusterPrefix: "",
+  listenerPrefix: "listeners.https.",
+  partPrefixes: streamsPrefixes,
+  environmentPrefix: "KSQL_",
+  mediaTypes,
+  errorBody,
+  async start(context) {
+    const parts: Parameters<Closing>[0][] = [];
+    const close = async () => {
+      for (const part of parts.splice(0).reverse())
+        await part
+          .close()
+          .catch((err: unknown) => context.logger.warn({ err }, "a part of the server did not close cleanly"));
+    };
+    try {
+      return { ...(await start(context, (part) => parts.push(part))), close };
+    } catch (error) {
+      await close();
+      throw error instanceof SqlError ? new ServiceRefused(errorText(error), "", error) : error;
+    }
+  },
+});
+
+/** What the settings alone decide. Nothing is created before it has been checked. */
+function configured(context: Context) {
+  const { logger, settings } = context;
+  const serviceId = settings.get("ksql.service.id") ?? "";
+  if (!/^[\w.-]{1,60}$/.test(serviceId))
+    throw new ServiceRefused(
+      `ksql.service.id is '${serviceId}'`,
+      "Use 1 to 60 letters, digits, dots, hyphens and underscores.",
+    );
+  const advertised = settings.get("ksql.advertised.listener") ?? "";
+  if (advertised !== "" && !/^https?:\/\/[^/@]+\/?$/.test(advertised))
+    throw new ServiceRefused(
+      `ksql.advertised.listener is '${advertised}'`,
+      "Write it as http://HOST:PORT or https://HOST:PORT.",
+    );
+  const own = serverPropertiesOf(settings.givenTexts(), settings.unknown);
+  const warn = (message: string) => logger.warn({}, message);
+  own.warnings.forEach(warn);
+  const folder = settings.get("ksql.udfs.enabled") ? (settings.get("ksql.extension.dir") ?? "") : "";
+  const functions = folder === "" ? builtInFunctions : functionsIn(folder, warn);
+  return { serviceId, own, functions, neighbours: new Neighbours(context) };
+}
+
+async function start(context: Context, closing: Closing): Promise<Omit<StartedService, "close">> {
+  const { admin, logger, random, settings } = context;
+  const { own, ...known } = configured(context);
+  const isHeadless = Boolean(settings.get("ksql.queries.file"));
+  const topic = (isHeadless ? configTopicOf : commandTopicOf)(known.serviceId);
+  const [replicas, inSyncMin] = [
+    settings.get("ksql.internal.topic.replicas"),
+    settings.get("ksql.internal.topic.min.insync.replicas"),
+  ];
+  await ensureCommandTopic(admin, topic, { replicas, inSyncMin });
+  const log = new CommandLog({ ...context.cluster, logger }, topic);
+  closing(log);
+  await log.start().catch((error: unknown) => {
+    if (log.failure === null || isHeadless) throw error;
+  });
+  const { error, id } = (await admin.describeTopics([topic]))[0]!;
+  if (error !== null) throw error;
+  const stateFolder = new StateFolder(
+    settings.get("ksql.streams.state.dir") ?? "",
+    `${known.serviceId}-${id}`,
+    random.bytes(6).toString("hex"),
+  );
+  closing(stateFolder);
+  const processingLog = new ProcessingLog(context, context.hasLogin);
+  closing(processingLog);
+  await processingLog.start();
+  const shared = {
+    ...known,
+    context,
+    stateFolder,
+    processingLog,
+    clientId: `ksql-${stateFolder.id}`,
+    permissions: new Permissions(context),
+  };
+  const parts: Parts = { ...shared, applications: new Applications(shared, own.streams) };
+  const queries = new PersistentQueries(parts);
+  closing(queries);
+  declareMetrics(parts, queries);
+  const common: Omit<StartedService, "close"> = {
+    trouble: () => (log.failure === null ? null : errorText(log.failure)),
+    metricsFor: (user, text) => visibleMetrics(parts, queries, user, text),
+  };
+  if (!isHeadless) return { ...common, ...(await serveStatements({ parts, log, queries, own }, closing)) };
+  const wanted = { catalog: await headlessCatalog(parts, log, own.defaults), createdAt: new Map() };
+  await queries.removeOldState(wanted);
+  queries.follow(wanted);
+  return common;
+}

@@ -1,0 +1,33 @@
+// The names of a service's topics and groups. They begin as ksqlDB's do, because ACLs and dashboards know those.
+const prefixOf = (serviceId: string): string => `_confluent-ksql-${serviceId}`;
+
+export const commandTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_commands`;
+/** Holds the settings of a headless server's first start. */
+export const configTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_configs`;
+export const serversGroupOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_servers`;
+/** ksqlDB's own command topic. Nothing here writes to it. */
+export const originalCommandTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_command_topic`;
+
+export const applicationIdOf = (serviceId: string, queryId: string): string => `${prefixOf(serviceId)}query_${queryId}`;
+export const pushPrefixOf = (serviceId: string): string => `${prefixOf(serviceId)}transient_`;
+
+/** The user's name comes first, so that one prefix ACL gives a user their own push queries and no others. */
+export function pushApplicationIdOf(serviceId: string, user: string | null, queryId: string, nowMs: number): string {
+  const own = user === null ? "" : `${user.replace(/[^A-Za-z\d-]/g, "-").slice(0, 60)}.`;
+  return `${pushPrefixOf(serviceId)}${own}${queryId}_${nowMs}`;
+}
+
+/** The application that an internal topic or subject of a push query belongs to. Null for any other name. */
+export function pushApplicationIn(serviceId: string, name: string): string | null {
+  return name.startsWith(pushPrefixOf(serviceId)) ? (/^(.*_\d{13})(?:-|$)/.exec(name)?.[1] ?? null) : null;
+}
+
+/** Whether this is an internal topic of the application, or a subject of one. Ids may begin with one another. */
+export function isInternalOf(applicationId: string, name: string, others: readonly string[]): boolean {
+  const owns = (id: string) => name.startsWith(`${id}-`);
+  return (
+    owns(applicationId) &&
+    /-(changelog|repartition|topic)(-pk|-fk|-vh)?(-key|-value)?$/.test(name) &&
+    !others.some((other) => other.length > applicationId.length && owns(other))
+  );
+}

@@ -1,0 +1,21 @@
+// What the parts of a server share.
+import type { Functions } from "../functions/index.ts";
+import type { Applications } from "./queries/applications.ts";
+import type { ProcessingLog } from "./queries/processing-log.ts";
+import type { StateFolder } from "./queries/state-folder.ts";
+import type { Context } from "./server-settings.ts";
+import type { Neighbours } from "./users/neighbours.ts";
+import type { Permissions } from "./users/permissions.ts";
+
+export interface Parts {
+  readonly context: Context;
+  readonly serviceId: string;
+  /** The client id of this server's group members. A restarted server has the same, and removes those that it has left. */
+  readonly clientId: string;
+  readonly functions: Functions;
+  readonly neighbours: Neighbours;
+  readonly permissions: Permissions;
+  readonly processingLog: ProcessingLog;
+  readonly stateFolder: StateFolder;
+  readonly applications: Applications;
+}

@@ -1,0 +1,115 @@
+// The other servers of the service. All are members of one Kafka group, whose assignment is the list of their addresses.
+import { ClassicGroupMember } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { callHttp, type HttpResponse } from "@blumfeld/host/http";
+import { authorizationOf, HttpError, removePredecessors, type User } from "@blumfeld/service";
+import { serversGroupOf } from "./names.ts";
+import type { Parts } from "./parts.ts";
+
+export const peerPath = "/blumfeld/v1";
+export type PeerRoute = "facts" | "rows" | "close-push";
+
+const responseMsMax = 3000;
+const rejoinMs = 5000;
+
+export const hostOf = (url: string): string => url.replace(/^\w+:\/\//, "");
+
+export class Peers {
+  readonly url: string;
+  /** The addresses of the other servers. */
+  others: readonly string[] = [];
+  readonly #parts: Parts;
+  readonly #stop = new AbortController();
+  #member: ClassicGroupMember | null = null;
+  #running: Promise<void> | null = null;
+
+  constructor(parts: Parts) {
+    const { remoteUrls, settings } = parts.context;
+    this.#parts = parts;
+    this.url = (settings.get("ksql.advertised.listener") || remoteUrls[0]!).replace(/\/$/, "");
+  }
+
+  /** Joins in the background: a first rebalance takes seconds, and a server alone needs no group. */
+  start(): void {
+    this.#running = this.#run();
+  }
+
+  /** Calls another server as the user. Rejects with its HttpError, or with an HttpFailure if it does not respond. */
+  async call<Result>(url: string, route: PeerRoute, user: User, body: object, signal?: AbortSignal): Promise<Result> {
+    const authorization = user.name === null ? null : await authorizationOf(user);
+    if (authorization !== null && this.url.startsWith("https:") && !url.startsWith("https:"))
+      throw new HttpError(503, `The server ${url} has no TLS, so it gets no login. Give all servers https listeners.`);
+    const response: HttpResponse = await callHttp(`${url}${peerPath}/${route}`, {
+      fetch: this.#parts.context.peerFetch,
+      method: "POST",
+      headers: { "content-type": "application/json", ...(authorization !== null && { authorization }) },
+      body: JSON.stringify({ ...body, serviceId: this.#parts.serviceId }),
+      timeoutMs: responseMsMax,
+      signal,
+    });
+    const json = response.json() as { readonly message?: string; readonly error_code?: number } | undefined;
+    if (response.ok && json !== undefined) return json as Result;
+    throw new HttpError(response.status, `The server ${hostOf(url)} says: ${json?.message ?? response.status}`, {
+      code: json?.error_code,
+    });
+  }
+
+  /** Asks all other servers. The result of one that does not respond is null. */
+  askAll<Result>(route: PeerRoute, user: User, body: object): Promise<(readonly [url: string, Result | null])[]> {
+    const ask = (url: string) =>
+      this.call<Result>(url, route, user, body).catch((err: unknown) => {
+        this.#parts.context.logger.debug({ err, url }, "another server does not respond");
+        return null;
+      });
+    return Promise.all(this.others.map(async (url) => [url, await ask(url)] as const));
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all([this.#member?.close(), this.#running]);
+  }
+
+  async #run(): Promise<void> {
+    const { logger, timers } = this.#parts.context;
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      const err = await this.#stay().catch((error: unknown) => error);
+      await this.#member?.close();
+      if (!signal.aborted) logger.warn({ err }, "this server cannot join the group of the servers, and tries again");
+      await sleep(timers, rejoinMs, signal);
+    }
+  }
+
+  /** Resolves with the error that has ended the membership. */
+  async #stay(): Promise<unknown> {
+    const { clientId, context, serviceId } = this.#parts;
+    const groupId = serversGroupOf(serviceId);
+    const { signal } = this.#stop;
+    await removePredecessors(context.admin, groupId, (id) => id === clientId);
+    signal.throwIfAborted();
+    const timing = { sessionTimeoutMs: 10_000, heartbeatIntervalMs: 1000 };
+    const member = new ClassicGroupMember({
+      ...context.cluster,
+      ...timing,
+      clientId,
+      groupId,
+      protocolType: "blumfeld-ksql",
+    });
+    this.#member = member;
+    return new Promise((onError) => {
+      signal.addEventListener("abort", onError, { once: true });
+      const started = member.start({
+        protocols: () => [{ name: "v1", metadata: Buffer.from(this.url) }],
+        assign: ({ members }) => {
+          const urls = Buffer.from(JSON.stringify(members.map(({ metadata }) => metadata.toString())));
+          return new Map(members.map(({ memberId }) => [memberId, urls]));
+        },
+        onAssigned: ({ assignment }) => {
+          this.others = [...new Set(JSON.parse(assignment.toString()) as string[])].filter((url) => url !== this.url);
+        },
+        onError,
+      });
+      started.catch(onError);
+    });
+  }
+}

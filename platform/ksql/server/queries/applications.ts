@@ -1,0 +1,96 @@
+// Makes the Streams application of a query, with the server's settings and memory.
+import type { PartitionOffset } from "@blumfeld/client";
+import type { User } from "@blumfeld/service";
+import { KafkaStreams, StreamsMemory, type Topology } from "@blumfeld/streams";
+import type { Properties, QuerySettings } from "../../base/query-settings.ts";
+import type { Source } from "../../catalog/source.ts";
+import type { QueryRun } from "../../plan/index.ts";
+import type { Parts } from "../parts.ts";
+import { streamsOptionsOf, type Tuning } from "../streams-settings.ts";
+import type { QueryReport } from "./query-report.ts";
+
+export interface ApplicationOptions {
+  readonly kind: "persistent" | "transient";
+  readonly applicationId: string;
+  readonly folder: string;
+  readonly user: User;
+  readonly settings: QuerySettings;
+  readonly sources: readonly Source[];
+  readonly startOffsets: readonly PartitionOffset[] | undefined;
+  readonly report: QueryReport;
+  topology(run: QueryRun): Topology;
+}
+
+/** How long the last commit of a query may take. */
+export const closeMsMax = 10_000;
+
+/**
+ * The classic protocol works with every cluster, takes over the groups of ksqlDB, and allows a changed topology. The
+ * long waits keep idle queries cheap, and delay no record.
+ */
+const defaults: Tuning = {
+  groupProtocol: "classic",
+  commitIntervalMs: 2000,
+  cacheBytesMax: 10_000_000,
+  sessionTimeoutMs: 15_000,
+  idleSleepMsMax: 2000,
+};
+export const fetchWaitMsMax = 10_000;
+
+export class Applications {
+  readonly #parts: Omit<Parts, "applications">;
+  readonly #own: Properties;
+  readonly #memory: Readonly<Record<ApplicationOptions["kind"], StreamsMemory>>;
+
+  constructor(parts: Omit<Parts, "applications">, own: Properties) {
+    this.#parts = parts;
+    this.#own = own;
+    const memoryOf = (kind: ApplicationOptions["kind"]) => {
+      const bytes = parts.context.settings.get(`ksql.query.${kind}.max.bytes.buffering.total`);
+      return new StreamsMemory(bytes < 0 ? {} : { cacheBytesMax: bytes });
+    };
+    this.#memory = { persistent: memoryOf("persistent"), transient: memoryOf("transient") };
+  }
+
+  /** The options of Streams for a query with these settings. */
+  tuningOf({ unknown }: QuerySettings): Tuning {
+    const tuning = streamsOptionsOf(this.#own, Object.fromEntries(unknown));
+    const isExactlyOnce = tuning.processingGuarantee === "exactly_once_v2";
+    return { ...defaults, ...tuning, ...(isExactlyOnce && { isolationLevel: "read_committed" }) };
+  }
+
+  async create(options: ApplicationOptions): Promise<KafkaStreams> {
+    const { applicationId, kind, report, settings, sources, startOffsets, user } = options;
+    const { clientId, context, neighbours, stateFolder } = this.#parts;
+    const registry = neighbours.registryOf(user);
+    const tuning = this.tuningOf(settings);
+    const { clients = {} } = tuning;
+    const hasOwnWait = clients.consumer?.fetchWaitMsMax !== undefined || (clients.consumer?.fetchBytesMin ?? 1) > 1;
+    return new KafkaStreams(options.topology(report.runWith(registry)), {
+      ...(await user.clientOptions()),
+      ...tuning,
+      // The rows of a push query are sent at once, so a transaction could not take them back.
+      ...(kind === "transient" && { processingGuarantee: "at_least_once", standbyReplicas: undefined }),
+      clients: { ...clients, mainConsumer: { ...(!hasOwnWait && { fetchWaitMsMax }), ...clients.mainConsumer } },
+      applicationId,
+      clientId,
+      startOffsets,
+      stateDirectory: stateFolder.pathOf(options.folder),
+      memory: this.#memory[kind],
+      logger: context.logger.child({ application: applicationId }),
+      deserializationErrorHandler: report.unreadableHandler(sources, settings, registry),
+      productionErrorHandler: (record) => report.onUnwritten(record),
+    });
+  }
+}
+
+/** Starts an application. Rejects with the error that stops it, and resolves if it is closed. */
+export function runToEnd(application: KafkaStreams): Promise<void> {
+  return new Promise((resolve, reject) => {
+    application.onStateChange((state) => {
+      if (state === "error") reject(application.failure);
+      else if (state === "stopping" || state === "closed") resolve();
+    });
+    application.start().catch(reject);
+  });
+}

@@ -1,0 +1,68 @@
+// Starts, replaces, pauses and stops this server's persistent queries, so that they are those of the catalog.
+import type { History } from "../commands/history.ts";
+import type { Parts } from "../parts.ts";
+import { QueryRunner } from "./query-runner.ts";
+
+type Wanted = Pick<History, "catalog" | "createdAt">;
+
+/** An id may be used again after TERMINATE, and the new query must not find the state of the old one. */
+const folderOf = (id: string, { createdAt }: Wanted): string => `${id}.${createdAt.get(id) ?? 0}`;
+
+export class PersistentQueries {
+  readonly runners = new Map<string, QueryRunner>();
+  readonly #parts: Parts;
+  readonly #stopping = new Map<string, Promise<void>>();
+  #isClosed = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Deletes the state of the queries that have ended while the server was down. */
+  removeOldState(wanted: Wanted): Promise<void> {
+    return this.#parts.stateFolder.keepOnly(
+      new Set([...wanted.catalog.queries.keys()].map((id) => folderOf(id, wanted))),
+    );
+  }
+
+  /** Returns whether a query has ended. */
+  follow(wanted: Wanted): boolean {
+    if (this.#isClosed) return false;
+    const { paused, queries } = wanted.catalog;
+    const ended = [...this.runners].filter(([id, { folder }]) => !queries.has(id) || folder !== folderOf(id, wanted));
+    for (const [id, runner] of ended) {
+      this.runners.delete(id);
+      const stopped = this.#remove(runner).then(() => {
+        if (this.#stopping.get(id) === stopped) this.#stopping.delete(id);
+      });
+      this.#stopping.set(id, stopped);
+    }
+    for (const [id, query] of queries) {
+      const before = this.#stopping.get(id) ?? Promise.resolve();
+      if (!this.runners.has(id))
+        this.runners.set(id, new QueryRunner(this.#parts, query, folderOf(id, wanted), before));
+      this.runners.get(id)!.follow(query, paused.has(id));
+    }
+    return ended.length > 0;
+  }
+
+  /** Resolves when the terminated queries have stopped on this server. */
+  async stopped(): Promise<void> {
+    await Promise.all(this.#stopping.values());
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...[...this.runners.values()].map((runner) => runner.stop()), this.stopped()]);
+  }
+
+  async #remove(runner: QueryRunner): Promise<void> {
+    const { context, stateFolder } = this.#parts;
+    await runner.stop();
+    await stateFolder
+      .remove(runner.folder)
+      .catch((err: unknown) =>
+        context.logger.warn({ err }, "the state of a terminated query stays on disk until the next start"),
+      );
+  }
+}

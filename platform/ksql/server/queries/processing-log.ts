@@ -1,0 +1,139 @@
+// Writes the processing log: ksqlDB's JSON entries in a topic. It never holds up a query: what does not fit is counted.
+import { Producer } from "@blumfeld/client";
+import { type Counter, mebibyte } from "@blumfeld/core/base";
+import { topicExists } from "../command-topic.ts";
+import type { Context } from "../server-settings.ts";
+
+/** The fields of `message`, in the order of their types' numbers. */
+const fields = {
+  deserializationError:
+    "target VARCHAR, errorMessage VARCHAR, recordB64 VARCHAR, cause ARRAY<VARCHAR>, `topic` VARCHAR",
+  recordProcessingError: "errorMessage VARCHAR, record VARCHAR, cause ARRAY<VARCHAR>",
+  productionError: "errorMessage VARCHAR",
+  serializationError: "target VARCHAR, errorMessage VARCHAR, record VARCHAR, cause ARRAY<VARCHAR>, `topic` VARCHAR",
+  kafkaStreamsThreadError: "errorMessage VARCHAR, threadName VARCHAR, cause ARRAY<VARCHAR>",
+};
+
+export interface LogEntry {
+  readonly kind: keyof typeof fields;
+  readonly step: string;
+  /** Says what has happened, without any value of a record. */
+  readonly summary: string;
+  /** Its messages may quote values. */
+  readonly error: unknown;
+  readonly facts?: Readonly<Record<string, string>>;
+  /** The fields that have the row or the bytes. */
+  readonly data?: () => Readonly<Record<string, string | null>>;
+}
+
+export const textLengthMax = 2000;
+const causesMax = 5;
+const unsentBytesMax = 4 * mebibyte;
+
+function messagesOf(error: unknown): string[] {
+  const messages: string[] = [];
+  for (let each = error; each !== undefined && messages.length < causesMax; each = (each as Error | null)?.cause)
+    messages.push((each instanceof Error ? each.message : String(each)).slice(0, textLengthMax));
+  return messages;
+}
+
+/** The value of an entry's record. `shown`: whether it has the error's messages, and also the row. */
+export function entryText(logger: string, time: number, entry: LogEntry, shown: "nothing" | "errors" | "rows"): string {
+  const cause = shown === "nothing" ? [] : messagesOf(entry.error);
+  const own = {
+    ...entry.facts,
+    errorMessage: [entry.summary, ...cause.slice(0, 1)].join(": "),
+    ...(entry.kind !== "productionError" && { cause }),
+    ...(shown === "rows" && entry.data?.()),
+  };
+  const kinds = Object.keys(fields);
+  const message = {
+    type: kinds.indexOf(entry.kind),
+    ...Object.fromEntries(kinds.map((kind) => [kind, kind === entry.kind ? own : null])),
+  };
+  return JSON.stringify({ logger: `processing.${logger}.${entry.step}`, level: "ERROR", time, message });
+}
+
+export class ProcessingLog {
+  readonly topic: string;
+  readonly #context: Context;
+  readonly #shown: "nothing" | "errors" | "rows";
+  readonly #omitted: Counter;
+  #producer: Producer | null = null;
+  #unsentBytes = 0;
+  #isFailing = false;
+
+  /** With logins, the readers of the log need not be allowed to read the records, so even messages are left out. */
+  constructor(context: Context, hasLogin: boolean) {
+    const { meter, settings } = context;
+    this.#context = context;
+    this.topic =
+      settings.get("ksql.logging.processing.topic.name") || `${settings.get("ksql.service.id")}ksql_processing_log`;
+    this.#shown = settings.get("ksql.logging.processing.rows.include") ? "rows" : hasLogin ? "nothing" : "errors";
+    this.#omitted = meter.counter(
+      "blumfeld_ksql_processing_log_omitted_total",
+      "Entries that the processing log has not taken.",
+    );
+  }
+
+  /** The statement that declares the log as a stream. Null if there is to be none. */
+  get statement(): string | null {
+    const { settings } = this.#context;
+    if (this.#producer === null || !settings.get("ksql.logging.processing.stream.auto.create")) return null;
+    const message = Object.entries(fields).map(([name, members]) => `${name} STRUCT<${members}>`);
+    const columns = `logger VARCHAR, level VARCHAR, time BIGINT, message STRUCT<type INT, ${message.join(", ")}>`;
+    const options = `KAFKA_TOPIC='${this.topic}', KEY_FORMAT='KAFKA', VALUE_FORMAT='JSON'`;
+    return `CREATE STREAM IF NOT EXISTS ${settings.get("ksql.logging.processing.stream.name")} (${columns}) WITH (${options});`;
+  }
+
+  /** A server whose user may not use the topic runs without the log. */
+  async start(): Promise<void> {
+    const { admin, cluster, logger, settings } = this.#context;
+    try {
+      if (!(await topicExists(admin, this.topic))) {
+        if (!settings.get("ksql.logging.processing.topic.auto.create")) return;
+        const partitions = settings.get("ksql.logging.processing.topic.partitions");
+        const replicationFactor = settings.get("ksql.logging.processing.topic.replication.factor") ?? undefined;
+        const { error } = (await admin.createTopics([{ name: this.topic, partitions, replicationFactor }]))[0]!;
+        if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
+      }
+      this.#producer = new Producer({ ...cluster, allowAutoTopicCreation: false });
+    } catch (err) {
+      logger.warn({ err, topic: this.topic }, "the processing log is off, because its topic cannot be used");
+    }
+  }
+
+  /** Returns the function that writes the entries of one query, within its rate. */
+  writerOf(logger: string): (entry: () => LogEntry) => void {
+    const { clock, settings } = this.#context;
+    const countMax = settings.get("blumfeld.ksql.processing.log.rate.max");
+    let [second, count] = [0, 0];
+    return (entry) => {
+      if (this.#producer === null) return;
+      const now = Math.floor(clock.monotonicMs() / 1000);
+      [second, count] = [now, now === second ? count + 1 : 1];
+      if (count > countMax || this.#unsentBytes > unsentBytesMax) this.#omitted.add(1);
+      else void this.#send(this.#producer, entryText(logger, clock.wallMs(), entry(), this.#shown));
+    };
+  }
+
+  async close(): Promise<void> {
+    const producer = this.#producer;
+    this.#producer = null;
+    await producer?.close({ timeoutMs: 2000 });
+  }
+
+  async #send(producer: Producer, value: string): Promise<void> {
+    this.#unsentBytes += value.length;
+    try {
+      await producer.send({ topic: this.topic, value });
+      this.#isFailing = false;
+    } catch (err) {
+      this.#omitted.add(1);
+      if (!this.#isFailing) this.#context.logger.warn({ err }, "the processing log cannot be written");
+      this.#isFailing = true;
+    } finally {
+      this.#unsentBytes -= value.length;
+    }
+  }
+}

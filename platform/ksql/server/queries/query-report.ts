@@ -1,0 +1,154 @@
+// Counts what a query has skipped or changed, and reports it to the processing log.
+import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
+import type { Row } from "@blumfeld/sql/values";
+import type { DroppedReason, DroppedRecords, ErrorDecision, FailedRecord, UnreadableRecord } from "@blumfeld/streams";
+import type { QueryFacts } from "../../api/index.ts";
+import { errorText } from "../../base/errors.ts";
+import type { QuerySettings } from "../../base/query-settings.ts";
+import type { Source } from "../../catalog/source.ts";
+import { InvalidTime, type QueryRun, sourceSerdes } from "../../plan/index.ts";
+import type { Context } from "../server-settings.ts";
+import { type LogEntry, type ProcessingLog, textLengthMax } from "./processing-log.ts";
+
+export type Skipped = QueryFacts["skipped"];
+
+/** The reasons of Streams that are news. Unreadable records and invalid times are counted where they are logged. */
+const dropReasons: Readonly<Partial<Record<DroppedReason, string>>> = {
+  nullKey: "null key",
+  nullKeyToRepartition: "null key",
+  nullValue: "null value",
+  nullForeignKey: "null foreign key",
+  late: "late",
+  expired: "late",
+  expiredInSegment: "late",
+  deletedUnread: "deleted before it was read",
+};
+
+/** Adds up the counts of equal reasons. The last example stays. */
+export function totalsOf(lists: readonly Skipped[]): Skipped {
+  const totals = new Map<string, Skipped[number]>();
+  for (const { count, example, reason } of lists.flat())
+    totals.set(reason, { reason, count: count + (totals.get(reason)?.count ?? 0), example });
+  return [...totals.values()];
+}
+
+const placeText = ({ offset, partition, topic }: Pick<FailedRecord, "topic" | "partition" | "offset">): string =>
+  `offset ${offset} of partition ${partition} of ${topic}`;
+
+export const droppedAsSkipped = (dropped: readonly DroppedRecords[]): Skipped =>
+  dropped.flatMap(({ count, last, processor, reason }) => {
+    // GROUP BY logs such a row itself.
+    if (reason === "nullKeyToRepartition" && processor.includes("GroupBy")) return [];
+    const text = dropReasons[reason];
+    return text === undefined ? [] : [{ reason: text, count, example: last === null ? "" : placeText(last) }];
+  });
+
+/** A record whose schema cannot be fetched now is not at fault, and must not be skipped. */
+function isRegistryAway(error: unknown): boolean {
+  if (error instanceof RegistryCallError) return error.isOutage || error.isForeign || [401, 403].includes(error.status);
+  return error instanceof Error && isRegistryAway(error.cause);
+}
+
+const rowText = (row: Row | null): string | null =>
+  row &&
+  JSON.stringify(row, (_, value: unknown) =>
+    typeof value === "bigint" ? String(value) : value instanceof Map ? [...value] : value,
+  ).slice(0, textLengthMax);
+
+export class QueryReport {
+  readonly #context: Context;
+  readonly #write: (entry: () => LogEntry) => void;
+  readonly #counts = new Map<string, { count: number; error: unknown; place: string }>();
+
+  constructor(context: Context, log: ProcessingLog, logger: string) {
+    this.#context = context;
+    this.#write = log.writerOf(logger);
+  }
+
+  get skipped(): Skipped {
+    return Array.from(this.#counts, ([reason, { count, error, place }]) => ({
+      reason,
+      count,
+      example: `${place}: ${errorText(error)}`.slice(0, textLengthMax),
+    }));
+  }
+
+  runWith(registry: RegistryClient | null): QueryRun {
+    const { clock } = this.#context;
+    return {
+      registry,
+      now: () => clock.wallMs(),
+      random: Math.random,
+      log: (step, error, row, outcome) => {
+        const isTime = error instanceof InvalidTime;
+        this.#count(
+          isTime ? "invalid time" : outcome === "skipped" ? "failed expression" : "value set to null or cut",
+          error,
+          step,
+        );
+        const summary = outcome === "skipped" ? "A row was skipped" : "A value of a row was set to null or cut";
+        this.#write(() => ({
+          kind: "recordProcessingError",
+          step,
+          summary,
+          error,
+          data: () => ({ record: rowText(row) }),
+        }));
+      },
+    };
+  }
+
+  /** Returns the function that logs an unreadable record, and decides whether the query goes on. */
+  unreadableHandler(sources: readonly Source[], settings: QuerySettings, registry: RegistryClient | null) {
+    const mustFail = settings.get("ksql.fail.on.deserialization.error");
+    return (record: UnreadableRecord): ErrorDecision => {
+      const { error, topic } = record;
+      const source = sources.find((each) => each.topic === topic);
+      // A record of an internal topic was readable when it was written, so skipping it would lose data.
+      if (source === undefined || error instanceof InvalidTime || isRegistryAway(error)) return "fail";
+      if (!mustFail) this.#count("unreadable", error, placeText(record));
+      this.#write(() => {
+        const target = hasReadableKey(record, source, registry) ? "value" : "key";
+        return {
+          kind: "deserializationError",
+          step: "KsqlTopic.Source.deserializer",
+          summary: `The ${target} at ${placeText(record)} cannot be read`,
+          error,
+          facts: { target, topic: source.topic },
+          data: () => ({ recordB64: record[target]?.subarray(0, 16 * textLengthMax).toString("base64") ?? null }),
+        };
+      });
+      return mustFail ? "fail" : "continue";
+    };
+  }
+
+  /** A serde or a broker has refused a result. */
+  onUnwritten({ error }: FailedRecord): ErrorDecision {
+    const kind = (error as Error | null)?.name === "KafkaError" ? "productionError" : "serializationError";
+    this.#write(() => ({ kind, step: "Sink", summary: "A result cannot be written", error }));
+    return "fail";
+  }
+
+  onFailure(error: unknown, threadName: string): void {
+    const summary = "The query has failed";
+    this.#write(() => ({ kind: "kafkaStreamsThreadError", step: "Thread", summary, error, facts: { threadName } }));
+  }
+
+  #count(reason: string, error: unknown, place: string): void {
+    this.#counts.set(reason, { count: (this.#counts.get(reason)?.count ?? 0) + 1, error, place });
+  }
+}
+
+function hasReadableKey({ key }: UnreadableRecord, source: Source, registry: RegistryClient | null): boolean {
+  try {
+    if (key !== null)
+      sourceSerdes(source, registry).key.deserialize(
+        key,
+        { topic: source.topic, part: "key" },
+        { header: () => undefined },
+      );
+    return true;
+  } catch {
+    return false;
+  }
+}

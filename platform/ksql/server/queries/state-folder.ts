@@ -1,0 +1,54 @@
+// The folder with this server's state. Servers on one machine may have the same setting: each locks a numbered folder.
+import type { DiskLock } from "@blumfeld/core/base";
+import { FileDisk } from "@blumfeld/host/disk";
+import { temporaryDirectory } from "@blumfeld/host/process";
+
+export class StateFolder {
+  /** The same after a restart, and different for each server. */
+  readonly id: string;
+  readonly #disk = new FileDisk();
+  readonly #root: string;
+  readonly #path: string;
+  readonly #lock: DiskLock;
+  readonly #isTemporary: boolean;
+
+  /** `name` must differ between services and between clusters, because their state does not fit one another. */
+  constructor(directory: string, name: string, newId: string) {
+    const disk = this.#disk;
+    this.#isTemporary = directory === "";
+    this.#root = this.#isTemporary ? `${temporaryDirectory()}/blumfeld-ksql-${name}` : `${directory}/${name}`;
+    disk.makeDirectory(this.#root);
+    disk.makePrivate(this.#root);
+    let [number, lock]: [number, DiskLock | null] = [-1, null];
+    while (lock === null) lock = disk.lock(`${this.#root}/${++number}.lock`);
+    this.#lock = lock;
+    this.#path = `${this.#root}/${number}`;
+    disk.makeDirectory(this.#path);
+    const idFile = `${this.#path}/id`;
+    if (disk.status(idFile) === null) disk.writeFileAtomic(idFile, Buffer.from(newId));
+    this.id = disk.readFile(idFile).toString();
+  }
+
+  pathOf(folder: string): string {
+    return `${this.#path}/${folder}`;
+  }
+
+  remove(folder: string): Promise<void> {
+    return this.#disk.status(this.pathOf(folder)) === null
+      ? Promise.resolve()
+      : this.#disk.removeLater(this.pathOf(folder));
+  }
+
+  /** Deletes what earlier processes have left. Call it before a query starts. */
+  async keepOnly(folders: ReadonlySet<string>): Promise<void> {
+    for (const { isDirectory, name } of this.#disk.listDirectory(this.#path))
+      if (isDirectory && !folders.has(name)) await this.remove(name);
+  }
+
+  async close(): Promise<void> {
+    if (this.#isTemporary) await this.#disk.removeLater(this.#path);
+    const isLast = this.#isTemporary && !this.#disk.listDirectory(this.#root).some(({ isDirectory }) => isDirectory);
+    this.#lock.release();
+    if (isLast) await this.#disk.removeLater(this.#root);
+  }
+}

@@ -1,0 +1,119 @@
+// Runs pull queries, and reads partitions for those of the other servers.
+import type { Counter } from "@blumfeld/core/base";
+import { HttpError, type User } from "@blumfeld/service";
+import type { Row } from "@blumfeld/sql/values";
+import type { QueryRequest } from "../../api/index.ts";
+import { refusal } from "../../base/errors.ts";
+import { offsetResetOf, type PullPlan, pullStream, pullTable, type StoredTable } from "../../plan/index.ts";
+import type { History } from "../commands/history.ts";
+import type { Parts } from "../parts.ts";
+import type { Peers } from "../peers.ts";
+import type { PersistentQueries } from "../queries/persistent-queries.ts";
+import { QueryReport } from "../queries/query-report.ts";
+import { SharedTable } from "./shared-table.ts";
+import { readPartition, type SentPage, type SentRead, wireFor } from "./table-partitions.ts";
+import { decoderOf, startsOf, upToEnd } from "./topic-records.ts";
+
+type Rows = AsyncIterable<readonly Row[]>;
+
+/** `SharedTable` gives the table's rows, not those of its store. */
+const finishedRows: StoredTable = { store: "", isPartitionedByHash: false, valuesOf: () => (row) => row };
+
+export class PullQueries {
+  runningCount = 0;
+  /** All pull queries share one report, and so one rate in the processing log. */
+  readonly report: QueryReport;
+  readonly #parts: Parts;
+  readonly #history: History;
+  readonly #queries: PersistentQueries;
+  readonly #peers: Peers;
+  readonly #total: Counter;
+
+  constructor(parts: Parts, history: History, queries: PersistentQueries, peers: Peers) {
+    this.#parts = parts;
+    this.#history = history;
+    this.#queries = queries;
+    this.#peers = peers;
+    this.report = new QueryReport(parts.context, parts.processingLog, "pull");
+    this.#total = parts.context.meter.counter(
+      "blumfeld_ksql_pull_queries_total",
+      "Pull queries that this server has accepted.",
+    );
+  }
+
+  async open(user: User, plan: PullPlan, request: QueryRequest): Promise<Rows> {
+    await this.#parts.permissions.require(user, "read", [plan.source.topic]);
+    this.#checkRoom();
+    const rows =
+      plan.source.type === "TABLE" ? this.#ofTable(user, plan, request) : this.#ofStream(user, plan, request);
+    this.#total.add(1);
+    return this.#counted(await rows);
+  }
+
+  /** For another server. Null if this one does not have the partition, or has another version of the table. */
+  async readFor(user: User, queryId: string, columnCount: number, read: SentRead): Promise<SentPage | null> {
+    const running = this.#queries.runners.get(queryId)?.running;
+    if (running?.table == null) return null;
+    const { inputs, sink, sources } = running.query;
+    const source = inputs.sources.get(sink ?? sources[0]!)!;
+    await this.#parts.permissions.require(user, "read", [source.topic]);
+    if (source.columns.length !== columnCount) return null;
+    const wire = wireFor(source);
+    const page = await readPartition(running, source, this.report.runWith(null), wire.readRead(read));
+    return page && wire.writePage(page);
+  }
+
+  #checkRoom(): void {
+    const limit = this.#parts.context.settings.get("ksql.query.pull.max.concurrent.requests");
+    if (this.runningCount < limit) return;
+    const message = `The server runs ${limit} pull queries, which is ksql.query.pull.max.concurrent.requests. Try again later.`;
+    throw new HttpError(429, message, { code: 42900 });
+  }
+
+  /** A query counts only while its rows are iterated over, so one that is never read takes no place. */
+  async *#counted(rows: Rows): Rows {
+    this.#checkRoom();
+    this.runningCount++;
+    try {
+      yield* rows;
+    } finally {
+      this.runningCount--;
+    }
+  }
+
+  #ofTable(user: User, plan: PullPlan, request: QueryRequest): Rows {
+    const { source } = plan;
+    const queryId = this.#history.catalog.makerOf(source.name)?.id ?? "";
+    const runner = this.#queries.runners.get(queryId);
+    if (runner === undefined)
+      throw refusal(
+        `The query of the table ${source.name} was terminated, so no server has its rows. Add EMIT CHANGES to read its topic.`,
+      );
+    const run = this.report.runWith(null);
+    const table = new SharedTable({
+      parts: this.#parts,
+      peers: this.#peers,
+      runner,
+      queryId,
+      source,
+      user,
+      run,
+      request,
+    });
+    return pullTable(plan, finishedRows, table, run);
+  }
+
+  async #ofStream(user: User, plan: PullPlan, { settings, signal }: QueryRequest): Promise<Rows> {
+    const { source } = plan;
+    const registry = this.#parts.neighbours.registryOf(user);
+    const from =
+      settings.get("blumfeld.ksql.start.time") === null ? "earliest" : offsetResetOf({ source }, settings, false);
+    const reading = { user, topic: source.topic, from, signal };
+    const decode = decoderOf(source, registry, this.report.unreadableHandler([source], settings, registry));
+    const starts = await startsOf(reading);
+    async function* records() {
+      for await (const messages of upToEnd(reading, starts)) yield await decode(messages);
+    }
+    return pullStream(plan, records(), this.report.runWith(registry));
+  }
+}

@@ -1,0 +1,57 @@
+// With ksql.query.push.v2.enabled, the push queries of one user on the new records of one source share a consumer.
+import { onAbort } from "@blumfeld/core/base";
+import type { Source } from "../../catalog/source.ts";
+import type { SourceRecord } from "../../plan/index.ts";
+import { RowQueue } from "./row-queue.ts";
+import { type decoderOf, follow, type Reading, startsOf } from "./topic-records.ts";
+
+type Decode = ReturnType<typeof decoderOf>;
+
+interface Feed {
+  readonly source: Source;
+  readonly userName: string | null;
+  readonly stop: AbortController;
+  /** Each reader, with the offset from which it wants each partition. */
+  readonly readers: Map<RowQueue<SourceRecord>, ReadonlyMap<number, number>>;
+}
+
+/** The consumer waits for nobody, so a client that is further behind loses its query. */
+const behindMax = 20_000;
+
+export class SharedFeeds {
+  readonly #feeds = new Set<Feed>();
+
+  /** The source's records from now on, until the reading's signal aborts. */
+  async join(source: Source, reading: Reading, decode: Decode): Promise<AsyncIterable<readonly SourceRecord[]>> {
+    const { signal, user } = reading;
+    const starts = await startsOf(reading);
+    signal.throwIfAborted();
+    const known = [...this.#feeds].find((each) => each.source === source && each.userName === user.name);
+    const positions = new Map(starts.map(({ offset, partition }) => [partition, offset]));
+    const feed = known ?? { source, userName: user.name, stop: new AbortController(), readers: new Map() };
+    const queue = new RowQueue<SourceRecord>({ countMax: behindMax });
+    feed.readers.set(queue, positions);
+    onAbort(signal, () => {
+      queue.fail(signal.reason);
+      feed.readers.delete(queue);
+      if (feed.readers.size > 0) return;
+      this.#feeds.delete(feed);
+      feed.stop.abort();
+    });
+    if (known === undefined) void this.#run(feed, follow({ ...reading, signal: feed.stop.signal }, starts), decode);
+    return queue;
+  }
+
+  async #run(feed: Feed, batches: ReturnType<typeof follow>, decode: Decode): Promise<void> {
+    this.#feeds.add(feed);
+    try {
+      for await (const messages of batches)
+        for (const record of await decode(messages))
+          for (const [queue, starts] of feed.readers)
+            if (record.offset >= (starts.get(record.partition) ?? 0)) queue.add(record);
+    } catch (error) {
+      this.#feeds.delete(feed);
+      for (const queue of feed.readers.keys()) queue.fail(error);
+    }
+  }
+}

@@ -1,0 +1,148 @@
+// A table for one pull query, wherever its partitions are. A partition that no server has fails the query.
+import { sleep } from "@blumfeld/core/base";
+import { HttpFailure } from "@blumfeld/host/http";
+import { HttpError, type User } from "@blumfeld/service";
+import type { QueryRequest } from "../../api/index.ts";
+import { errorText } from "../../base/errors.ts";
+import type { Source } from "../../catalog/source.ts";
+import type { KeyRange, LookUp, QueryRun, StoredEntry, TableStore } from "../../plan/index.ts";
+import { unavailable } from "../failures.ts";
+import type { Parts } from "../parts.ts";
+import type { Peers } from "../peers.ts";
+import type { QueryRunner, Running } from "../queries/query-runner.ts";
+import { type Page, type PartitionRead, readPartition, type SentPage, wireFor } from "./table-partitions.ts";
+
+/** How long a read waits for a query that starts, or for a partition that moves. */
+const movedMsMax = 10_000;
+const retryMs = 100;
+
+/** For each query, the server that has last answered for each partition. */
+const lastHolders = new WeakMap<QueryRunner, Map<number, string>>();
+
+export interface SharedTableOptions {
+  readonly parts: Parts;
+  readonly peers: Peers;
+  readonly runner: QueryRunner;
+  readonly queryId: string;
+  readonly source: Source;
+  readonly user: User;
+  readonly run: QueryRun;
+  readonly request: QueryRequest;
+}
+
+export class SharedTable implements TableStore {
+  readonly #options: SharedTableOptions;
+  #problem = "";
+
+  constructor(options: SharedTableOptions) {
+    this.#options = options;
+  }
+
+  async find(lookUp: LookUp): Promise<readonly StoredEntry[]> {
+    const { application, table } = await this.#running();
+    const { partition } = await application.queryMetadataForKey(table!.store, lookUp.key);
+    const found = await this.#entries(partition, lookUp);
+    if (found.length > 0 || table!.isPartitionedByHash) return found;
+    const others = (await this.#partitions()).filter((each) => each !== partition);
+    return (await Promise.all(others.map((each) => this.#entries(each, lookUp)))).flat();
+  }
+
+  async *all(range: KeyRange): AsyncIterable<readonly StoredEntry[]> {
+    for (const partition of await this.#partitions()) yield* this.#pages({ partition, lookUp: null, range });
+  }
+
+  async #partitions(): Promise<number[]> {
+    const { application, table } = await this.#running();
+    return Array.from({ length: await application.query(table!.store).partitionCount() }, (_, partition) => partition);
+  }
+
+  async #entries(partition: number, lookUp: LookUp): Promise<StoredEntry[]> {
+    const entries: StoredEntry[] = [];
+    for await (const page of this.#pages({ partition, lookUp, range: { from: null, to: null } })) entries.push(...page);
+    return entries;
+  }
+
+  async *#pages(wanted: Omit<PartitionRead, "after" | "lagMax">): AsyncIterable<readonly StoredEntry[]> {
+    const { request, source } = this.#options;
+    const { settings } = request;
+    const lagMax = settings.get("ksql.query.pull.max.allowed.offset.lag") ?? Number.MAX_SAFE_INTEGER;
+    const mayUseCopy = settings.get("ksql.query.pull.enable.standby.reads");
+    for (let after: string | null = null; ; ) {
+      const read: PartitionRead = { ...wanted, after, lagMax: null };
+      const page: Page = await this.#awaited(
+        async () => (await this.#read(read)) ?? (mayUseCopy ? this.#read({ ...read, lagMax }) : null),
+        () =>
+          `No server has partition ${wanted.partition} of ${source.name} now${this.#problem}. Try again when its query runs.`,
+      );
+      yield page.entries;
+      after = page.next;
+      if (after === null) return;
+      // A scan of a local store never waits, and would hold up all other work.
+      await new Promise(setImmediate);
+    }
+  }
+
+  /** The application knows the store's keys and partitions, also if it has none of them. */
+  #running(): Running | Promise<Running> {
+    const { queryId, runner, source } = this.#options;
+    const problem = () => `The query ${queryId} of ${source.name} does not run now. EXPLAIN ${queryId} shows why.`;
+    const look = async () => {
+      if (runner.running === null && runner.state === "ERROR") throw unavailable(problem());
+      return runner.running?.query === runner.query ? runner.running : null;
+    };
+    return runner.running?.query === runner.query ? runner.running : this.#awaited(look, problem);
+  }
+
+  async #awaited<Result>(look: () => Promise<Result | null>, problem: () => string): Promise<Result> {
+    const { clock, timers } = this.#options.parts.context;
+    const { signal } = this.#options.request;
+    for (
+      const endMs = clock.monotonicMs() + movedMsMax;
+      clock.monotonicMs() < endMs;
+      await sleep(timers, retryMs, signal)
+    ) {
+      signal.throwIfAborted();
+      const result = await look();
+      if (result !== null) return result;
+    }
+    throw unavailable(problem());
+  }
+
+  async #read(read: PartitionRead): Promise<Page | null> {
+    const { peers, run, runner, source } = this.#options;
+    const own = await readPartition(await this.#running(), source, run, read);
+    if (own !== null) return own;
+    const holders = lastHolders.get(runner) ?? new Map<number, string>();
+    lastHolders.set(runner, holders);
+    const last = holders.get(read.partition);
+    const known = last === undefined ? null : await this.#ask(last, read);
+    if (known !== null) return known;
+    holders.delete(read.partition);
+    // The first page wins, so that a server that hangs delays nobody.
+    return new Promise((resolve, reject) => {
+      const asked = peers.others
+        .filter((url) => url !== last)
+        .map(async (url) => {
+          const page = await this.#ask(url, read);
+          if (page === null) return;
+          if (read.lagMax === null) holders.set(read.partition, url);
+          resolve(page);
+        });
+      Promise.all(asked).then(() => resolve(null), reject);
+    });
+  }
+
+  async #ask(url: string, read: PartitionRead): Promise<Page | null> {
+    const { peers, queryId, request, source, user } = this.#options;
+    const wire = wireFor(source);
+    const body = { queryId, columnCount: source.columns.length, read: wire.writeRead(read) };
+    try {
+      const { page } = await peers.call<{ page: SentPage | null }>(url, "rows", user, body, request.signal);
+      return page && wire.readPage(page);
+    } catch (error) {
+      if (!(error instanceof HttpFailure || (error instanceof HttpError && error.status === 503))) throw error;
+      this.#problem = ` (${url}: ${errorText(error)})`;
+      return null;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+// Reads a topic with a consumer that has no group, for PRINT and for queries that only filter and project.
+import { Consumer, type ConsumerOptions, type Message, type PartitionOffset, type Serde } from "@blumfeld/client";
+import type { RegistryClient } from "@blumfeld/registry/client";
+import type { User } from "@blumfeld/service";
+import type { ErrorDecision, OffsetReset, UnreadableRecord } from "@blumfeld/streams";
+import { refusal } from "../../base/errors.ts";
+import type { Source } from "../../catalog/source.ts";
+import { type SourceRecord, sourceSerdes } from "../../plan/index.ts";
+import { failed } from "../failures.ts";
+import { fetchWaitMsMax } from "../queries/applications.ts";
+import { offsetsOf, partitionsOf } from "../users/user-cluster.ts";
+
+export interface Reading {
+  readonly user: User;
+  readonly topic: string;
+  readonly from: OffsetReset;
+  readonly options?: Partial<ConsumerOptions>;
+  readonly signal: AbortSignal;
+}
+
+/** With these, a client that reads nothing leaves a few megabytes in the server. */
+const buffers = { partitionBytesMax: 256 * 1024, fetchBytesMax: 2 * 1024 * 1024, bufferBytes: 4 * 1024 * 1024 };
+/** How often a reader without an end looks for new partitions. */
+const lookEveryMs = 30_000;
+
+async function consumerOf({ options, user }: Reading): Promise<Consumer> {
+  // With "none", records that retention deletes before a slow client has them fail the query.
+  return new Consumer({
+    ...(await user.clientOptions()),
+    fetchWaitMsMax,
+    ...options,
+    ...buffers,
+    autoOffsetReset: "none",
+  });
+}
+
+/** Where a reading begins in each partition. Nothing that is written afterwards is before that. */
+export async function startsOf({
+  from,
+  topic,
+  user,
+}: Pick<Reading, "from" | "topic" | "user">): Promise<PartitionOffset[]> {
+  const admin = await user.admin();
+  if (from === "none")
+    throw refusal("auto.offset.reset is none, and this query has no committed offsets. Set it to earliest or latest.");
+  if (typeof from === "string") return offsetsOf(admin, topic, from);
+  const ends = await offsetsOf(admin, topic, "latest");
+  const timestamp = "timestamp" in from ? from.timestamp : Date.now() - from.byDurationMs;
+  const found = await admin.listOffsets(ends.map(({ partition }) => ({ topic, partition, spec: { timestamp } })));
+  return ends.map((end) => {
+    const offset = found.find(({ partition }) => partition === end.partition)?.offset ?? -1;
+    return offset < 0 ? end : { ...end, offset };
+  });
+}
+
+/** The records from `starts` on, until the signal aborts. The consumer exists only while they are iterated over. */
+export async function* follow(reading: Reading, starts: readonly PartitionOffset[]): AsyncIterable<readonly Message[]> {
+  const { signal, topic, user } = reading;
+  await using consumer = await consumerOf(reading);
+  consumer.assign(starts.map(({ offset, partition }) => ({ topic, partition, startAt: offset })));
+  for (let nextLookMs = performance.now() + lookEveryMs; ; ) {
+    signal.throwIfAborted();
+    const messages = await consumer.poll(lookEveryMs, { signal });
+    if (messages.length > 0) yield messages;
+    if (performance.now() < nextLookMs) continue;
+    nextLookMs = performance.now() + lookEveryMs;
+    const known = consumer.assignment();
+    const added = (await partitionsOf(await user.admin(), topic)).filter(({ partition }) => partition >= known.length);
+    if (added.length > 0)
+      consumer.assign([...known, ...added.map((each) => ({ ...each, startAt: "beginning" as const }))]);
+  }
+}
+
+/** The committed records from `starts` up to the ends that the partitions have when the iteration begins. */
+export async function* upToEnd(
+  reading: Reading,
+  starts: readonly PartitionOffset[],
+): AsyncIterable<readonly Message[]> {
+  const { signal, topic } = reading;
+  await using consumer = await consumerOf({
+    ...reading,
+    options: { isolationLevel: "read_committed", fetchWaitMsMax: 100 },
+  });
+  const ends = await consumer.endOffsets(starts, { signal });
+  const endOf = new Map(ends.map(({ offset, partition }) => [partition, offset]));
+  const open = starts.filter(({ offset, partition }) => offset < endOf.get(partition)!);
+  if (open.length === 0) return;
+  consumer.assign(open.map(({ offset, partition }) => ({ topic, partition, startAt: offset })));
+  const until = open.map((each) => ({ ...each, offset: endOf.get(each.partition)! }));
+  for await (const batch of consumer.batches({ until, signal }))
+    yield [...batch].filter(({ offset, partition }) => offset < endOf.get(partition)!);
+}
+
+/** Returns the function that decodes a source's records. It skips or rejects an unreadable one, as `decide` says. */
+export function decoderOf(
+  source: Source,
+  registry: RegistryClient | null,
+  decide: (record: UnreadableRecord) => ErrorDecision,
+) {
+  const serdes = sourceSerdes(source, registry);
+  const { topic } = source;
+  const [ofKey, ofValue] = [
+    { topic, part: "key" },
+    { topic, part: "value" },
+  ] as const;
+  const read = <Value>(
+    serde: Serde<Value>,
+    bytes: Buffer | null,
+    context: typeof ofKey | typeof ofValue,
+    message: Message,
+  ) => (bytes === null ? null : serde.deserialize(bytes, context, message));
+  return async (messages: readonly Message[]): Promise<SourceRecord[]> => {
+    const records: SourceRecord[] = [];
+    for (const message of messages) {
+      const { headers, key, offset, partition, timestamp, value } = message;
+      try {
+        const [keySchema, valueSchema] = [
+          key && serdes.key.prepareRead?.(key, ofKey, message),
+          value && serdes.value.prepareRead?.(value, ofValue, message),
+        ];
+        if (keySchema || valueSchema) await Promise.all([keySchema, valueSchema]);
+        const [ownKey, ownValue] = [read(serdes.key, key, ofKey, message), read(serdes.value, value, ofValue, message)];
+        records.push({ key: ownKey, value: ownValue, timestamp, partition, offset, headers });
+      } catch (cause) {
+        if (decide({ error: cause, topic, partition, offset, key, value }) === "fail")
+          throw failed(
+            new Error(`The record at offset ${offset} of partition ${partition} of ${topic} cannot be read`, {
+              cause,
+            }),
+          );
+      }
+    }
+    return records;
+  };
+}

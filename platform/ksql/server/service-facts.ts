@@ -1,0 +1,144 @@
+// What the servers say about their queries: collects it from all of them, and answers the others.
+import { HttpError, type User } from "@blumfeld/service";
+import type { PushFacts, QueryFacts } from "../api/index.ts";
+import type { PersistentQuery } from "../catalog/catalog.ts";
+import { applicationIdOf } from "./names.ts";
+import type { Parts } from "./parts.ts";
+import { hostOf, type PeerRoute, type Peers, peerPath } from "./peers.ts";
+import type { PersistentQueries } from "./queries/persistent-queries.ts";
+import { totalsOf } from "./queries/query-report.ts";
+import type { LocalFacts } from "./queries/query-runner.ts";
+import type { PullQueries } from "./reads/pull-queries.ts";
+import type { PushQueries } from "./reads/push-queries.ts";
+import type { SentRead } from "./reads/table-partitions.ts";
+import { topicsOf } from "./users/permissions.ts";
+
+interface ServerFacts {
+  readonly queries: Readonly<Record<string, LocalFacts & { readonly placement: object }>>;
+  readonly pushes: readonly Omit<PushFacts, "host">[];
+}
+
+export interface Server {
+  readonly parts: Parts;
+  readonly peers: Peers;
+  readonly queries: PersistentQueries;
+  readonly pulls: PullQueries;
+  readonly pushes: PushQueries;
+}
+
+const hidden = "This needs the permission to read the query's sources.";
+
+/** Errors and examples may quote records, so only those who may read the sources get them. */
+async function ownFacts({ parts, pushes, queries }: Server, user: User, ids: readonly string[]): Promise<ServerFacts> {
+  const { permissions } = parts;
+  const asked = ids.flatMap((id) => queries.runners.get(id) ?? []);
+  const visible = await permissions.filter(user, "describe", asked, ({ query }) => topicsOf(query));
+  const readable = await permissions.filter(user, "read", visible, ({ query }) => topicsOf(query, query.sources));
+  const entries = visible.map(async (runner) => {
+    const facts = await runner.facts();
+    const [thread] = runner.running?.application.metadataForLocalThreads() ?? [];
+    const activePartitions = thread?.activeTasks.flatMap(({ topicPartitions }) => topicPartitions) ?? [];
+    const store = runner.running?.table?.store;
+    const placement = {
+      activeStores: store === undefined || activePartitions.length === 0 ? [] : [store],
+      activePartitions,
+      standByStores: store === undefined || !thread?.standbyTasks.length ? [] : [store],
+      standByPartitions: thread?.standbyTasks.flatMap(({ topicPartitions }) => topicPartitions) ?? [],
+    };
+    const mayRead = readable.includes(runner);
+    // Its owner must learn why a query has stopped after the loss of that very permission.
+    const isShown = (text: string) =>
+      mayRead || (runner.query.owner?.name === user.name && /has no \w+ permission/.test(text));
+    const errors = facts.errors.map((error) =>
+      isShown(error.errorMessage) ? error : { ...error, errorMessage: hidden },
+    );
+    const skipped = facts.skipped.map((each) => (mayRead ? each : { ...each, example: hidden }));
+    return [runner.query.id, { ...facts, errors, skipped, placement }] as const;
+  });
+  return { queries: Object.fromEntries(await Promise.all(entries)), pushes: await pushes.listFor(user) };
+}
+
+/** By `host:port`. Null: that server does not respond. */
+async function allFacts(server: Server, user: User, ids: readonly string[]) {
+  const [own, others] = await Promise.all([
+    ownFacts(server, user, ids),
+    server.peers.askAll<ServerFacts>("facts", user, { ids }),
+  ]);
+  return [[server.peers.url, own] as const, ...others].map(([url, facts]) => [hostOf(url), facts] as const);
+}
+
+export async function queryFacts(
+  server: Server,
+  user: User,
+  queries: readonly PersistentQuery[],
+): Promise<Map<string, QueryFacts>> {
+  const servers = await allFacts(
+    server,
+    user,
+    queries.map(({ id }) => id),
+  );
+  const factsOf = ({ id }: PersistentQuery): QueryFacts => {
+    const said = servers.flatMap(([, facts]) => facts?.queries[id] ?? []);
+    return {
+      groupId: applicationIdOf(server.parts.serviceId, id),
+      // A server that responds without the query has not read its command yet.
+      states: Object.fromEntries(
+        servers.flatMap(([host, facts]) => {
+          const state = facts === null ? "UNRESPONSIVE" : facts.queries[id]?.state;
+          return state === undefined ? [] : [[host, state]];
+        }),
+      ),
+      errors: said.flatMap(({ errors }) => errors).sort((one, other) => one.timestamp - other.timestamp),
+      processedCount: said.reduce((sum, { processedCount }) => sum + processedCount, 0),
+      skipped: totalsOf(said.map(({ skipped }) => skipped)),
+    };
+  };
+  return new Map(queries.map((query) => [query.id, factsOf(query)]));
+}
+
+export async function pushFacts(server: Server, user: User): Promise<PushFacts[]> {
+  return (await allFacts(server, user, [])).flatMap(
+    ([host, facts]) => facts?.pushes.map((push) => ({ ...push, host })) ?? [],
+  );
+}
+
+export async function closePush({ peers, pushes }: Server, user: User, id: string): Promise<boolean> {
+  if (await pushes.closeFor(user, id)) return true;
+  return (await peers.askAll<{ isClosed: boolean }>("close-push", user, { id })).some(([, result]) => result?.isClosed);
+}
+
+export async function clusterStatus(server: Server, user: User): Promise<object> {
+  const { context, serviceId } = server.parts;
+  const nowMs = context.clock.wallMs();
+  const statusOf = (facts: ServerFacts | null) => ({
+    hostAlive: facts !== null,
+    lastStatusUpdateMs: nowMs,
+    activeStandbyPerQuery: Object.fromEntries(
+      Object.entries(facts?.queries ?? {}).map(([id, { placement }]) => [applicationIdOf(serviceId, id), placement]),
+    ),
+    hostStoreLags: { stateStoreLags: {}, updateTimeMs: nowMs },
+  });
+  const servers = await allFacts(server, user, [...server.queries.runners.keys()]);
+  return Object.fromEntries(servers.map(([host, facts]) => [host, statusOf(facts)]));
+}
+
+/** These routes have the logins of all others, and give a user nothing that a statement would not. */
+export function declarePeerRoutes(server: Server): void {
+  const { context, serviceId } = server.parts;
+  const declare = (
+    route: PeerRoute,
+    handle: (user: User, body: Readonly<Record<string, unknown>>) => Promise<object>,
+  ) =>
+    context.http.route("POST", `${peerPath}/${route}`, { isChange: false }, ({ body, user }) => {
+      const given = (body ?? {}) as Readonly<Record<string, unknown>>;
+      if (given.serviceId === serviceId) return handle(user, given);
+      throw new HttpError(400, "Only the servers of this service use this route.", { code: 40005 });
+    });
+  declare("facts", (user, { ids }) => ownFacts(server, user, Array.isArray(ids) ? ids.map(String) : []));
+  declare("close-push", async (user, { id }) => ({ isClosed: await server.pushes.closeFor(user, String(id)) }));
+  declare("rows", async (user, { columnCount, queryId, read }) => {
+    if (!Number.isInteger((read as SentRead | undefined)?.partition))
+      throw new HttpError(400, "The body needs read.partition.", { code: 40000 });
+    return { page: await server.pulls.readFor(user, String(queryId), Number(columnCount), read as SentRead) };
+  });
+}

@@ -1,0 +1,139 @@
+// Decides what a user may see, read and change, by the cluster's ACLs. docs/security.md states the rules.
+import { aclOperations } from "@blumfeld/client";
+import { RecentMap } from "@blumfeld/core/base";
+import type { User } from "@blumfeld/service";
+import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
+import type { Change } from "../../engine/index.ts";
+import type { History } from "../commands/history.ts";
+import type { Context } from "../server-settings.ts";
+import { hasCode } from "./user-cluster.ts";
+
+type Operation = "describe" | "read" | "write" | "delete";
+
+/** A permission counts this long without asking again. A refusal is never remembered. */
+const keptMs = 5000;
+const keptMax = 20_000;
+
+export const topicsOf = ({ inputs }: PersistentQuery, names: Iterable<string> = inputs.sources.keys()): string[] =>
+  [...names].map((name) => inputs.sources.get(name)!.topic);
+
+export class Permissions {
+  readonly #context: Context;
+  /** When the brokers last confirmed a permission. */
+  readonly #confirmed = new RecentMap<string, number>(keptMax);
+  readonly #allSources = new WeakMap<Catalog, ReadonlySet<string>>();
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Those of the topics on which the user has the permission. For a missing topic the brokers only check `describe`. */
+  async allowed(user: User, operation: Operation, topics: readonly string[]): Promise<ReadonlySet<string>> {
+    const allowed = new Set(topics);
+    if (user.name === null) return allowed;
+    const nowMs = this.#context.clock.monotonicMs();
+    const keyOf = (topic: string) => `${operation} ${topic} ${user.name}`;
+    const asked = [...allowed].filter((topic) => !(nowMs - (this.#confirmed.get(keyOf(topic)) ?? Number.NaN) < keptMs));
+    if (asked.length === 0) return allowed;
+    for (const { authorizedOperations, error, name } of await (await user.admin()).describeTopics(asked)) {
+      if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "INVALID_TOPIC_EXCEPTION") continue;
+      if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
+      if (error === null && ((authorizedOperations ?? -1) & (1 << aclOperations[operation])) !== 0)
+        this.#confirmed.set(keyOf(name), nowMs);
+      else allowed.delete(name);
+    }
+    return allowed;
+  }
+
+  /** Rejects with an HttpError 403. */
+  async require(user: User, operation: Operation, topics: readonly string[]): Promise<void> {
+    if (user.name === null) return;
+    const allowed = await this.allowed(user, operation, topics);
+    const name = topics.find((topic) => !allowed.has(topic));
+    if (name !== undefined) throw this.#context.rights.refusal(user, { operation, type: "topic", name });
+  }
+
+  /** The items on all of whose topics the user has the permission. */
+  async filter<Item>(
+    user: User,
+    operation: Operation,
+    items: Iterable<Item>,
+    of: (item: Item) => readonly string[],
+  ): Promise<Item[]> {
+    const all = [...items];
+    const allowed = await this.allowed(user, operation, all.flatMap(of));
+    return all.filter((item) => of(item).every((topic) => allowed.has(topic)));
+  }
+
+  async visibleSources(user: User, catalog: Catalog): Promise<ReadonlySet<string>> {
+    if (user.name === null) {
+      if (!this.#allSources.has(catalog)) this.#allSources.set(catalog, new Set(catalog.sources.keys()));
+      return this.#allSources.get(catalog)!;
+    }
+    const visible = await this.filter(user, "describe", catalog.sources.values(), ({ topic }) => [topic]);
+    return new Set(visible.map(({ name }) => name));
+  }
+
+  /** What a query needs on the topics of its sources and its sink. */
+  async requireQuery(user: User, query: PersistentQuery): Promise<void> {
+    await this.require(user, "read", topicsOf(query, query.sources));
+    await this.require(user, "write", topicsOf(query, query.sink === null ? [] : [query.sink]));
+  }
+
+  /** Without this check, the statement would be accepted, and its query would fail afterwards. */
+  async requireGroup(user: User, groupId: string, prefix: string): Promise<void> {
+    if (user.name === null) return;
+    try {
+      await (await user.admin()).listGroupOffsets(groupId);
+    } catch (error) {
+      if (!hasCode(error, "GROUP_AUTHORIZATION_FAILED")) throw error;
+      const nextStep = `the query needs the group, the topics and the transactional ids that begin with ${prefix}; docs/security.md has the commands`;
+      throw this.#context.rights.refusal(user, { operation: "read", type: "group", name: groupId }, nextStep);
+    }
+  }
+
+  /** Rejects with an HttpError 403. `catalog` may have sources that `history` lacks: the same request is creating them. */
+  async requireChange(user: User, { command, effects }: Change, catalog: Catalog, history: History): Promise<void> {
+    if (user.name === null || command === null) return;
+    const { dropSource, dropType, pause = [], query, resume = [], source, terminate = [] } = command;
+    const changed = catalog.sources.get(dropSource ?? source?.name ?? "");
+    if (changed !== undefined && history.catalog.sources.has(changed.name))
+      await this.#requireOwner(user, history.sourceOwners.get(changed.name), `change or drop ${changed.name}`);
+    if (dropType !== undefined && history.catalog.types.has(dropType))
+      await this.#requireOwner(user, history.typeOwners.get(dropType), `drop the type ${dropType}`);
+    if (source !== undefined) await this.require(user, "describe", [source.topic]);
+    if (effects.deleteTopic !== undefined) await this.require(user, "delete", [effects.deleteTopic]);
+    if (query !== undefined) await this.requireQuery(user, catalog.with(command).queries.get(query.id)!);
+    // The query that has come with a source ends with it, whoever has replaced it.
+    for (const id of dropSource === undefined ? [...terminate, ...pause, ...resume] : []) {
+      const stored = history.catalog.queries.get(id);
+      if (stored !== undefined) await this.#requireControl(user, stored);
+    }
+  }
+
+  async #requireControl(user: User, query: PersistentQuery): Promise<void> {
+    const { rights } = this.#context;
+    const owner = query.owner?.name ?? null;
+    // With ALL, the refusal must not name a query that the user cannot see.
+    if (owner !== user.name && (await this.filter(user, "describe", [query], topicsOf)).length === 0)
+      return rights.requireAdministrator(user, "change all queries, because some belong to others");
+    await rights.require(user, { operation: "alter", type: "job", name: query.id }, { owner });
+  }
+
+  async #requireOwner(user: User, owner: string | null | undefined, action: string): Promise<void> {
+    if (owner === user.name) return;
+    await this.#context.rights.requireAdministrator(
+      user,
+      `${action}, which ${owner == null ? "has no owner" : "belongs to another user"}`,
+    );
+  }
+
+  /** Aborts within 30 s after the user was deleted, or may no longer read the topics. Returns what ends the watch. */
+  watchReading(user: User, topics: readonly string[], stop: AbortController): () => void {
+    return this.#context.rights.watch(
+      user,
+      (error) => stop.abort(error),
+      () => this.require(user, "read", topics),
+    );
+  }
+}

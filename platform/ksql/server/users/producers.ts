@@ -1,0 +1,62 @@
+// The producers of INSERT … VALUES: one for each login, closed when it has not been used for a while.
+import { Producer } from "@blumfeld/client";
+import type { User } from "@blumfeld/service";
+import type { EncodedRecord } from "../../engine/index.ts";
+import type { Context } from "../server-settings.ts";
+
+interface Shared {
+  readonly producer: Producer;
+  sendingCount: number;
+  usedMs: number;
+}
+
+const idleMsMax = 30_000;
+
+export class Producers {
+  readonly #context: Context;
+  readonly #options: object;
+  readonly #open = new Map<User, Shared>();
+  #timer: { cancel(): void } | null = null;
+
+  /** `options`: the server's settings for producers. */
+  constructor(context: Context, options: object = {}) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  async send(user: User, records: readonly EncodedRecord[]): Promise<void> {
+    const { clock, timers } = this.#context;
+    // Rejects if the login has ended since the producer was made.
+    const client = await user.clientOptions();
+    const own = { lingerMs: 0, blockMsMax: 10_000, ...this.#options, allowAutoTopicCreation: false };
+    const shared = this.#open.get(user) ?? {
+      producer: new Producer({ ...client, ...own }),
+      sendingCount: 0,
+      usedMs: 0,
+    };
+    this.#open.set(user, shared);
+    this.#timer ??= timers.after(idleMsMax, () => this.#closeIdle());
+    shared.sendingCount++;
+    try {
+      await shared.producer.send(records);
+    } finally {
+      shared.sendingCount--;
+      shared.usedMs = clock.monotonicMs();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#timer?.cancel();
+    await Promise.all([...this.#open.values()].map(({ producer }) => producer.close({ timeoutMs: 0 })));
+  }
+
+  #closeIdle(): void {
+    const { clock, timers } = this.#context;
+    for (const [user, { producer, sendingCount, usedMs }] of this.#open) {
+      if (sendingCount > 0 || clock.monotonicMs() - usedMs < idleMsMax) continue;
+      this.#open.delete(user);
+      void producer.close({ timeoutMs: 0 });
+    }
+    this.#timer = this.#open.size === 0 ? null : timers.after(idleMsMax, () => this.#closeIdle());
+  }
+}
