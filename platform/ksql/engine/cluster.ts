@@ -68,6 +68,9 @@ export class Draft {
   }
 }
 
+/** A statement has failed, and has left a topic or a subject. */
+export class NotUndone extends Error {}
+
 /**
  * Creates the topic and registers the schemas, then calls `commit`, which stores the command. If anything fails, what
  * was made is removed again. `commit` must fail only if the command is certainly not stored. `isAdopted`: whether
@@ -100,7 +103,7 @@ export async function withCreations<Result>(
     );
     if (failures.length === 0) throw error;
     const made = [createTopic?.name, ...register.map(({ subject }) => subject)].filter(Boolean).join(", ");
-    throw new Error(`The statement has failed, and what it had made could not be removed. Check ${made}`, {
+    throw new NotUndone(`The statement has failed, and what it had made could not be removed. Check ${made}`, {
       cause: error,
     });
   }

@@ -26,7 +26,8 @@ export class Peers {
   constructor(parts: Parts) {
     const { remoteUrls, settings } = parts.context;
     this.#parts = parts;
-    this.url = (settings.get("ksql.advertised.listener") || remoteUrls[0]!).replace(/\/$/, "");
+    const listener = remoteUrls.find((url) => url.startsWith("https:")) ?? remoteUrls[0]!;
+    this.url = (settings.get("ksql.advertised.listener") || listener).replace(/\/$/, "");
   }
 
   /** Joins in the background: a first rebalance takes seconds, and a server alone needs no group. */

@@ -21,7 +21,6 @@ const others = otherOptions({
     ),
     ...each(["ksql.server.error.messages", "ksql.connect.request.headers.plugin"], [noClasses] as const),
     "authentication.roles": ["remove it: the cluster's ACLs decide what a user may do", "*", "**"],
-    "ssl.client.authentication": ["write it as ssl.client.auth, in lower case", "NONE"],
     "ksql.internal.listener": ["remove it: servers call each other at ksql.advertised.listener"],
     "ksql.connect.worker.config": ["start Connect with blum connect start, and set ksql.connect.url"],
     "ksql.runtime.feature.shared.enabled": ["remove it: each query has a group of its own", "false"],
@@ -69,7 +68,7 @@ export const serverSettings = defineServiceSettings({
   "ksql.service.id": setting(string("default_", high), "Servers with the same id share their statements and queries."),
   "ksql.advertised.listener": setting(
     string("", medium),
-    "The address at which the other servers reach this one. Default: the first of `listeners`.",
+    "The address at which the other servers reach this one. Default: the first of `listeners`, with https if there is one.",
   ),
   "ksql.queries.file": setting(
     string("", medium),

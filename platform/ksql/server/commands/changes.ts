@@ -5,8 +5,16 @@ import type { StoredChange } from "../../api/index.ts";
 import { errorText, refusal } from "../../base/errors.ts";
 import type { Catalog } from "../../catalog/catalog.ts";
 import type { Command } from "../../catalog/command.ts";
-import { type Change, type Effects, environmentOf, performDeletions, withCreations } from "../../engine/index.ts";
-import { unavailable } from "../failures.ts";
+import {
+  type Change,
+  type Cluster,
+  type Effects,
+  environmentOf,
+  NotUndone,
+  performDeletions,
+  withCreations,
+} from "../../engine/index.ts";
+import { failed, unavailable } from "../failures.ts";
 import { applicationIdOf } from "../names.ts";
 import type { Parts } from "../parts.ts";
 import type { Cleaner } from "../queries/cleaner.ts";
@@ -93,12 +101,25 @@ export class Changes {
       if (sequenceNumber === null) return this.#attempt(user, prepare, attempt + 1, { ...made, ...change.effects });
       return sequenceNumber instanceof UnknownOutcome ? sequenceNumber : { ...change, command, sequenceNumber };
     };
-    const cluster = new UserCluster(user, this.#parts.neighbours.registryOf(user));
+    const cluster = this.#creating(user);
     const topic = change.command.source?.topic ?? "";
     return withCreations(effects, cluster, store, () => this.#isAdopted(topic, catalog)).catch((error: unknown) => {
+      if (error instanceof NotUndone) throw failed(error);
       if (isCreated || !(error instanceof TopicAppeared)) throw error;
       return this.#attempt(user, prepare, attempt + 1, made);
     });
+  }
+
+  /** A user who may create a topic need not be allowed to delete it, so the server undoes that for them. */
+  #creating(user: User): Cluster {
+    const { context, neighbours } = this.#parts;
+    const [own, server] = [new UserCluster(user, null), new UserCluster(context.owners.userOf(null), null)];
+    return {
+      registry: neighbours.registryOf(user),
+      topic: (name) => own.topic(name),
+      createTopic: (topic) => own.createTopic(topic),
+      deleteTopic: (name) => own.deleteTopic(name).catch(() => server.deleteTopic(name)),
+    };
   }
 
   /** Whether the winner of a race has come to use the topic. */
@@ -109,10 +130,12 @@ export class Changes {
 
   /** Adds who has sent the command, and where its query begins. */
   async #completed(user: User, command: Command, catalog: Catalog): Promise<Command> {
-    const { context, functions } = this.#parts;
+    const { context, functions, permissions } = this.#parts;
     const signed = { ...command, user: user.name ?? undefined };
     if (command.query === undefined) return signed;
     const query = catalog.with(command).queries.get(command.query.id)!;
+    // The brokers name the permissions on a topic only once it exists.
+    await permissions.requireQuery(user, query);
     const replaced = catalog.queries.get(query.id);
     const sources = query.sources.map((name) => query.inputs.sources.get(name)!);
     const startOffsets =
