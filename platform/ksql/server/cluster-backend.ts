@@ -1,5 +1,6 @@
 // What the REST API needs, on a real cluster.
 import { sleep, timedOut, within } from "@blumfeld/core/base";
+import { javaRegExp } from "@blumfeld/core/java";
 import { looksSecret } from "@blumfeld/core/model/settings";
 import { HttpError, type User } from "@blumfeld/service";
 import type { Access, Backend, ListedProperty } from "../api/index.ts";
@@ -11,14 +12,14 @@ import { performDeletions } from "../engine/index.ts";
 import { subjectsOf } from "../engine/topics.ts";
 import type { Functions } from "../functions/index.ts";
 import type { QueryRun } from "../plan/index.ts";
-import type { Changes } from "./commands/changes.ts";
+import { applicationIdOf, commandTopicOf } from "./base/names.ts";
+import { serverSettings } from "./base/server-settings.ts";
+import { checkProperty, defaultName, isPerQuery, type ServerProperties } from "./base/streams-settings.ts";
+import type { Changes } from "./changes.ts";
 import type { CommandLog } from "./commands/command-log.ts";
-import { applicationIdOf, commandTopicOf } from "./names.ts";
 import type { Cleaner } from "./queries/cleaner.ts";
 import { QueryReport } from "./queries/query-report.ts";
-import { serverSettings } from "./server-settings.ts";
 import { closePush, clusterStatus, pushFacts, queryFacts, type Server } from "./service-facts.ts";
-import { checkProperty, defaultName, isPerQuery, type ServerProperties } from "./streams-settings.ts";
 import { topicsOf } from "./users/permissions.ts";
 import type { Producers } from "./users/producers.ts";
 import { groupOffsetsOf, listedTopics, UserCluster } from "./users/user-cluster.ts";
@@ -221,7 +222,7 @@ export class ClusterBackend implements Backend {
 
 function matcherOf(pattern: string): (topic: string) => boolean {
   try {
-    const compiled = new RegExp(`^(?:${pattern})$`);
+    const compiled = javaRegExp(pattern, { isWhole: true });
     return (topic) => compiled.test(topic);
   } catch (error) {
     throw refusal(`'${pattern}' in deleteTopicList is not a regular expression: ${errorText(error)}`);

@@ -3,10 +3,11 @@ import { Admin, type ClientOptions } from "@blumfeld/client";
 import { ServiceRefused } from "@blumfeld/service";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Command } from "../catalog/command.ts";
+import { commandTopicOf } from "./base/names.ts";
 import { CommandLog } from "./commands/command-log.ts";
-import { commandTopicOf } from "./names.ts";
+import { topicExists } from "./users/user-cluster.ts";
 
-export { applicationIdOf, commandTopicOf, originalCommandTopicOf } from "./names.ts";
+export { applicationIdOf, commandTopicOf, originalCommandTopicOf } from "./base/names.ts";
 
 export interface Replication {
   /** Null: 3, or as many as there are brokers. */
@@ -15,12 +16,6 @@ export interface Replication {
 }
 
 const keptForever = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1" };
-
-export async function topicExists(admin: Admin, topic: string): Promise<boolean> {
-  const { error } = (await admin.describeTopics([topic]))[0]!;
-  if (error !== null && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-  return error === null;
-}
 
 /** Creates the topic if it is missing. Rejects with ServiceRefused if an existing one could lose commands. */
 export async function ensureCommandTopic(

@@ -7,9 +7,9 @@ import { Catalog } from "../catalog/catalog.ts";
 import { type Cluster, Draft, type Effects, isChange, prepareChange, Session, withCreations } from "../engine/index.ts";
 import type { Functions } from "../functions/index.ts";
 import { statementsOf } from "../syntax/script.ts";
+import { checkProperty } from "./base/streams-settings.ts";
 import type { CommandLog } from "./commands/command-log.ts";
-import type { Parts } from "./parts.ts";
-import { checkProperty } from "./streams-settings.ts";
+import type { Parts } from "./queries/parts.ts";
 import { TopicAppeared, UserCluster } from "./users/user-cluster.ts";
 
 const allowed: ReadonlySet<string> = new Set(["createSource", "createAs", "createType", "insertSelect"]);

@@ -5,18 +5,18 @@ import { errorText } from "../base/errors.ts";
 import { querySettingsOf } from "../base/query-settings.ts";
 import { type ChangeStatement, Draft, prepareChange } from "../engine/index.ts";
 import { parseStatement } from "../syntax/parse.ts";
+import { originalCommandTopicOf } from "./base/names.ts";
+import { streamsOptionsOf } from "./base/streams-settings.ts";
+import { Changes } from "./changes.ts";
 import { type BackendParts, ClusterBackend } from "./cluster-backend.ts";
-import { Changes } from "./commands/changes.ts";
 import type { CommandLog } from "./commands/command-log.ts";
-import { originalCommandTopicOf } from "./names.ts";
-import type { Parts } from "./parts.ts";
-import { Peers } from "./peers.ts";
 import { Cleaner } from "./queries/cleaner.ts";
+import type { Parts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
+import { Peers } from "./reads/peers.ts";
 import { PullQueries } from "./reads/pull-queries.ts";
 import { PushQueries } from "./reads/push-queries.ts";
 import { declarePeerRoutes } from "./service-facts.ts";
-import { streamsOptionsOf } from "./streams-settings.ts";
 import { Producers } from "./users/producers.ts";
 
 /** Registers something to close when the server stops, or fails to start. The last one is closed first. */

@@ -1,6 +1,6 @@
 // The metrics of the persistent queries, and which of them a user may see.
 import type { User } from "@blumfeld/service";
-import type { Parts } from "./parts.ts";
+import type { Parts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
 import { topicsOf } from "./users/permissions.ts";
 

@@ -2,12 +2,12 @@
 import { HttpError, type User } from "@blumfeld/service";
 import type { PushFacts, QueryFacts } from "../api/index.ts";
 import type { PersistentQuery } from "../catalog/catalog.ts";
-import { applicationIdOf } from "./names.ts";
-import type { Parts } from "./parts.ts";
-import { hostOf, type PeerRoute, type Peers, peerPath } from "./peers.ts";
+import { applicationIdOf } from "./base/names.ts";
+import type { Parts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
 import { totalsOf } from "./queries/query-report.ts";
 import type { LocalFacts } from "./queries/query-runner.ts";
+import { hostOf, type PeerRoute, type Peers, peerPath } from "./reads/peers.ts";
 import type { PullQueries } from "./reads/pull-queries.ts";
 import type { PushQueries } from "./reads/push-queries.ts";
 import type { SentRead } from "./reads/table-partitions.ts";

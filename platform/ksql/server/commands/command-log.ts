@@ -4,7 +4,7 @@ import { type Logger, sleep, unlessAborted } from "@blumfeld/core/base";
 import { systemRandom, systemTimers } from "@blumfeld/host/process";
 import { errorText, refusal } from "../../base/errors.ts";
 import type { Command } from "../../catalog/command.ts";
-import { unavailable } from "../failures.ts";
+import { unavailable } from "../base/failures.ts";
 import { commandVersion, History, type StoredCommand, storedCommandIn } from "./history.ts";
 
 const writeMsMax = 30_000;
@@ -125,7 +125,8 @@ export class CommandLog {
   #apply(message: Message): void {
     const { offset } = message;
     const stored = storedCommandIn(message.valueText());
-    if (stored === null) this.#logger?.warn({ ...this.#where, offset }, "a record that is no command is skipped");
+    if (stored === null)
+      this.#logger?.warn({ ...this.#where, offset }, "a record that is not a valid command is skipped");
     else if (this.history.add(offset, stored) && this.#written.has(stored.token))
       this.#written.set(stored.token, offset);
     this.#position = offset + 1;
@@ -133,7 +134,7 @@ export class CommandLog {
 
   #fail(cause: unknown): void {
     this.failure = new Error(`The server cannot read ${this.#where.topic}: ${errorText(cause)}`);
-    this.#logger?.error({ err: this.failure }, "the queries go on, but the server takes no more changes");
+    this.#logger?.error({ err: this.failure }, "the queries continue, but the server takes no more changes");
     this.#stop.abort(this.failure);
   }
 }

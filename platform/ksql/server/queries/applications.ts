@@ -5,8 +5,8 @@ import { KafkaStreams, StreamsMemory, type Topology } from "@blumfeld/streams";
 import type { Properties, QuerySettings } from "../../base/query-settings.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { QueryRun } from "../../plan/index.ts";
-import type { Parts } from "../parts.ts";
-import { streamsOptionsOf, type Tuning } from "../streams-settings.ts";
+import { streamsOptionsOf, type Tuning } from "../base/streams-settings.ts";
+import type { Parts } from "./parts.ts";
 import type { QueryReport } from "./query-report.ts";
 
 export interface ApplicationOptions {

@@ -1,9 +1,9 @@
 // Deletes the groups, internal topics and subjects of terminated queries and of ended push queries. It works from what
 // the cluster lists, so any server finishes what a killed one has left.
 import { backoffMs, sleep } from "@blumfeld/core/base";
+import { applicationIdOf, isInternalOf, pushApplicationIn } from "../base/names.ts";
 import type { CommandLog } from "../commands/command-log.ts";
-import { applicationIdOf, isInternalOf, pushApplicationIn } from "../names.ts";
-import type { Parts } from "../parts.ts";
+import type { Parts } from "./parts.ts";
 
 const firstRetryMs = 500;
 const intervalMs = 60_000;

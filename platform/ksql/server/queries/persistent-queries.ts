@@ -1,6 +1,6 @@
 // Starts, replaces, pauses and stops this server's persistent queries, so that they are those of the catalog.
 import type { History } from "../commands/history.ts";
-import type { Parts } from "../parts.ts";
+import type { Parts } from "./parts.ts";
 import { QueryRunner } from "./query-runner.ts";
 
 type Wanted = Pick<History, "catalog" | "createdAt">;

@@ -1,8 +1,8 @@
 // Writes the processing log: ksqlDB's JSON entries in a topic. It never holds up a query: what does not fit is counted.
 import { Producer } from "@blumfeld/client";
 import { type Counter, mebibyte } from "@blumfeld/core/base";
-import { topicExists } from "../command-topic.ts";
-import type { Context } from "../server-settings.ts";
+import type { Context } from "../base/server-settings.ts";
+import { topicExists } from "../users/user-cluster.ts";
 
 /** The fields of `message`, in the order of their types' numbers. */
 const fields = {

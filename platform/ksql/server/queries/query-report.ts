@@ -7,7 +7,7 @@ import { errorText } from "../../base/errors.ts";
 import type { QuerySettings } from "../../base/query-settings.ts";
 import type { Source } from "../../catalog/source.ts";
 import { InvalidTime, type QueryRun, sourceSerdes } from "../../plan/index.ts";
-import type { Context } from "../server-settings.ts";
+import type { Context } from "../base/server-settings.ts";
 import { type LogEntry, type ProcessingLog, textLengthMax } from "./processing-log.ts";
 
 export type Skipped = QueryFacts["skipped"];

@@ -7,11 +7,11 @@ import { errorText, SqlError } from "../../base/errors.ts";
 import type { PersistentQuery } from "../../catalog/catalog.ts";
 import { environmentOf, runnablePlanOf } from "../../engine/index.ts";
 import type { StoredTable } from "../../plan/index.ts";
-import { applicationIdOf } from "../names.ts";
-import type { Parts } from "../parts.ts";
+import { applicationIdOf } from "../base/names.ts";
 import { topicsOf } from "../users/permissions.ts";
 import { partitionsOf } from "../users/user-cluster.ts";
 import { closeMsMax, runToEnd } from "./applications.ts";
+import type { Parts } from "./parts.ts";
 import { textLengthMax } from "./processing-log.ts";
 import { droppedAsSkipped, QueryReport, type Skipped, totalsOf } from "./query-report.ts";
 

@@ -6,10 +6,10 @@ import type { QueryRequest } from "../../api/index.ts";
 import { errorText } from "../../base/errors.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { KeyRange, LookUp, QueryRun, StoredEntry, TableStore } from "../../plan/index.ts";
-import { unavailable } from "../failures.ts";
-import type { Parts } from "../parts.ts";
-import type { Peers } from "../peers.ts";
+import { unavailable } from "../base/failures.ts";
+import type { Parts } from "../queries/parts.ts";
 import type { QueryRunner, Running } from "../queries/query-runner.ts";
+import type { Peers } from "./peers.ts";
 import { type Page, type PartitionRead, readPartition, type SentPage, wireFor } from "./table-partitions.ts";
 
 /** How long a read waits for a query that starts, or for a partition that moves. */

@@ -6,7 +6,7 @@ import type { ErrorDecision, OffsetReset, UnreadableRecord } from "@blumfeld/str
 import { refusal } from "../../base/errors.ts";
 import type { Source } from "../../catalog/source.ts";
 import { type SourceRecord, sourceSerdes } from "../../plan/index.ts";
-import { failed } from "../failures.ts";
+import { failed } from "../base/failures.ts";
 import { fetchWaitMsMax } from "../queries/applications.ts";
 import { offsetsOf, partitionsOf } from "../users/user-cluster.ts";
 

@@ -7,7 +7,7 @@ import { RegistryClient, type RegistryConnection } from "@blumfeld/registry/clie
 import { registryConnectionFrom, withoutOwnLogin } from "@blumfeld/registry/client/from-settings";
 import { authorizationOf, HttpError, ServiceRefused, type User } from "@blumfeld/service";
 import { refusal } from "../../base/errors.ts";
-import type { Context } from "../server-settings.ts";
+import type { Context } from "../base/server-settings.ts";
 
 const usersMax = 100;
 

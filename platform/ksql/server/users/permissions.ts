@@ -4,8 +4,8 @@ import { RecentMap } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
 import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
 import type { Change } from "../../engine/index.ts";
+import type { Context } from "../base/server-settings.ts";
 import type { History } from "../commands/history.ts";
-import type { Context } from "../server-settings.ts";
 import { hasCode } from "./user-cluster.ts";
 
 type Operation = "describe" | "read" | "write" | "delete";

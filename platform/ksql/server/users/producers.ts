@@ -2,7 +2,7 @@
 import { Producer } from "@blumfeld/client";
 import type { User } from "@blumfeld/service";
 import type { EncodedRecord } from "../../engine/index.ts";
-import type { Context } from "../server-settings.ts";
+import type { Context } from "../base/server-settings.ts";
 
 interface Shared {
   readonly producer: Producer;

@@ -10,7 +10,6 @@ import type { QuerySettings } from "../../base/query-settings.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { Cluster, NewTopic, TopicFacts } from "../../engine/index.ts";
 import { offsetResetOf } from "../../plan/index.ts";
-import { topicExists } from "../command-topic.ts";
 
 /** Another statement or program has created the topic since it was looked up. */
 export class TopicAppeared extends Error {}
@@ -65,6 +64,12 @@ export class UserCluster implements Cluster {
     const { error } = (await (await this.#user.admin()).deleteTopics([name]))[0]!;
     if (error !== null && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
   }
+}
+
+export async function topicExists(admin: Admin, topic: string): Promise<boolean> {
+  const { error } = (await admin.describeTopics([topic]))[0]!;
+  if (error !== null && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+  return error === null;
 }
 
 /** Throws an SqlError if the topic is missing. */

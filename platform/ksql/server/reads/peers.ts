@@ -3,8 +3,8 @@ import { ClassicGroupMember } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { callHttp, type HttpResponse } from "@blumfeld/host/http";
 import { authorizationOf, HttpError, removePredecessors, type User } from "@blumfeld/service";
-import { serversGroupOf } from "./names.ts";
-import type { Parts } from "./parts.ts";
+import { serversGroupOf } from "../base/names.ts";
+import type { Parts } from "../queries/parts.ts";
 
 export const peerPath = "/blumfeld/v1";
 export type PeerRoute = "facts" | "rows" | "close-push";

@@ -1,10 +1,10 @@
 // Checks a change against all stored commands, performs its effects, and stores its command.
 import { backoffMs, sleep, withJitter } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
-import type { StoredChange } from "../../api/index.ts";
-import { errorText, refusal } from "../../base/errors.ts";
-import type { Catalog } from "../../catalog/catalog.ts";
-import type { Command } from "../../catalog/command.ts";
+import type { StoredChange } from "../api/index.ts";
+import { errorText, refusal } from "../base/errors.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import type { Command } from "../catalog/command.ts";
 import {
   type Change,
   type Cluster,
@@ -13,14 +13,14 @@ import {
   NotUndone,
   performDeletions,
   withCreations,
-} from "../../engine/index.ts";
-import { failed, unavailable } from "../failures.ts";
-import { applicationIdOf } from "../names.ts";
-import type { Parts } from "../parts.ts";
-import type { Cleaner } from "../queries/cleaner.ts";
-import type { PersistentQueries } from "../queries/persistent-queries.ts";
-import { startOffsetsOf, TopicAppeared, UserCluster } from "../users/user-cluster.ts";
-import { type CommandLog, UnknownOutcome } from "./command-log.ts";
+} from "../engine/index.ts";
+import { failed, unavailable } from "./base/failures.ts";
+import { applicationIdOf } from "./base/names.ts";
+import { type CommandLog, UnknownOutcome } from "./commands/command-log.ts";
+import type { Cleaner } from "./queries/cleaner.ts";
+import type { Parts } from "./queries/parts.ts";
+import type { PersistentQueries } from "./queries/persistent-queries.ts";
+import { startOffsetsOf, TopicAppeared, UserCluster } from "./users/user-cluster.ts";
 
 export type Prepare = (catalog: Catalog, queryNumber: number) => Promise<Change>;
 

@@ -1,8 +1,8 @@
-// The settings of a server, with ksqlDB's names. Those that a request may change are in ../base/query-settings.ts.
+// The settings of a server, with ksqlDB's names. Those that a request may change are in ../../base/query-settings.ts.
 import { mebibyte } from "@blumfeld/core/base";
 import { atLeast, bool, high, int, long, low, medium, otherOptions, string } from "@blumfeld/core/model/settings";
 import { defineServiceSettings, type ServiceContext, setting } from "@blumfeld/service";
-import { querySettings } from "../base/query-settings.ts";
+import { querySettings } from "../../base/query-settings.ts";
 
 const each = <Value>(names: readonly string[], value: Value) => Object.fromEntries(names.map((name) => [name, value]));
 

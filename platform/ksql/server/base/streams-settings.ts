@@ -1,8 +1,8 @@
 // The settings of Streams and of its clients: which a server and a request may set, and the options that they give.
 import { settingsFor } from "@blumfeld/client";
 import { type KafkaStreamsOptions, streamsOptionsFromProperties } from "@blumfeld/streams";
-import { errorText, refusal } from "../base/errors.ts";
-import { type Properties, querySettings, querySettingsOf } from "../base/query-settings.ts";
+import { errorText, refusal } from "../../base/errors.ts";
+import { type Properties, querySettings, querySettingsOf } from "../../base/query-settings.ts";
 
 const prefix = "ksql.streams.";
 const clientPrefix = /^(?:(?:main\.|restore\.)?consumer|producer)\./;

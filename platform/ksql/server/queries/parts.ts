@@ -1,11 +1,11 @@
 // What the parts of a server share.
-import type { Functions } from "../functions/index.ts";
-import type { Applications } from "./queries/applications.ts";
-import type { ProcessingLog } from "./queries/processing-log.ts";
-import type { StateFolder } from "./queries/state-folder.ts";
-import type { Context } from "./server-settings.ts";
-import type { Neighbours } from "./users/neighbours.ts";
-import type { Permissions } from "./users/permissions.ts";
+import type { Functions } from "../../functions/index.ts";
+import type { Context } from "../base/server-settings.ts";
+import type { Neighbours } from "../users/neighbours.ts";
+import type { Permissions } from "../users/permissions.ts";
+import type { Applications } from "./applications.ts";
+import type { ProcessingLog } from "./processing-log.ts";
+import type { StateFolder } from "./state-folder.ts";
 
 export interface Parts {
   readonly context: Context;

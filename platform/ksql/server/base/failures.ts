@@ -1,6 +1,6 @@
 // The errors of a server that a client is told in full. Any other error is "Internal Server Error" to it.
 import { HttpError, httpErrorOf } from "@blumfeld/service";
-import { errorText } from "../base/errors.ts";
+import { errorText } from "../../base/errors.ts";
 
 /** The same request may succeed later. */
 export const unavailable = (message: string): HttpError => new HttpError(503, message, { code: 50300 });
