@@ -3,7 +3,8 @@ import { type RunningService, type ServiceOptions, startService } from "@blumfel
 import { ksqlService } from "./server/ksql-service.ts";
 
 export { errorText, SqlError } from "./base/errors.ts";
-export { type Functions, functionsWith } from "./functions/index.ts";
+export { builtInFunctions, type Functions, functionsWith } from "./functions/index.ts";
+export { functionsIn } from "./server/user-modules.ts";
 export { ksqlService };
 
 /** Starts a ksqlDB server in this process. Resolves when it takes statements. */

@@ -3,9 +3,12 @@ import { withConnection } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
+import { createImportCommand } from "../ksql/import-command.ts";
 import { createMigrationsCommand } from "../ksql/migrations-command.ts";
 import type { ShellFlags } from "../ksql/run-shell.ts";
 import { createTestCommand } from "../ksql/test-command.ts";
+import { ksqlRow } from "../services/ksql-row.ts";
+import { createServiceCommand } from "../services/service-command.ts";
 
 const serverVariable = "BLUM_KSQL";
 /** Where `blum ksql start` and `blum start --with ksql` listen. */
@@ -23,6 +26,7 @@ Examples:
   blum ksql import --service-id default_         show what taking over from ksqlDB would do`;
 
 export function createKsqlCommand(io: CliIo): Command {
+  const [start] = createServiceCommand(io, ksqlRow).commands;
   return withConnection(new Command("ksql"))
     .description("ksqlDB's language on topics.")
     .argument("[url-and-statements...]", "a server's URL, and statements to run; without statements, a prompt")
@@ -37,8 +41,10 @@ export function createKsqlCommand(io: CliIo): Command {
     .option("--config-file <file>", "a properties file with ssl.* settings, and settings of the session")
     .option("--query-row-limit <count>", "end each query after this many rows")
     .option("--query-timeout <ms>", "end each query and each PRINT after this time")
+    .addCommand(start!)
     .addCommand(createTestCommand(io))
     .addCommand(createMigrationsCommand(io))
+    .addCommand(createImportCommand(io))
     .addHelpText("after", examples)
     .action(async (args: string[], flags: ShellFlags) => {
       const { runShell } = await import("../ksql/run-shell.ts");

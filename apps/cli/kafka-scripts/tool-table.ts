@@ -2,6 +2,7 @@
 // installation's servers. A tool's module is loaded only when the tool is called.
 import { clientTools } from "@blumfeld/kafka-tools";
 import type { CommandRow } from "@blumfeld/terminal/command-row";
+import type { CliIo } from "@blumfeld/terminal/io";
 
 export const kafkaToolTable: readonly CommandRow[] = [
   ...clientTools,
@@ -30,6 +31,21 @@ export const kafkaToolTable: readonly CommandRow[] = [
     summary: "mirror topics between several clusters, with an mm2.properties",
     load: async (io) => (await import("./connect-mirror-maker.ts")).createConnectMirrorMakerCommand(io),
   },
+  {
+    name: "ksql-server-start",
+    summary: "start a ksqlDB server from a ksql-server.properties file",
+    load: async (io) => (await import("./ksql-server-start.ts")).createKsqlServerStartCommand(io),
+  },
+  {
+    name: "ksql-migrations",
+    summary: "the same as `blum ksql migrations`",
+    load: async (io) => (await import("../ksql/migrations-command.ts")).createMigrationsCommand(io),
+  },
+  ...["ksql-test-runner", "run-ksql-test"].map((name) => ({
+    name,
+    summary: "the same as `blum ksql test`",
+    load: async (io: CliIo) => (await import("../ksql/test-command.ts")).createTestCommand(io),
+  })),
   {
     name: "kafka-storage",
     summary: "format and inspect data directories; generate a random id",

@@ -1,19 +1,13 @@
-// Loads users' functions from the modules in a folder.
-import { readdirSync } from "node:fs";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
-import { errorText, type Functions, functionsWith } from "@blumfeld/ksql";
+// The functions of a tool that plans statements itself: the built-in ones, and those of the option --functions.
+import { builtInFunctions, errorText, type Functions, functionsIn, SqlError } from "@blumfeld/ksql";
 import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { warn } from "../sql/run-statements.ts";
 
-/** The built-in functions, and those of the folder if there is one. */
-export async function functionsIn(folder: string | undefined): Promise<Functions> {
-  const names =
-    folder === undefined ? [] : readdirSync(folder).filter((name) => /(?<!\.d|\.test)\.m?[jt]s$/.test(name));
+export function userFunctions(io: CliIo, folder: string | undefined): Functions {
   try {
-    return functionsWith(
-      await Promise.all(names.sort().map((name) => import(pathToFileURL(resolve(folder!, name)).href))),
-    );
+    return folder === undefined ? builtInFunctions : functionsIn(folder, (message) => warn(io, message));
   } catch (error) {
-    throw new CliFailure(`the functions in ${folder} cannot be loaded: ${errorText(error)}`);
+    throw error instanceof SqlError ? new CliFailure(`--functions: ${errorText(error)}`) : error;
   }
 }

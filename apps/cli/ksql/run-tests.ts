@@ -20,7 +20,7 @@ import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { counted } from "../sql/result-text.ts";
 import { decodeScript } from "../sql/script.ts";
 import { statementFailure } from "../sql/statement-failure.ts";
-import { functionsIn } from "./functions-folder.ts";
+import { userFunctions } from "./functions-folder.ts";
 import { joined, paragraph, section, table } from "./text-parts.ts";
 
 export interface TestFlags {
@@ -61,7 +61,7 @@ export async function runTests(io: CliIo, given: readonly string[], flags: TestF
   const tests = hasRecordFiles ? [recordFilesTest(flags)] : paths.flatMap(sqlFilesIn).flatMap(fileTests);
   const options = {
     settings: parsePairs("--set", flags.set ?? []),
-    functions: await functionsIn(flags.functions ?? flags.extensionDir),
+    functions: userFunctions(io, flags.functions ?? flags.extensionDir),
   };
   const results: Result[] = [];
   for (const { run, ...test } of tests) {

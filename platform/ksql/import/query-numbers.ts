@@ -1,0 +1,35 @@
+// Keeps new queries from getting an id that ksqlDB has used. With that id, they would meet its offsets and its state.
+import type { Catalog } from "../catalog/catalog.ts";
+import type { Change } from "../engine/index.ts";
+import { applicationIdOf } from "../server/names.ts";
+import type { OldCluster } from "./old-cluster.ts";
+
+const generatedId = /^((?:CSAS|CTAS|CST)_.*|INSERTQUERY)_(\d{1,9})$/;
+const highest = (ids: readonly string[]): number =>
+  ids.reduce((max, id) => Math.max(max, Number(generatedId.exec(id)?.[2] ?? -1)), -1);
+
+export class QueryNumbers {
+  /** The highest number of a query that has left a group or a topic behind. */
+  readonly #leftMax: number;
+  #last: number;
+
+  constructor(serviceId: string, { groups, topics }: OldCluster, catalog: Catalog, oldIds: readonly string[]) {
+    const prefix = applicationIdOf(serviceId, "");
+    const left = [...groups, ...topics.keys()].filter((name) => name.startsWith(prefix));
+    this.#leftMax = highest(left.map((name) => name.slice(prefix.length).replace(/(?<=_\d+)-.*/, "")));
+    this.#last = Math.max(this.#leftMax, highest([...oldIds, ...catalog.queries.keys()]));
+  }
+
+  /** The id with a number that no query has had. */
+  renumbered(id: string): string {
+    return `${generatedId.exec(id)?.[1] ?? id}_${++this.#last}`;
+  }
+
+  /** A server's next number is above its offsets and above the numbers of its queries. Empty commands raise the first. */
+  padding(changes: readonly Change[]): Change[] {
+    if (highest(changes.flatMap(({ command }) => command?.query?.id ?? [])) >= this.#leftMax) return [];
+    const command = { statement: "-- Reserves the number of a query of ksqlDB." };
+    const change = { id: "import/NUMBER/reserve", command, message: "", effects: {} };
+    return Array.from({ length: Math.max(this.#leftMax + 1 - changes.length, 0) }, () => change);
+  }
+}

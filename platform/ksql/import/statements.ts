@@ -1,0 +1,95 @@
+// Prepares the statement of an old command with our planner, and checks that it means what it has meant in ksqlDB.
+import { schemaText } from "../base/columns.ts";
+import { refusal, SqlError } from "../base/errors.ts";
+import { quotedName } from "../base/types.ts";
+import { sourceOf } from "../catalog/command.ts";
+import type { Source } from "../catalog/source.ts";
+import { type Change, isChange, prepareChange, type StatementEnvironment } from "../engine/index.ts";
+import { parseStatement } from "../syntax/parse.ts";
+import type { Statement } from "../syntax/statements.ts";
+import type { LivingCommand } from "./living.ts";
+import { isCreation, type OldFormat, type OldSource } from "./old-commands.ts";
+
+/** Rejects with an SqlError if the statement is refused, or declares something else than it has in ksqlDB. */
+export async function changeOf(old: LivingCommand, environment: StatementEnvironment): Promise<Change> {
+  const { ddl, hadQuery, query, statement } = old;
+  const prepare = async (text: string) => {
+    const parsed = adapted(parseStatement(text));
+    if (!isChange(parsed)) throw refusal("This is not a statement that changes streams, tables or types.");
+    const change = await prepareChange(parsed, environment);
+    const missing = change.effects.createTopic?.name;
+    if (missing !== undefined) throw refusal(`The topic ${missing} does not exist.`);
+    const source = change.command?.source;
+    if (isCreation(ddl) && source !== undefined) checkSame(sourceOf(source), ddl);
+    return change;
+  };
+  if (!isCreation(ddl) || query?.sink) return prepare(statement);
+  const declaration = declarationOf(ddl, environment.catalog.sources.has(ddl.sourceName));
+  if (hadQuery) return prepare(declaration);
+  // The plan has the whole declaration. It helps where old versions of ksqlDB had other options or other defaults.
+  return prepare(statement).catch((error: unknown) => {
+    if (!(error instanceof SqlError)) throw error;
+    return prepare(declaration);
+  });
+}
+
+/** ksqlDB writes into a stored statement what the topic was like, which may have changed, and the columns of a schema id. */
+function adapted(statement: Statement): Statement {
+  if (statement.kind !== "createSource" && statement.kind !== "createAs") return statement;
+  const ofTopic = ["PARTITIONS", "REPLICAS", "RETENTION_MS", "CLEANUP_POLICY"];
+  const options = new Map([...statement.options].map(([name, option]) => [name.toUpperCase(), option]));
+  for (const name of ofTopic) options.delete(name);
+  if (statement.kind === "createAs") return { ...statement, options };
+  const columns = statement.columns.filter(({ part }) => !options.has(`${part.toUpperCase()}_SCHEMA_ID`));
+  return { ...statement, options, columns };
+}
+
+const columnName = (written: string): string => written.replace(/^`(.*)`$/, "$1");
+const sizeMsOf = ({ windowInfo }: OldSource): number | null =>
+  windowInfo?.size ? Math.round(windowInfo.size * 1000) : null;
+
+function checkSame({ columns, formats, name, timestamp, topic, window }: Source, old: OldSource): void {
+  const aspects = {
+    schema: [schemaText(columns), old.schema],
+    topic: [topic, old.topicName],
+    "key format": [formats.key.name, old.formats.keyFormat.format],
+    "value format": [formats.value.name, old.formats.valueFormat.format],
+    window: [window?.type, old.windowInfo?.type],
+    "timestamp column": [timestamp?.column, old.timestampColumn ? columnName(old.timestampColumn.column) : undefined],
+  };
+  for (const [aspect, [ours = "none", theirs = "none"]] of Object.entries(aspects))
+    if (ours !== theirs) throw refusal(`The ${aspect} of ${name} would be ${ours}. In ksqlDB it is ${theirs}.`);
+}
+
+function formatOptions(part: "KEY" | "VALUE", { format, properties = {} }: OldFormat) {
+  const delimiter = { " ": "SPACE", "\t": "TAB" }[properties.delimiter ?? ""] ?? properties.delimiter;
+  return {
+    [`${part}_FORMAT`]: format,
+    [`${part}_DELIMITER`]: delimiter,
+    [`${part}_SCHEMA_ID`]: properties.schemaId,
+    [`${part}_SCHEMA_FULL_NAME`]: properties.fullSchemaName,
+    [`${part}_PROTOBUF_NULLABLE_REPRESENTATION`]: properties.nullableRepresentation?.toUpperCase(),
+  };
+}
+
+/** The CREATE statement without a query that declares an old source. */
+function declarationOf(old: OldSource, orReplace: boolean): string {
+  const { formats, isSource, schema, sourceName, timestampColumn, topicName, windowInfo } = old;
+  const isTable = old["@type"] === "createTableV1";
+  const columns = schema.replace(/`[^`]*`|'[^']*'| KEY(?=,|$)/g, (part) =>
+    isTable && part === " KEY" ? " PRIMARY KEY" : part,
+  );
+  const [wrapping] = formats.valueFeatures ?? [];
+  const options = Object.entries({
+    KAFKA_TOPIC: topicName,
+    ...formatOptions("KEY", formats.keyFormat),
+    ...formatOptions("VALUE", formats.valueFormat),
+    WRAP_SINGLE_VALUE: wrapping && String(wrapping === "WRAP_SINGLES"),
+    TIMESTAMP: timestampColumn && `\`${columnName(timestampColumn.column)}\``,
+    TIMESTAMP_FORMAT: timestampColumn?.format,
+    WINDOW_TYPE: windowInfo?.type,
+    WINDOW_SIZE: sizeMsOf(old) && `${sizeMsOf(old)} MILLISECONDS`,
+  }).flatMap(([name, value]) => (value ? `${name}='${String(value).replaceAll("'", "''")}'` : []));
+  const kind = `${orReplace ? "OR REPLACE " : ""}${isSource ? "SOURCE " : ""}${isTable ? "TABLE" : "STREAM"}`;
+  return `CREATE ${kind} ${quotedName(sourceName)} (${columns}) WITH (${options.join(", ")});`;
+}
