@@ -4,7 +4,7 @@ import type { Catalog, PersistentQuery } from "../catalog/catalog.ts";
 import type { Source } from "../catalog/source.ts";
 import type { Functions } from "../functions/index.ts";
 import type { QueryRun } from "../plan/index.ts";
-import { applicationIdOf } from "../server/names.ts";
+import { applicationIdOf } from "../server/base/names.ts";
 import type { OldCluster, Position } from "./old-cluster.ts";
 import type { OldQuery } from "./old-commands.ts";
 import { internalTopicsOf, obstacleTo } from "./state.ts";

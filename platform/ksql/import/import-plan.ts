@@ -5,8 +5,8 @@ import { type Properties, querySettings, querySettingsOf } from "../base/query-s
 import { quotedName } from "../base/types.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { type Change, type Cluster, Draft } from "../engine/index.ts";
-import { originalCommandTopicOf } from "../server/names.ts";
-import { isPerQuery } from "../server/streams-settings.ts";
+import { originalCommandTopicOf } from "../server/base/names.ts";
+import { isPerQuery } from "../server/base/streams-settings.ts";
 import {
   type Continuation,
   type ContinuationContext,

@@ -1,7 +1,7 @@
 // Keeps new queries from getting an id that ksqlDB has used. With that id, they would meet its offsets and its state.
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Change } from "../engine/index.ts";
-import { applicationIdOf } from "../server/names.ts";
+import { applicationIdOf } from "../server/base/names.ts";
 import type { OldCluster } from "./old-cluster.ts";
 
 const generatedId = /^((?:CSAS|CTAS|CST)_.*|INSERTQUERY)_(\d{1,9})$/;
