@@ -105,8 +105,9 @@ function replacedQueryId(
   sink: Source,
   old: Source,
   plan: PersistentPlan,
-  { catalog, functions }: StatementEnvironment,
+  environment: StatementEnvironment,
 ): string | undefined {
+  const { catalog, functions } = environment;
   checkReplaces(sink, old);
   const writers = catalog.writersOf(sink.name);
   const maker = catalog.makerOf(sink.name);
@@ -117,7 +118,7 @@ function replacedQueryId(
         .map(({ id }) => id)
         .join(", ")}. Terminate them first.`,
     );
-  if (maker !== undefined) checkQueryReplaces(sink.name, plan, persistentPlanOf(maker, functions));
+  if (maker !== undefined) checkQueryReplaces(sink.name, plan, persistentPlanOf(maker, functions), environment);
   return maker?.id;
 }
 

@@ -2,6 +2,7 @@
 import { columnText, keyColumns, schemaText } from "../base/columns.ts";
 import { refusal } from "../base/errors.ts";
 import { type Source, sourceTitle } from "../catalog/source.ts";
+import { needExtensions } from "../plan/base/environment.ts";
 import type { PersistentPlan } from "../plan/persistent-plan.ts";
 import type { StatementOf } from "../syntax/statements.ts";
 import type { StatementEnvironment } from "./change.ts";
@@ -47,7 +48,12 @@ export function checkReplaces(source: Source, old: Source): void {
   });
 }
 
-export function checkQueryReplaces(name: string, { lasting }: PersistentPlan, { lasting: old }: PersistentPlan): void {
+export function checkQueryReplaces(
+  name: string,
+  { lasting }: PersistentPlan,
+  { lasting: old }: PersistentPlan,
+  environment: StatementEnvironment,
+): void {
   if (lasting === null || old === null)
     throw refusal(
       `CREATE OR REPLACE does not work for a query with a join or a window, as that of ${name}. ${nextStep}`,
@@ -56,9 +62,8 @@ export function checkQueryReplaces(name: string, { lasting }: PersistentPlan, { 
     source: [lasting.sources, old.sources],
     "key's expressions": [lasting.keys, old.keys],
     aggregates: [lasting.aggregates, old.aggregates],
-    "columns that are stored with the aggregates": [
-      lasting.kept ?? "",
-      lasting.kept === null ? "" : (old.kept ?? lasting.kept),
-    ],
+    "format of the state": [lasting.state || "JSON", old.state || "JSON"],
   });
+  if (lasting.used !== old.used)
+    needExtensions(environment, "Replacing an aggregate by one that uses other columns", null);
 }

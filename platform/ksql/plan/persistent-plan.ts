@@ -1,7 +1,7 @@
 // Plans a query that writes to a topic, or that keeps a SOURCE TABLE.
 import type { Row } from "@blumfeld/sql/values";
 import type { FixedKeyProcessorContext, FixedKeyRecord, Topology } from "@blumfeld/streams";
-import { type Column, keyColumns, schemaText, valueColumns } from "../base/columns.ts";
+import { type Column, type Field, keyColumns, schemaText, valueColumns } from "../base/columns.ts";
 import { refusal } from "../base/errors.ts";
 import type { KeyWindow, Source } from "../catalog/source.ts";
 import type { SourceType } from "../syntax/statements.ts";
@@ -38,8 +38,10 @@ export interface Lasting {
   readonly sources: string;
   readonly keys: string;
   readonly aggregates: string;
-  /** The source's columns in the stored rows of groups. Null: they may change. */
-  readonly kept: string | null;
+  /** The source's columns that a query with aggregates uses. Only ksqlDB does not let them change. */
+  readonly used: string;
+  /** The format of the groups' state, if it depends on blumfeld.ksql.extensions. */
+  readonly state: string;
 }
 
 export interface PersistentPlan {
@@ -205,16 +207,19 @@ function lastingOf(
     rewritten(expression, (node) => (node.kind === "column" ? { ...node, source: null } : null));
   const listed = (expressions: readonly Expression[]) =>
     expressions.map((each) => expressionText(unqualified(each))).join(", ");
-  const stored = (aggregate?.step.stored ?? []).map((field): Column => ({ ...field, part: "value" }));
-  const keptCount = stored.length - (aggregate?.calls.length ?? 0);
-  // Only the columns of GROUP BY are ever read from a stored row, and they cannot change.
-  const mayKeepOthers = hasExtensions(environment) && findsByName(source.formats.value);
+  const fieldsText = (fields: readonly Field[]) => schemaText(fields.map((field) => ({ ...field, part: "value" })));
   return {
     sources: `${source.name} on the topic ${source.topic}`,
     keys: listed(groupBy ?? partitionBy ?? []) || "that of the source",
     aggregates:
-      aggregate === null ? "none" : `${listed(aggregate.calls)}, stored as ${schemaText(stored.slice(keptCount))}`,
-    kept: mayKeepOthers ? null : schemaText(stored.slice(0, keptCount)),
+      aggregate === null
+        ? "none"
+        : `${listed(aggregate.grouping.calls)}, stored as ${fieldsText(aggregate.step.stored)}`,
+    used: fieldsText(aggregate?.grouping.used ?? []),
+    state:
+      hasExtensions(environment) || aggregate === null || findsByName(source.formats.value)
+        ? ""
+        : source.formats.value.name,
   };
 }
 

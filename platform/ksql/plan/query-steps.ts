@@ -4,10 +4,10 @@ import { refusal } from "../base/errors.ts";
 import { expressionText } from "../syntax/text.ts";
 import type { Expression, Query } from "../syntax/tree.ts";
 import type { Analysis } from "./analysis/analyze.ts";
-import { groupingOf } from "./analysis/grouping.ts";
+import { type Grouping, groupingOf } from "./analysis/grouping.ts";
 import { type KeyAliases, sourceKey } from "./analysis/joins.ts";
 import { hasExtensions, needExtensions, type PlanEnvironment } from "./base/environment.ts";
-import { isSameSlot, type Slot, usedBy } from "./base/layout.ts";
+import { usedBy } from "./base/layout.ts";
 import { type AggregateStep, aggregateStep } from "./steps/aggregate-step.ts";
 import { joinSteps, type PartitionCounts } from "./steps/join-steps.ts";
 import type { Relation, StreamRelation } from "./steps/relation.ts";
@@ -22,7 +22,7 @@ export interface QuerySteps {
   readonly aggregate: {
     readonly step: AggregateStep;
     readonly having: Expression | null;
-    readonly calls: readonly Expression[];
+    readonly grouping: Grouping;
   } | null;
 }
 
@@ -54,19 +54,27 @@ export function querySteps(
   const compared = joins.flatMap(({ isKeyed, pairs }) =>
     pairs.map(({ left, right }) => [isKeyed.left ? null : left, isKeyed.right ? null : right]),
   );
-  const isNamed = usedBy([...expressions, where, ...(partitionBy ?? []), ...compared.flat()]);
-  const isUsed = (slot: Slot) => isNamed(slot) || (grouping?.kept.some((kept) => isSameSlot(kept, slot)) ?? false);
+  const key = joins.at(-1)?.key ?? sourceKey(first);
+  const hasGroupKey =
+    groupBy !== null && first.source.type === "STREAM" && first.source.window === null && isKey(groupBy, key);
+  const computed = grouping === null ? expressions : grouping.calls;
+  const isUsed = usedBy([
+    ...computed,
+    where,
+    ...(partitionBy ?? []),
+    ...(hasGroupKey ? [] : (groupBy ?? [])),
+    ...compared.flat(),
+  ]);
   let relation =
     joins.length === 0 ? sourceStep(first, isUsed, environment) : joinSteps(analysis, isUsed, partitions, environment);
   if (where !== null) relation = filtered(relation, "WHERE", where, environment);
-  const key = joins.at(-1)?.key ?? sourceKey(first);
   if (grouping !== null) {
-    const step = aggregateStep(relation, analysis, grouping, isKey(groupBy!, key), environment);
+    const step = aggregateStep(relation, analysis, grouping, hasGroupKey, environment);
     const condition = having && grouping.results.at(-1)!;
     return {
       relation: condition === null ? step : filtered<Relation>(step, "HAVING", condition, environment),
       results: selected.map((index) => grouping.results[index]!),
-      aggregate: { step, having: condition, calls: grouping.calls },
+      aggregate: { step, having: condition, grouping },
     };
   }
   if (partitionBy !== null && !isKey(partitionBy, key))

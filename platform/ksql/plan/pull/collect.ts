@@ -18,7 +18,7 @@ function tooMany(what: string, rowsMax: number, nextStep: string): Error {
   return refusal(`${what} has more than ${rowsMax} rows, which is blumfeld.ksql.pull.rows.max. ${nextStep}`);
 }
 
-/** Each row is a group's key, followed by the input of the aggregator. Unlike in a table, a key may be null. */
+/** Each row is a group's key, followed by what `inputOf` takes. Unlike in a table, a key may be null. */
 export function groupCollector(
   keys: readonly TypedExpression[],
   aggregator: Aggregator,
@@ -26,15 +26,18 @@ export function groupCollector(
   rowsMax: number,
 ): Collector {
   const idOf = keys.length === 0 ? () => null : rowKeyOf(keys.map(({ type }) => type));
-  const groups = new Map<unknown, Row>(keys.length === 0 ? [[null, aggregator.create()]] : []);
+  const groups = new Map<unknown, { readonly key: Row; state: Row }>();
+  if (keys.length === 0) groups.set(null, { key: [], state: aggregator.create() });
   return {
     add(row) {
-      const id = idOf(row.slice(0, keys.length));
-      groups.set(id, aggregator.add(groups.get(id) ?? aggregator.create(), inputOf(row)));
-      if (groups.size > rowsMax)
+      const key = row.slice(0, keys.length);
+      const id = idOf(key);
+      const group = groups.get(id) ?? { key, state: aggregator.create() };
+      group.state = aggregator.add(group.state, inputOf(row.slice(keys.length)));
+      if (groups.set(id, group).size > rowsMax)
         throw tooMany("The result of GROUP BY", rowsMax, "Narrow WHERE, or create a table of the groups.");
     },
-    finish: () => [...groups.values()].map((group) => aggregator.results(group)),
+    finish: () => [...groups.values()].map(({ key, state }) => aggregator.appendResults(state, [...key])),
   };
 }
 

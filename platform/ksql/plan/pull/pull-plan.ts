@@ -6,9 +6,9 @@ import { refusal } from "../../base/errors.ts";
 import type { Source } from "../../catalog/source.ts";
 import { type Expression, nodesOf, type Query } from "../../syntax/tree.ts";
 import { type Analysis, analyze } from "../analysis/analyze.ts";
-import { Aggregator, groupingOf, inputsOf } from "../analysis/grouping.ts";
+import { Aggregator, groupingOf } from "../analysis/grouping.ts";
 import { needExtensions, type PlanEnvironment, type QueryRun } from "../base/environment.ts";
-import { columnNode, predicateOf, projector, scopeOf, typeCondition } from "../base/layout.ts";
+import { columnNode, predicateOf, projector, scopeOf, typeCondition, usedBy } from "../base/layout.ts";
 import { RecordQuery } from "../steps/record-query.ts";
 import { typeColumns } from "../steps/row-steps.ts";
 import { type Collector, comparatorOf, groupCollector, sortCollector } from "./collect.ts";
@@ -139,37 +139,26 @@ function plainRows(analysis: Analysis, expressions: readonly Expression[], envir
 }
 
 function groupedRows(analysis: Analysis, sortKeys: readonly Expression[], environment: PlanEnvironment): Rows {
-  const { at, groupBy, having } = analysis;
+  const { at, groupBy, having, names } = analysis;
   const grouping = groupingOf(analysis, having === null ? sortKeys : [...sortKeys, having], environment);
-  const { kept, resultSlots } = grouping;
-  const records = new RecordQuery(analysis, [...groupBy!, ...kept.map((slot) => columnNode(slot, at))], environment);
+  const { calls, resultSlots } = grouping;
+  const needed = names.slots.filter(usedBy(calls));
+  const records = new RecordQuery(analysis, [...groupBy!, ...needed.map((slot) => columnNode(slot, at))], environment);
   const keys = records.results.slice(0, groupBy!.length);
-  const scope = scopeOf(kept, environment);
-  const aggregates = grouping.aggregates(scope);
-  const inputs = inputsOf(
-    kept.map((slot) => scope.column(columnNode(slot, at))),
-    aggregates,
-  );
+  const aggregates = grouping.aggregates(scopeOf(needed, environment));
   const results = typeColumns(grouping.results.slice(0, having === null ? undefined : -1), resultSlots, environment);
   const condition = having && typeCondition("HAVING", grouping.results.at(-1)!, scopeOf(resultSlots, environment));
+  const rowsMax = environment.settings.get("blumfeld.ksql.pull.rows.max");
   const collector = (run: QueryRun): Collector => {
-    const inputOf = projector(inputs, run, "Aggregate.Prepare");
-    const rowsMax = environment.settings.get("blumfeld.ksql.pull.rows.max");
-    const groups = groupCollector(
-      keys,
-      new Aggregator(kept.length, aggregates, run),
-      (row) => inputOf(row.slice(keys.length)),
-      rowsMax,
+    const inputOf = projector(
+      aggregates.flatMap(({ args }) => args),
+      run,
+      "Aggregate.Prepare",
     );
+    const groups = groupCollector(keys, new Aggregator(aggregates, run), inputOf, rowsMax);
     const passes = condition === null ? () => true : predicateOf(condition, run, "Aggregate.HavingFilter");
-    return {
-      add: groups.add,
-      finish: () =>
-        groups
-          .finish()
-          .filter(passes)
-          .map(projector(results, run, "Aggregate.Project")),
-    };
+    const project = projector(results, run, "Aggregate.Project");
+    return { add: groups.add, finish: () => groups.finish().filter(passes).map(project) };
   };
   return { records, results, collector };
 }

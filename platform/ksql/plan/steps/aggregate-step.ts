@@ -1,7 +1,15 @@
 // GROUP BY with its windows and aggregates.
 import type { TypedExpression } from "@blumfeld/sql/expressions";
 import type { Row } from "@blumfeld/sql/values";
-import { EmitStrategy, type KGroupedStream, SessionWindows, TimeWindows, type Windowed } from "@blumfeld/streams";
+import {
+  EmitStrategy,
+  type Grouped,
+  type KGroupedStream,
+  type Materialized,
+  SessionWindows,
+  TimeWindows,
+  type Windowed,
+} from "@blumfeld/streams";
 import type { Field } from "../../base/columns.ts";
 import { refusal } from "../../base/errors.ts";
 import { intType } from "../../base/types.ts";
@@ -9,20 +17,23 @@ import type { RowContext } from "../../expressions/index.ts";
 import { expressionText } from "../../syntax/text.ts";
 import type { Expression, WindowClause } from "../../syntax/tree.ts";
 import type { Analysis } from "../analysis/analyze.ts";
-import { Aggregator, aggregateName, type Grouping, inputsOf } from "../analysis/grouping.ts";
+import { Aggregator, aggregateName, type Grouping } from "../analysis/grouping.ts";
 import { hasExtensions, needExtensions, type PlanEnvironment, type QueryRun } from "../base/environment.ts";
-import { columnNode, guarded, projector, rowMaker, scopeOf } from "../base/layout.ts";
+import { guarded, projector, rowMaker, scopeOf } from "../base/layout.ts";
 import {
   type Build,
   described,
   type Key,
   type KeyShape,
+  keyOfRow,
+  keyRow,
   type Relation,
+  type RowStream,
   type RowTable,
   type TableRelation,
 } from "./relation.ts";
 import { typeKeys } from "./row-steps.ts";
-import { canHold, internalSerdes, storedFields } from "./serdes.ts";
+import { canHold, growingFormat, internalSerdes, storedFields } from "./serdes.ts";
 
 export const aggregateStore = "Aggregate-Aggregate-Materialize";
 
@@ -39,7 +50,7 @@ export interface AggregateStep extends TableRelation {
 const planning: RowContext = { now: () => 0, random: () => 0, report: () => undefined };
 const oneGroup: TypedExpression = { kind: "literal", type: intType, value: 1 };
 
-/** `hasKey` says whether the input's key is that of the groups already. */
+/** `hasKey` says whether the input is a stream whose key is that of the groups already. */
 export function aggregateStep(
   input: Relation,
   analysis: Analysis,
@@ -47,24 +58,13 @@ export function aggregateStep(
   hasKey: boolean,
   environment: PlanEnvironment,
 ): AggregateStep {
-  const { calls, kept, resultSlots } = grouping;
-  const { groupBy, joins, window } = analysis;
-  const scope = scopeOf(input.slots, environment);
-  const aggregates = grouping.aggregates(scope);
-  const keys = groupBy!.length === 0 ? [oneGroup] : typeKeys(groupBy!, input.slots, environment);
-  const inputs = inputsOf(
-    kept.map((slot) => scope.column(columnNode(slot, analysis.at))),
-    aggregates,
-  );
-  const keptFields = storedFields(kept, joins.length > 0);
-  const inputFields = inputs.map(
-    ({ type }, index) => keptFields[index] ?? { name: `KSQL_INTERNAL_COL_${index}`, type },
-  );
+  const { calls, resultSlots, used } = grouping;
+  const { groupBy, window } = analysis;
+  const aggregates = grouping.aggregates(scopeOf(input.slots, environment));
+  const keys = hasKey ? null : groupBy!.length === 0 ? [oneGroup] : typeKeys(groupBy!, input.slots, environment);
+  const inputs = aggregates.flatMap(({ args }) => args);
   const functions = aggregates.map(({ make }) => make(planning));
-  const stored = [
-    ...keptFields,
-    ...functions.map(({ accumulatorType: type }, index) => ({ name: aggregateName(index), type })),
-  ];
+  const stored = functions.map(({ accumulatorType: type }, index) => ({ name: aggregateName(index), type }));
   if (input.type === "TABLE")
     checkOverTable(
       analysis,
@@ -73,51 +73,32 @@ export function aggregateStep(
   const unmergeable = window?.type === "SESSION" ? calls.find((_, index) => !aggregates[index]!.canMerge) : undefined;
   if (unmergeable !== undefined)
     throw refusal(`Sessions merge, and ${unmergeable.name} cannot. Give the function a method merge.`, unmergeable.at);
-  if (!canHold(input.valueFormat, "value", stored))
+  if (!canHold(input.valueFormat, "value", [...storedFields(used, true), ...stored]))
     needExtensions(
       environment,
       `An aggregate whose state the format ${input.valueFormat.name} cannot hold`,
       calls[0]!.at,
     );
+  // Protobuf would turn a state that is null into 0, and DELIMITED an empty string into null.
+  const format = hasExtensions(environment) ? growingFormat(input.valueFormat) : input.valueFormat;
+  const key: KeyShape = keys === null ? input.key : { ...input.key, fields: keyFields(groupBy!, keys), window: null };
   const windowing = window && windowingOf(window, analysis.emit === "FINAL", environment);
-  const isRekeyed = input.type === "TABLE" || !hasKey || input.key.window !== null;
-  const key: KeyShape = isRekeyed ? { ...input.key, fields: keyFields(groupBy!, keys), window: null } : input.key;
-  const resultOf = (run: QueryRun) => resultReader(new Aggregator(kept.length, aggregates, run), window !== null);
+  const resultOf = (run: QueryRun) => resultReader(new Aggregator(aggregates, run), groupBy!.length, window !== null);
   const build = (context: Build): RowTable => {
     const { run } = context;
-    const aggregator = new Aggregator(kept.length, aggregates, run);
-    const [keyOf, inputOf] = [groupKeyOf(keys, groupBy!, run), projector(inputs, run, "Aggregate.Prepare")];
-    const grouped = { ...internalSerdes(key, input.valueFormat, inputFields, run.registry), name: "Aggregate-GroupBy" };
-    const options = { ...internalSerdes(key, input.valueFormat, stored, run.registry), store: aggregateStore };
-    const create = () => aggregator.create();
-    const add = (_: Key, row: Row, group: Row) => aggregator.add(group, row);
-    const regroup = (_: Key | null, row: Row) => ({ key: keyOf(row) as Key, value: inputOf(row) });
-    if (input.type === "TABLE") {
-      const retract = (_: Key, row: Row, group: Row) => aggregator.retract(group, row);
-      return input
-        .build(context)
-        .groupBy(regroup, grouped)
-        .aggregate(create, add, retract, options)
-        .mapValues(resultOf(run));
-    }
-    const rows = input.build(context).filter((_, row): row is Row => row !== null);
-    const groups = (isRekeyed ? rows.map(regroup) : rows.mapValues(inputOf)).groupByKey(
-      grouped as never,
-    ) as KGroupedStream<Key, Row>;
-    if (windowing === null) return groups.aggregate(create, add, options).mapValues(resultOf(run));
-    const { retentionMs, strategy, windows } = windowing;
-    const merge = (_: Key, one: Row, other: Row) => aggregator.merge(one, other);
+    const inputFields = inputs.map(({ type }, index) => ({ name: `KSQL_INTERNAL_COL_${index}`, type }));
+    const groups: Groups = {
+      aggregator: new Aggregator(aggregates, run),
+      keyOf: keys && groupKeyOf(keys, groupBy!, run),
+      inputOf: projector(inputs, run, "Aggregate.Prepare"),
+      grouped: { ...internalSerdes(key, format, inputFields, run.registry), name: "Aggregate-GroupBy" },
+      stored: { ...internalSerdes(key, format, stored, run.registry), store: aggregateStore },
+    };
     const table =
-      windows instanceof SessionWindows
-        ? groups
-            .windowedBy(windows)
-            .emitStrategy(strategy)
-            .aggregate(create, add, merge, { ...options, retentionMs })
-        : groups
-            .windowedBy(windows)
-            .emitStrategy(strategy)
-            .aggregate(create, add, { ...options, retentionMs });
-    return (table as RowTable).mapValues(resultOf(run));
+      input.type === "TABLE"
+        ? overTable(input.build(context), groups)
+        : overStream(input.build(context), groups, windowing);
+    return table.mapValues(resultOf(run));
   };
   const text = `[ AGGREGATE ] ${calls.map(expressionText).join(", ")} BY ${groupBy!.map(expressionText).join(", ") || "nothing"}`;
   return {
@@ -127,10 +108,49 @@ export function aggregateStep(
     valueFormat: input.valueFormat,
     description: described(window === null ? text : `${text} IN ${window.type} WINDOWS`, input),
     stored,
-    isRekeyed,
+    isRekeyed: keys !== null,
     resultOf,
     build,
   };
+}
+
+interface Groups {
+  readonly aggregator: Aggregator;
+  /** Null: the records have the keys of their groups already. */
+  readonly keyOf: ((row: Row) => Key | null) | null;
+  /** Computes the arguments of the aggregates. */
+  readonly inputOf: (row: Row) => Row;
+  readonly grouped: Grouped<Key, Row>;
+  readonly stored: Materialized<Key, Row>;
+}
+
+function overTable(table: RowTable, { aggregator, grouped, inputOf, keyOf, stored }: Groups): RowTable {
+  return table
+    .groupBy((_, row) => ({ key: keyOf!(row) as Key, value: inputOf(row) }), grouped)
+    .aggregate(
+      () => aggregator.create(),
+      (_, input, group) => aggregator.add(group, input),
+      (_, input, group) => aggregator.retract(group, input),
+      stored,
+    );
+}
+
+function overStream(stream: RowStream, groups: Groups, windowing: ReturnType<typeof windowingOf> | null): RowTable {
+  const { aggregator, grouped, inputOf, keyOf, stored } = groups;
+  const create = () => aggregator.create();
+  const add = (_: Key, input: Row, group: Row) => aggregator.add(group, input);
+  // Streams' windows would take the records without a value too.
+  const rows = stream.filter((_, row): row is Row => row !== null);
+  const inputs =
+    keyOf === null ? rows.mapValues(inputOf) : rows.map((_, row) => ({ key: keyOf(row), value: inputOf(row) }));
+  const byKey = inputs.groupByKey(grouped as never) as KGroupedStream<Key, Row>;
+  if (windowing === null) return byKey.aggregate(create, add, stored);
+  const { retentionMs, strategy, windows } = windowing;
+  const options = { ...stored, retentionMs };
+  if (!(windows instanceof SessionWindows))
+    return byKey.windowedBy(windows).emitStrategy(strategy).aggregate(create, add, options) as RowTable;
+  const merge = (_: Key, one: Row, other: Row) => aggregator.merge(one, other);
+  return byKey.windowedBy(windows).emitStrategy(strategy).aggregate(create, add, merge, options) as RowTable;
 }
 
 function keyFields(groupBy: readonly Expression[], keys: readonly TypedExpression[]): Field[] {
@@ -143,12 +163,10 @@ function keyFields(groupBy: readonly Expression[], keys: readonly TypedExpressio
   );
 }
 
-function resultReader(aggregator: Aggregator, isWindowed: boolean): (group: Row, key: Key | null) => Row {
-  if (!isWindowed) return (group) => aggregator.results(group);
-  return (group, key) => {
-    const { end, start } = (key as Windowed<Row>).window;
-    const row = aggregator.results(group);
-    row.push(start, end);
+function resultReader(aggregator: Aggregator, keyCount: number, isWindowed: boolean) {
+  return (group: Row, key: Key | null): Row => {
+    const row = aggregator.appendResults(group, keyRow(key!).slice(0, keyCount));
+    if (isWindowed) row.push((key as Windowed<Row>).window.start, (key as Windowed<Row>).window.end);
     return row;
   };
 }
@@ -157,10 +175,10 @@ function resultReader(aggregator: Aggregator, isWindowed: boolean): (group: Row,
 function groupKeyOf(keys: readonly TypedExpression[], groupBy: readonly Expression[], run: QueryRun) {
   const keyOf = rowMaker(keys.map((key) => guarded(key, run, "Aggregate.GroupBy", "changed")));
   const errors = groupBy.map((key) => new Error(`The row belongs to no group, because ${expressionText(key)} is null`));
-  return (row: Row): Row | null => {
+  return (row: Row): Key | null => {
     const key = keyOf(row);
     const index = key.indexOf(null);
-    if (index < 0) return key;
+    if (index < 0) return keyOfRow(key);
     run.log("Aggregate.GroupBy", errors[index], row, "skipped");
     return null;
   };

@@ -1,6 +1,6 @@
 // The joins of a plan, from left to right. A joined row is the left row followed by the right one.
 import type { Row } from "@blumfeld/sql/values";
-import { JoinWindows, type KStream, type Windowed } from "@blumfeld/streams";
+import { JoinWindows, type KStream } from "@blumfeld/streams";
 import { typeExpression } from "../../expressions/index.ts";
 import { usesRegistry } from "../../formats/index.ts";
 import { expressionText } from "../../syntax/text.ts";
@@ -14,6 +14,7 @@ import {
   described,
   type Key,
   type KeyShape,
+  keyOfRow,
   keyRow,
   mapped,
   type Relation,
@@ -148,16 +149,20 @@ function joinKeyOf({ environment, join, prefix }: JoinPlan, side: Side, { slots 
   const keyOf = rowMaker(
     join.pairs.map((pair) => guarded(typeExpression(pair[side], scope), run, `${prefix}Join`, "changed")),
   );
-  return (row: Row): Row | null => {
+  return (row: Row): Key | null => {
     const key = keyOf(row);
-    return key.includes(null) ? null : key;
+    return key.includes(null) ? null : keyOfRow(key);
   };
 }
 
 function joinerOf(left: Shape, right: Shape): (left: Row | null, right: Row | null) => Row {
   const nullsOf = ({ slots }: Shape): Row => slots.map(() => null);
   const [noLeft, noRight] = [nullsOf(left), nullsOf(right)];
-  return (ofLeft, ofRight) => [...(ofLeft ?? noLeft), ...(ofRight ?? noRight)];
+  return (ofLeft, ofRight) => {
+    const row = (ofLeft ?? noLeft).slice();
+    for (const value of ofRight ?? noRight) row.push(value);
+    return row;
+  };
 }
 
 const serdesOf = ({ key, slots, valueFormat }: Shape, { run }: Build) =>
@@ -195,7 +200,7 @@ function joinTables(plan: JoinPlan, left: Relation, right: Relation, build: Buil
   const joiner = joinerOf(left, right);
   const [table, other] = [left.build(build), right.build(build)] as [RowTable, RowTable];
   if (sides === "foreignKey") {
-    const keyOf: (row: Row) => Row | Windowed<Row> | null = joinKeyOf(plan, "left", left, build.run);
+    const keyOf = joinKeyOf(plan, "left", left, build.run);
     const serdes = serdesOf({ ...left, slots: [...left.slots, ...right.slots] }, build);
     return kind === "INNER" ? table.join(other, keyOf, joiner, serdes) : table.leftJoin(other, keyOf, joiner, serdes);
   }

@@ -7,10 +7,18 @@ import type { Format } from "../../formats/format.ts";
 import type { QueryRun } from "../base/environment.ts";
 import type { Slot } from "../base/layout.ts";
 
-/** The values of a record's key columns, with the window if it has one. */
-export type Key = Row | Windowed<Row>;
+/**
+ * The values of a record's key columns, with the window if it has one. A single string may stand without its row:
+ * Streams reads and stores such keys much faster.
+ */
+export type Key = string | Row | Windowed<string | Row>;
 
-export const keyRow = (key: Key): Row => (Array.isArray(key) ? key : (key as Windowed<Row>).key);
+export function keyRow(key: Key): Row {
+  if (typeof key === "string") return [key];
+  return Array.isArray(key) ? key : keyRow((key as Windowed<Row>).key);
+}
+
+export const keyOfRow = (row: Row): string | Row => (row.length === 1 && typeof row[0] === "string" ? row[0] : row);
 
 export interface KeyShape {
   readonly fields: readonly Field[];

@@ -1,5 +1,5 @@
 // The serdes of a query's topics and stores. Internal ones take the formats of the sources, as in ksqlDB.
-import type { Serde } from "@blumfeld/client";
+import { type Serde, string } from "@blumfeld/client";
 import type { RegistryClient } from "@blumfeld/registry/client";
 import type { Row } from "@blumfeld/sql/values";
 import { sessionWindowed, timeWindowed } from "@blumfeld/streams";
@@ -23,8 +23,24 @@ export const keyShapeOf = ({ columns, formats, window }: Source): KeyShape => ({
   window,
 });
 
+const textKeys: Serde<string | Row> = {
+  ...string(),
+  serialize: (key) => (typeof key === "string" ? key : (key[0] as string)),
+};
+
+function takingStrings(serde: Serde<Row>): Serde<string | Row> {
+  const rowOf = (key: string | Row) => (typeof key === "string" ? [key] : key);
+  return {
+    ...copied(serde),
+    serialize: (key, context) => serde.serialize(rowOf(key), context),
+    headers: serde.headers && ((key, context) => serde.headers!(rowOf(key), context)),
+    prepareWrite: serde.prepareWrite && ((key, context) => serde.prepareWrite!(rowOf(key), context)),
+  };
+}
+
 export function keySerde({ fields, format, window }: KeyShape, registry: RegistryClient | null): Serde<Key> {
-  const inner = rowSerde(format, "key", fields, registry);
+  const isText = format.name === "KAFKA" && fields[0]?.type.kind === "VARCHAR";
+  const inner = isText ? textKeys : takingStrings(rowSerde(format, "key", fields, registry));
   if (window === null) return inner as Serde<Key>;
   return (window.sizeMs === null ? sessionWindowed(inner) : timeWindowed(inner, window.sizeMs)) as Serde<Key>;
 }
@@ -35,10 +51,11 @@ export function sourceSerdes(source: Source, registry: RegistryClient | null): R
   return { key: keySerde(keyShapeOf(source), registry), value: nullable(value) };
 }
 
-function nullable(serde: Serde<Row>): Serde<Row> {
+const nullable = (serde: Serde<Row>): Serde<Row> => ({ ...copied(serde), isNullable: true });
+
+function copied(serde: Serde<Row>): Serde<Row> {
   return {
     name: serde.name,
-    isNullable: true,
     serialize: serde.serialize.bind(serde),
     deserialize: serde.deserialize.bind(serde),
     headers: serde.headers?.bind(serde),
