@@ -99,8 +99,8 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    */
   readonly memory?: StreamsMemory;
   /**
-   * For a process with many applications: how long a thread whose tasks have nothing to do may sleep. A record wakes it
-   * at once, but a rebalance may wait this long. Default: 100.
+   * For a process with many applications: how long a thread whose tasks have nothing to do may sleep. A record or a rebalance
+   * wakes it at once, but new partitions may wait this long. Default: 100.
    */
   readonly idleSleepMsMax?: number;
   /** The time between two commits, in milliseconds. Default: 30,000, or 100 with "exactly_once_v2". Kafka's `commit.interval.ms`. */

@@ -156,6 +156,11 @@ export class StorePlaces {
   }
 }
 
-function storesOf({ nodes }: TaskPart): Set<string> {
-  return new Set(nodes.flatMap((node) => (node.kind === "processor" ? node.stores : [])));
+/** Each read of a store looks its part up. */
+const knownStores = new WeakMap<TaskPart, ReadonlySet<string>>();
+
+function storesOf(part: TaskPart): ReadonlySet<string> {
+  if (!knownStores.has(part))
+    knownStores.set(part, new Set(part.nodes.flatMap((node) => (node.kind === "processor" ? node.stores : []))));
+  return knownStores.get(part)!;
 }

@@ -112,6 +112,10 @@ export const serverSettings = defineServiceSettings({
     int(1_000, medium, atLeast(0)),
     "The most pull queries that this server runs at the same time.",
   ),
+  "ksql.query.pull.forwarding.timeout.ms": setting(
+    long(3_000, low, atLeast(1)),
+    "How long another server may take to respond. After that it counts as unresponsive.",
+  ),
   "ksql.query.persistent.max.bytes.buffering.total": setting(
     long(128 * mebibyte, low, atLeast(-1)),
     "The bound for the caches of all persistent queries together. -1: none.",

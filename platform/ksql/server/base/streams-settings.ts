@@ -58,9 +58,13 @@ function converted(texts: ReadonlyMap<string, string>) {
 /** Later layers win, whichever prefix or older name they use. Throws an SqlError for an invalid value. */
 export function streamsOptionsOf(...layers: readonly Properties[]): Tuning {
   const texts = new Map<string, string>();
-  for (const [given, value] of layers.flatMap((layer) => Object.entries(layer))) {
+  const byLength = (layer: Properties) =>
+    Object.entries(layer).sort(([one], [other]) => bareName(one).length - bareName(other).length);
+  for (const [given, value] of layers.flatMap(byLength)) {
     const name = bareName(given).replace(/^cache\.max\.bytes\.buffering$/, "statestore.cache.max.bytes");
     if (Object.hasOwn(querySettings, given) || Object.hasOwn(withoutEffect, name)) continue;
+    // Streams would prefer an earlier layer's name with a prefix.
+    for (const earlier of texts.keys()) if (earlier.replace(clientPrefix, "") === name) texts.delete(earlier);
     if (name === "processing.guarantee") texts.set(name, guaranteeOf(value));
     else texts.set(name, name.endsWith("auto.offset.reset") ? value.toLowerCase() : value);
   }
@@ -73,6 +77,8 @@ export function streamsOptionsOf(...layers: readonly Properties[]): Tuning {
       ["task.timeout.ms", tuning.taskTimeoutMs, 1],
     ] as const)
       if (value !== undefined && value < least) throw new RangeError(`${name}=${value} must be at least ${least}`);
+    if (![undefined, "read_committed", "read_uncommitted"].includes(tuning.isolationLevel))
+      throw new RangeError(`isolation.level=${tuning.isolationLevel} must be read_committed or read_uncommitted`);
     // In Kafka Streams 0 means "as often as possible".
     return tuning.commitIntervalMs === 0 ? { ...tuning, commitIntervalMs: 1 } : tuning;
   } catch (error) {

@@ -33,7 +33,7 @@ const defaults: Tuning = {
   commitIntervalMs: 2000,
   cacheBytesMax: 10_000_000,
   sessionTimeoutMs: 15_000,
-  idleSleepMsMax: 2000,
+  idleSleepMsMax: 10_000,
 };
 export const fetchWaitMsMax = 10_000;
 

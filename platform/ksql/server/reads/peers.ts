@@ -9,7 +9,6 @@ import type { Parts } from "../queries/parts.ts";
 export const peerPath = "/blumfeld/v1";
 export type PeerRoute = "facts" | "rows" | "close-push";
 
-const responseMsMax = 3000;
 const rejoinMs = 5000;
 
 export const hostOf = (url: string): string => url.replace(/^\w+:\/\//, "");
@@ -45,7 +44,7 @@ export class Peers {
       method: "POST",
       headers: { "content-type": "application/json", ...(authorization !== null && { authorization }) },
       body: JSON.stringify({ ...body, serviceId: this.#parts.serviceId }),
-      timeoutMs: responseMsMax,
+      timeoutMs: this.#parts.context.settings.get("ksql.query.pull.forwarding.timeout.ms"),
       signal,
     });
     const json = response.json() as { readonly message?: string; readonly error_code?: number } | undefined;

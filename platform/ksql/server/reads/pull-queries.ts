@@ -4,6 +4,7 @@ import { HttpError, type User } from "@blumfeld/service";
 import type { Row } from "@blumfeld/sql/values";
 import type { QueryRequest } from "../../api/index.ts";
 import { refusal } from "../../base/errors.ts";
+import type { Source } from "../../catalog/source.ts";
 import { offsetResetOf, type PullPlan, pullStream, pullTable, type StoredTable } from "../../plan/index.ts";
 import type { History } from "../commands/history.ts";
 import type { Parts } from "../queries/parts.ts";
@@ -28,6 +29,7 @@ export class PullQueries {
   readonly #queries: PersistentQueries;
   readonly #peers: Peers;
   readonly #total: Counter;
+  readonly #makers = new WeakMap<Source, string>();
 
   constructor(parts: Parts, history: History, queries: PersistentQueries, peers: Peers) {
     this.#parts = parts;
@@ -83,7 +85,9 @@ export class PullQueries {
 
   #ofTable(user: User, plan: PullPlan, request: QueryRequest): Rows {
     const { source } = plan;
-    const queryId = this.#history.catalog.makerOf(source.name)?.id ?? "";
+    // A table gets another query only together with a new definition.
+    if (!this.#makers.has(source)) this.#makers.set(source, this.#history.catalog.makerOf(source.name)?.id ?? "");
+    const queryId = this.#makers.get(source)!;
     const runner = this.#queries.runners.get(queryId);
     if (runner === undefined)
       throw refusal(

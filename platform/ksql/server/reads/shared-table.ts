@@ -15,6 +15,7 @@ import { type Page, type PartitionRead, readPartition, type SentPage, wireFor } 
 /** How long a read waits for a query that starts, or for a partition that moves. */
 const movedMsMax = 10_000;
 const retryMs = 100;
+const everyKey: KeyRange = { from: null, to: null };
 
 /** For each query, the server that has last answered for each partition. */
 const lastHolders = new WeakMap<QueryRunner, Map<number, string>>();
@@ -48,7 +49,16 @@ export class SharedTable implements TableStore {
   }
 
   async *all(range: KeyRange): AsyncIterable<readonly StoredEntry[]> {
-    for (const partition of await this.#partitions()) yield* this.#pages({ partition, lookUp: null, range });
+    for (const partition of await this.#partitions()) {
+      let after: string | null = null;
+      do {
+        const page: Page = await this.#page({ partition, lookUp: null, range, after, lagMax: null });
+        yield page.entries;
+        after = page.next;
+        // A scan of a local store never waits, and would hold up all other work.
+        await new Promise(setImmediate);
+      } while (after !== null);
+    }
   }
 
   async #partitions(): Promise<number[]> {
@@ -56,30 +66,31 @@ export class SharedTable implements TableStore {
     return Array.from({ length: await application.query(table!.store).partitionCount() }, (_, partition) => partition);
   }
 
-  async #entries(partition: number, lookUp: LookUp): Promise<StoredEntry[]> {
-    const entries: StoredEntry[] = [];
-    for await (const page of this.#pages({ partition, lookUp, range: { from: null, to: null } })) entries.push(...page);
+  async #entries(partition: number, lookUp: LookUp): Promise<readonly StoredEntry[]> {
+    const read = { partition, lookUp, range: everyKey, after: null, lagMax: null };
+    let { entries, next } = await this.#page(read);
+    while (next !== null) {
+      const page = await this.#page({ ...read, after: next });
+      [entries, next] = [[...entries, ...page.entries], page.next];
+    }
     return entries;
   }
 
-  async *#pages(wanted: Omit<PartitionRead, "after" | "lagMax">): AsyncIterable<readonly StoredEntry[]> {
+  async #page(read: PartitionRead): Promise<Page> {
     const { request, source } = this.#options;
     const { settings } = request;
-    const lagMax = settings.get("ksql.query.pull.max.allowed.offset.lag") ?? Number.MAX_SAFE_INTEGER;
-    const mayUseCopy = settings.get("ksql.query.pull.enable.standby.reads");
-    for (let after: string | null = null; ; ) {
-      const read: PartitionRead = { ...wanted, after, lagMax: null };
-      const page: Page = await this.#awaited(
-        async () => (await this.#read(read)) ?? (mayUseCopy ? this.#read({ ...read, lagMax }) : null),
-        () =>
-          `No server has partition ${wanted.partition} of ${source.name} now${this.#problem}. Try again when its query runs.`,
-      );
-      yield page.entries;
-      after = page.next;
-      if (after === null) return;
-      // A scan of a local store never waits, and would hold up all other work.
-      await new Promise(setImmediate);
-    }
+    const ofCopy = () =>
+      settings.get("ksql.query.pull.enable.standby.reads")
+        ? this.#read({
+            ...read,
+            lagMax: settings.get("ksql.query.pull.max.allowed.offset.lag") ?? Number.MAX_SAFE_INTEGER,
+          })
+        : null;
+    return this.#awaited(
+      async () => (await this.#read(read)) ?? ofCopy(),
+      () =>
+        `No server has partition ${read.partition} of ${source.name} now${this.#problem}. Try again when its query runs.`,
+    );
   }
 
   /** The application knows the store's keys and partitions, also if it has none of them. */
@@ -95,17 +106,15 @@ export class SharedTable implements TableStore {
 
   async #awaited<Result>(look: () => Promise<Result | null>, problem: () => string): Promise<Result> {
     const { clock, timers } = this.#options.parts.context;
-    const { signal } = this.#options.request;
-    for (
-      const endMs = clock.monotonicMs() + movedMsMax;
-      clock.monotonicMs() < endMs;
-      await sleep(timers, retryMs, signal)
-    ) {
-      signal.throwIfAborted();
+    const endMs = clock.monotonicMs() + movedMsMax;
+    for (;;) {
       const result = await look();
       if (result !== null) return result;
+      if (clock.monotonicMs() >= endMs) throw unavailable(problem());
+      const { signal } = this.#options.request;
+      await sleep(timers, retryMs, signal);
+      signal.throwIfAborted();
     }
-    throw unavailable(problem());
   }
 
   async #read(read: PartitionRead): Promise<Page | null> {

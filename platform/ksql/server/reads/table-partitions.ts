@@ -1,7 +1,8 @@
 // Reads the partitions of a table that this server has, and turns their rows into JSON for another server. The rows are
 // those of the table's topic: a store may hold more, such as the groups that HAVING excludes.
+import { RecentMap } from "@blumfeld/core/base";
 import type { Row } from "@blumfeld/sql/values";
-import { StoreElsewhere, type ValueAndTimestamp, type Windowed } from "@blumfeld/streams";
+import { StoreElsewhere, type StoreQuery, type ValueAndTimestamp, type Windowed } from "@blumfeld/streams";
 import { type Field, keyColumns, valueColumns } from "../../base/columns.ts";
 import type { Source } from "../../catalog/source.ts";
 import { rowSerde } from "../../formats/index.ts";
@@ -39,11 +40,7 @@ export async function readPartition(
     if (lags.some((each) => each.store === name && each.partition === partition && each.offsetLag > lagMax))
       return null;
   }
-  const store = application.query<Row, StoredEntry["value"]>(name, {
-    partition,
-    isLocal: true,
-    includesStandby: lagMax !== null,
-  });
+  const store = storeOf(running, partition, lagMax !== null);
   try {
     if (lookUp !== null && source.window === null) {
       const value = await store.get(lookUp.key);
@@ -55,6 +52,23 @@ export async function readPartition(
     if (error instanceof StoreElsewhere) return null;
     throw error;
   }
+}
+
+type Store = StoreQuery<Row, StoredEntry["value"]>;
+
+/** Made once for each application and partition. */
+const activeStores = new WeakMap<Running, RecentMap<number, Store>>();
+const partitionsMax = 1000;
+
+function storeOf(running: Running, partition: number, includesStandby: boolean): Store {
+  const open = (): Store =>
+    running.application.query(running.table!.store, { partition, isLocal: true, includesStandby });
+  if (includesStandby) return open();
+  const stores = activeStores.get(running) ?? new RecentMap<number, Store>(partitionsMax);
+  const store = stores.get(partition) ?? open();
+  stores.set(partition, store);
+  activeStores.set(running, stores);
+  return store;
 }
 
 const asTime = (ms: number): number => Math.min(Math.max(ms, 0), Number.MAX_SAFE_INTEGER);

@@ -61,7 +61,11 @@ export class Permissions {
     of: (item: Item) => readonly string[],
   ): Promise<Item[]> {
     const all = [...items];
-    const allowed = await this.allowed(user, operation, all.flatMap(of));
+    const allowed = await this.allowed(
+      user,
+      operation,
+      all.flatMap((item) => of(item)),
+    );
     return all.filter((item) => of(item).every((topic) => allowed.has(topic)));
   }
 

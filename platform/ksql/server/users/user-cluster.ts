@@ -3,7 +3,7 @@ import { type Admin, KafkaError, type PartitionOffset, type TopicPartitionInput 
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { RegistryClient } from "@blumfeld/registry/client";
-import type { User } from "@blumfeld/service";
+import { grantingStep, HttpError, type User } from "@blumfeld/service";
 import type { GroupOffsets, ListedTopic } from "../../api/index.ts";
 import { refusal } from "../../base/errors.ts";
 import type { QuerySettings } from "../../base/query-settings.ts";
@@ -34,6 +34,7 @@ export class UserCluster implements Cluster {
     ]);
     const { error, partitions } = described!;
     if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return null;
+    if (error?.code === "TOPIC_AUTHORIZATION_FAILED") throw this.#refusal("describe", name);
     if (error !== null) throw error;
     const retention = configs!.entries.find((entry) => entry.name === "retention.ms")?.value;
     const retentionMs = retention == null ? null : Math.min(Number(retention), Number.MAX_SAFE_INTEGER);
@@ -49,6 +50,7 @@ export class UserCluster implements Cluster {
     const { error } = (
       await admin.createTopics([{ name, partitions, replicationFactor: replicas ?? undefined, configs }])
     )[0]!;
+    if (error?.code === "TOPIC_AUTHORIZATION_FAILED") throw this.#refusal("create", name);
     if (error?.code === "TOPIC_ALREADY_EXISTS")
       throw new TopicAppeared(`The topic ${name} was created meanwhile. Try again.`);
     if (error !== null)
@@ -63,6 +65,13 @@ export class UserCluster implements Cluster {
   async deleteTopic(name: string): Promise<void> {
     const { error } = (await (await this.#user.admin()).deleteTopics([name]))[0]!;
     if (error !== null && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+  }
+
+  #refusal(operation: "describe" | "create", name: string): HttpError {
+    const user = this.#user.name;
+    const problem = `${user === null ? "The server's user" : `User:${user}`} has no ${operation} permission on topic ${name}`;
+    const nextStep = grantingStep(user ?? "NAME", { operation, type: "topic", name });
+    return new HttpError(403, `${problem}; ${nextStep}`, { code: 40301 });
   }
 }
 

@@ -458,8 +458,9 @@ export class KafkaStreams implements AsyncDisposable {
   #runningQueries(): ApplicationQueries {
     if (this.#topology === null)
       throw new StreamsError("the application must be started before its stores can be read");
+    if (this.#queries !== null) return this.#queries;
     const options = { ...this.#moduleOptions, ...this.#options };
-    this.#queries ??= new ApplicationQueries(this.#topology.definition, options, this.#endpoints, (store, question) =>
+    this.#queries = new ApplicationQueries(this.#topology.definition, options, this.#endpoints, (store, question) =>
       this.#answer(store, question),
     );
     return this.#queries;

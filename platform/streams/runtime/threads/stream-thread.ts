@@ -33,6 +33,9 @@ const pollMs = 100;
 /** How long a fetch waits for records while asynchronous functions are in flight, because their results must be passed on soon. */
 const waitingPollMs = 5;
 const retryMs = 500;
+/** A thread with standby tasks looks after them this often. */
+const copiesRestMs = 1000;
+const woken = Symbol("woken");
 /** If processing has held the event loop for this long, the thread waits up to `heartbeatWaitMsMax` for a heartbeat that is due. */
 const slowTurnMs = 200;
 const heartbeatWaitMsMax = 1000;
@@ -54,6 +57,7 @@ export class StreamThread implements ApplicationThread {
   readonly #damagedFiles = new DamagedFiles();
   #state: StreamsState = "created";
   #isPaused = false;
+  #rest = new AbortController();
   #nextCommitMs = 0;
   /** Whether records were processed since the last commit. */
   #hasUncommitted = false;
@@ -76,6 +80,7 @@ export class StreamThread implements ApplicationThread {
       if (this.#stop.signal.aborted) this.#parts.commits.abandon();
     };
     this.#meter = new ThreadMeter(this.#clock);
+    this.#stop.signal.addEventListener("abort", () => this.#rest.abort(woken));
   }
 
   get state(): StreamsState {
@@ -150,6 +155,7 @@ export class StreamThread implements ApplicationThread {
   }
 
   setPaused(isPaused: boolean): void {
+    if (isPaused !== this.#isPaused) this.#rest.abort(woken);
     this.#isPaused = isPaused;
   }
 
@@ -227,7 +233,10 @@ export class StreamThread implements ApplicationThread {
     signal.addEventListener("abort", leave, { once: true });
     try {
       await group.start({
-        onTasks: (assigned) => tasks.assign(assigned),
+        onTasks: (assigned) => {
+          this.#rest.abort(woken);
+          return tasks.assign(assigned);
+        },
         onEndpoints: (endpoints) => this.#listener.onEndpoints(endpoints),
         onStatus: (status) => this.#onStatus(status),
         onError: (error) => {
@@ -268,7 +277,7 @@ export class StreamThread implements ApplicationThread {
         await commits.ready(signal);
         if (await globalTables.isTooOld(retention)) await this.#refillGlobalTables();
         if (await globalTables.update(signal)) hasMore = true;
-        if (this.#isPaused) await sleep(systemTimers, this.#restMs(), signal);
+        if (this.#isPaused) await this.#restWhilePaused();
         else hasMore = await this.#processTurn(hasMore);
         await commits.output.room();
         this.#givenUp.signal.throwIfAborted();
@@ -302,8 +311,8 @@ export class StreamThread implements ApplicationThread {
     const meter = this.#meter;
     const waitMs = hasMore ? 0 : running.isWaiting || inputs.isPreparing ? waitingPollMs : this.#restMs();
     const polledMs = meter.now();
-    const fetched = await consumer.poll(waitMs, { signal }).catch(async (error: unknown) => {
-      await lostInput.skip(error, signal);
+    const fetched = await consumer.poll(waitMs, { signal: this.#restSignal(waitMs) }).catch(async (error: unknown) => {
+      if (error !== woken) await lostInput.skip(error, signal);
       return [];
     });
     meter.polled(polledMs, fetched.length);
@@ -320,14 +329,28 @@ export class StreamThread implements ApplicationThread {
     return isReady;
   }
 
+  #restWhilePaused(): Promise<void> {
+    const waitMs = this.#restMs();
+    return sleep(systemTimers, waitMs, this.#restSignal(waitMs));
+  }
+
+  /** A long wait also ends when the thread gets other tasks, or is paused or resumed. */
+  #restSignal(waitMs: number): AbortSignal {
+    if (waitMs <= pollMs || this.#stop.signal.aborted) return this.#stop.signal;
+    if (this.#rest.signal.aborted) this.#rest = new AbortController();
+    return this.#rest.signal;
+  }
+
   /** How long the thread may wait for records: longer than `pollMs` only if nothing else can become due meanwhile. */
   #restMs(): number {
-    const { options, running, tasks } = this.#parts;
+    const { group, options, running, tasks } = this.#parts;
     if (options.idleSleepMsMax <= pollMs) return options.idleSleepMsMax;
     if (this.#state !== "running" || tasks.hasNewAssignment) return pollMs;
+    const hasCopies = group.tasks.standby.length + group.tasks.warmup.length > 0;
+    const longestMs = hasCopies ? Math.min(options.idleSleepMsMax, copiesRestMs) : options.idleSleepMsMax;
     const untilTimerMs = this.#isPaused ? Number.POSITIVE_INFINITY : running.restsUntilMs - this.#clock.wallMs();
     const untilCommitMs = this.#hasUncommitted ? this.#nextCommitMs - this.#clock.monotonicMs() : untilTimerMs;
-    return Math.max(pollMs, Math.min(options.idleSleepMsMax, untilTimerMs, untilCommitMs));
+    return Math.max(pollMs, Math.min(longestMs, untilTimerMs, untilCommitMs));
   }
 
   /** Reads the global tables again. The tasks use their stores, so they are committed, and opened again afterwards. */
