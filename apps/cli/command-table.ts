@@ -119,14 +119,7 @@ export const commandTable: readonly CommandRow[] = [
   {
     name: "ksql",
     summary: "run ksqlDB's SQL: a prompt, tests, migrations, and moving from ksqlDB",
-    load: async (io) => {
-      const command = (await import("./commands/ksql.ts")).createKsqlCommand(io);
-      if (command.commands.some((each) => each.name() === "start")) return command;
-      const { createServiceCommand } = await import("./services/service-command.ts");
-      return command.addCommand(
-        createServiceCommand(io, serviceTable.find(({ name }) => name === "ksql")!).commands[0]!,
-      );
-    },
+    load: async (io) => (await import("./commands/ksql.ts")).createKsqlCommand(io),
   },
   {
     name: "mirror",

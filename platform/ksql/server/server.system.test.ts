@@ -384,7 +384,7 @@ test("users see, read and change only what they may, and a query stops with its 
   await expect.poll(() => rowsOf(root, "SELECT * FROM ksql_processing_log;"), patiently).toHaveLength(1);
   expect((await rowsOf(root, "SELECT * FROM ksql_processing_log;")).join()).not.toContain("secret");
 
-  const [{ id }] = (await queriesOf(bob)) as [{ id: string }];
+  const { id } = (await queriesOf(bob))[0]!;
   expect(JSON.stringify(await queriesOf(bob))).not.toContain("secret");
   expect([await queriesOf(eve), (await eve.entity("streams", "SHOW STREAMS;")).streams]).toEqual([[], []]);
   const forbidden = [
