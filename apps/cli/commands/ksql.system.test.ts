@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { startKsql } from "@blumfeld/ksql";
 import { creation, type OldValue, oldValue, queryPlan } from "@blumfeld/ksql/import/test-support/old-commands.ts";
+import { startRegistry } from "@blumfeld/registry";
+import { RegistryClient } from "@blumfeld/registry/client";
 import type { RunningService } from "@blumfeld/service";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
@@ -15,12 +17,14 @@ const patiently = { timeout: timeoutMs, interval: 100 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-ksql-"));
 const servers: RunningService[] = [];
 let broker: RunningBroker;
+let registry: RunningService;
 let admin: Admin;
 let producer: Producer;
 
 async function startServer(serviceId: string): Promise<void> {
   const properties = {
     "ksql.service.id": serviceId,
+    "ksql.schema.registry.url": registry.url,
     "ksql.streams.state.dir": join(folder, serviceId),
     "ksql.streams.commit.interval.ms": "100",
   };
@@ -41,6 +45,7 @@ const rows = async (query: string) => (await ksql("--json", query)).out.trim().s
 
 beforeAll(async () => {
   broker = await startBroker({ storage: "memory", port: 0, properties: { "group.initial.rebalance.delay.ms": 0 } });
+  registry = await startRegistry({ bootstrapServers: broker.bootstrap, port: 0 });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
   producer = new Producer({ bootstrapServers: broker.bootstrap });
   await startServer("first_");
@@ -48,6 +53,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all([...servers.map((server) => server.close()), admin.close(), producer.close()]);
+  await registry.close();
   await broker.close();
   rmSync(folder, { recursive: true, force: true });
 }, timeoutMs);
@@ -126,6 +132,7 @@ const grouped = (...aggregationFunctions: string[]) => [
   { "@type": "streamAggregateV1", aggregationFunctions },
   "tableSinkV1",
 ];
+const inAvro = { formats: { keyFormat: { format: "KAFKA" }, valueFormat: { format: "AVRO" } } };
 const oldCommands: readonly OldValue[] = [
   {
     statement:
@@ -166,7 +173,56 @@ const oldCommands: readonly OldValue[] = [
     ddl: creation("Stream", "PLACED", "`SHOP` STRING KEY, `N` INTEGER, `CITY` STRING"),
     query: queryPlan("CSAS_PLACED_9", ["SALES", "SHOPS"], "PLACED", ["streamTableJoinV1", "streamSinkV1"]),
   },
+  {
+    statement:
+      "CREATE SOURCE TABLE KEPT (ID STRING PRIMARY KEY, CITY STRING) WITH (KAFKA_TOPIC='shops', VALUE_FORMAT='JSON');",
+    ddl: creation("Table", "KEPT", "`ID` STRING KEY, `CITY` STRING", { topicName: "shops", isSource: true }),
+    query: queryPlan("CST_KEPT_1", ["KEPT"], null, ["tableSourceV2"]),
+  },
+  {
+    statement: "CREATE STREAM TAPS (N INTEGER) WITH (KAFKA_TOPIC='taps', KEY_FORMAT='KAFKA', VALUE_FORMAT='AVRO');",
+    ddl: creation("Stream", "TAPS", "`N` INTEGER", inAvro),
+  },
+  {
+    statement: derived("TABLE", "TAPPED", "TAPS.N N, COUNT(*) C FROM TAPS TAPS GROUP BY TAPS.N"),
+    ddl: creation("Table", "TAPPED", "`N` INTEGER KEY, `C` BIGINT", inAvro),
+    query: queryPlan("CTAS_TAPPED_8", ["TAPS"], "TAPPED", ["streamGroupByV2", "streamAggregateV1"]),
+  },
 ];
+
+/** An Avro record of optional numbers from 0 to 63, in the registry's framing. */
+async function avro(topic: string, values: Readonly<Record<string, readonly [type: string, value: number]>>) {
+  const fields = Object.entries(values).map(([name, [type]]) => ({ name, type: ["null", type], default: null }));
+  const text = JSON.stringify({
+    type: "record",
+    name: "KsqlDataSourceSchema",
+    namespace: "io.confluent.ksql.avro_schemas",
+    fields,
+  });
+  const { id } = await new RegistryClient({ url: registry.url }).register(`${topic}-value`, {
+    type: "AVRO",
+    text,
+    references: [],
+  });
+  return Buffer.from([0, 0, 0, 0, id, ...Object.values(values).flatMap(([, value]) => [2, 2 * value])]);
+}
+
+/** The state of these two has rows that their sources do not have any more. */
+async function leaveOlderState(): Promise<void> {
+  const kept = `${groupOf("CST_KEPT_1")}-KsqlTopic-Reduce-changelog`;
+  const [between, tapped] = ["GroupBy-repartition", "Aggregate-Materialize-changelog"].map(
+    (name) => `${groupOf("CTAS_TAPPED_8")}-Aggregate-${name}`,
+  );
+  await admin.createTopics([kept, between!, tapped!, "taps", "tapped"].map((name) => ({ name, partitions: 1 })));
+  const stored = await avro(tapped!, { ROWTIME: ["long", 1], N: ["int", 9], KSQL_AGG_VARIABLE_0: ["long", 40] });
+  await Promise.all([
+    producer.send({ topic: kept, key: "z", value: '{"CITY":"Hof","ROWPARTITION":0,"ROWOFFSET":0}' }),
+    producer.send({ topic: tapped!, key: Buffer.from([0, 0, 0, 9]), value: stored }),
+    producer.send({ topic: "taps", value: await avro("taps", { N: ["int", 9] }) }),
+  ]);
+  await admin.alterGroupOffsets(groupOf("CST_KEPT_1"), [{ topic: "shops", partition: 0, offset: 1 }]);
+  await admin.alterGroupOffsets(groupOf("CTAS_TAPPED_8"), [{ topic: "taps", partition: 0, offset: 0 }]);
+}
 
 /** ksqlDB has processed the sales 1 and 2, and not yet the sale 4. Its sinks are left empty, to show what is added. */
 async function leaveOldService(): Promise<void> {
@@ -200,9 +256,11 @@ test(
   "an import continues each query without losing or repeating a record",
   async () => {
     await leaveOldService();
-    const command = ["import", "--service-id", "old_"];
+    await leaveOlderState();
+    const command = ["import", "--service-id", "old_", "--registry", registry.url];
     const traces = async () => [
-      (await admin.listTopics()).map(({ name }) => name).sort(),
+      // The first server may still be deleting the topics of its last query.
+      (await admin.listTopics()).flatMap(({ name }) => (name.includes("first_") ? [] : name)).sort(),
       (await admin.listGroups()).filter(({ groupId }) => groupId.includes("old_")).length,
     ];
     const commandsEnd = () => admin.listOffsets([{ topic: commandTopic, partition: 0, spec: "latest" }]);
@@ -223,6 +281,8 @@ test(
       "CTAS_TOTALS_5 state",
       "CTAS_KINDS_10 rebuild",
       "CSAS_PLACED_11 rebuild",
+      "CST_KEPT_1 state",
+      "CTAS_TAPPED_8 state",
     ]);
     expect(await traces()).toEqual(before);
     const end = await commandsEnd();
@@ -233,6 +293,8 @@ test(
     await expect.poll(() => rows("SELECT * FROM kinds"), patiently).toEqual(['{"SHOP":"a","D":3,"C":3}']);
     await expect.poll(() => rows("SELECT n FROM copy"), patiently).toEqual(['{"N":4}']);
     await expect.poll(() => rows("SELECT n, city FROM placed"), patiently).toEqual(['{"N":4,"CITY":"Ulm"}']);
+    await expect.poll(() => rows("SELECT * FROM kept"), patiently).toEqual(['{"ID":"z","CITY":"Hof"}']);
+    await expect.poll(() => rows("SELECT * FROM tapped"), patiently).toEqual(['{"N":9,"C":41}']);
     expect(await commandsEnd()).toEqual(end);
   },
   timeoutMs,

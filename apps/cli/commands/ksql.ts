@@ -1,5 +1,5 @@
 // `blum ksql`: ksqlDB's shell and its tools. Each tool's code is loaded only when the tool runs.
-import { withConnection } from "@blumfeld/terminal/connection/connection";
+import { commandConfigVariable, profileVariable } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
@@ -27,7 +27,7 @@ Examples:
 
 export function createKsqlCommand(io: CliIo): Command {
   const [start] = createServiceCommand(io, ksqlRow).commands;
-  return withConnection(new Command("ksql"))
+  return new Command("ksql")
     .description("ksqlDB's language on topics.")
     .argument("[url-and-statements...]", "a server's URL, and statements to run; without statements, a prompt")
     .option("--server <url>", `the server ($${serverVariable}; default ${serverDefault})`)
@@ -35,10 +35,16 @@ export function createKsqlCommand(io: CliIo): Command {
     .option("-f, --file <path>", "run a script; - stands for standard input")
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect)
     .option("-d, --define <name=value>", "a variable of the session; may be repeated", collect)
+    .option("--json", "print each row and each other result as a line of JSON")
     .option("--output <format>", "TABULAR, or JSON, which is the same as --json")
     .option("-u, --user <name>", "log in as this user")
     .option("-p, --password <password>", `the user's password ($${serverVariable}_PASSWORD)`)
     .option("--config-file <file>", "a properties file with ssl.* settings, and settings of the session")
+    .option(
+      "--command-config <file>",
+      `take the login and the certificates from a Kafka client's file ($${commandConfigVariable})`,
+    )
+    .option("--profile <name>", `take them from a cluster saved with \`blum profile\` ($${profileVariable})`)
     .option("--query-row-limit <count>", "end each query after this many rows")
     .option("--query-timeout <ms>", "end each query and each PRINT after this time")
     .addCommand(start!)

@@ -49,6 +49,8 @@ function namedIn(entity: Entity): readonly { readonly name: string }[] {
 
 export const promptDialect = (session: KsqlSession, greeting: string): PromptDialect => ({
   name: "ksql",
+  quoted: /'[^']*'|`[^`]*`|"[^"]*"/,
+  lineComment: ksqlDialect.lineComment,
   greeting,
   help,
   completion: {

@@ -146,7 +146,7 @@ async function runFile(script: Script, options: KsqlClientOptions, signal: Abort
     } catch (error) {
       const failure = ksqlFailure(text, error, { script, start });
       if (index === 0 || !(failure instanceof CliFailure)) throw failure;
-      const done = `${script.file} is half done: what its first ${counted(index, "statement")} did stays. The next apply begins it again`;
+      const done = `${script.file} is half done: the statements before this one have run. The next apply runs them again`;
       throw new CliFailure(failure.message, done, failure.exitCode);
     }
   }

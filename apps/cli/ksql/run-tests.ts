@@ -1,9 +1,9 @@
 // Finds the files of `blum ksql test`, runs their tests, and prints the results.
 import { createReadStream, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { createInterface } from "node:readline";
 import { setImmediate } from "node:timers/promises";
 import { compareStrings } from "@blumfeld/core/base";
+import { lineBatches } from "@blumfeld/ksql/client";
 import { errorText, statementsOf } from "@blumfeld/ksql/syntax";
 import {
   answerQuestion,
@@ -80,12 +80,12 @@ export async function runTests(io: CliIo, given: readonly string[], flags: TestF
 }
 
 async function answerCases(io: CliIo, file: string): Promise<void> {
-  for await (const line of createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })) {
-    if (line.trim() === "") continue;
-    io.out(`${await answerQuestion(line)}\n`);
-    // A case may never leave the queue of promises. A full pipe is written only in a turn of the event loop.
-    await setImmediate();
-  }
+  for await (const lines of lineBatches(createReadStream(file)))
+    for (const line of lines) {
+      io.out(`${await answerQuestion(line)}\n`);
+      // A case may never leave the queue of promises. A full pipe is written only in a turn of the event loop.
+      await setImmediate();
+    }
 }
 
 function sqlFilesIn(path: string): string[] {

@@ -8,15 +8,13 @@ import type { CliIo } from "@blumfeld/terminal/io";
 import { type Keyboard, type PasteOptions, PromptKeys } from "./prompt-keys.ts";
 import { warn } from "./run-statements.ts";
 import { type CompletionSource, ShellCompletion } from "./shell-completion.ts";
-import { historyCountMax, ShellHistory } from "./shell-history.ts";
+import { type HistoryDialect, historyCountMax, ShellHistory } from "./shell-history.ts";
 
 /** The words that the shell itself answers. They need no semicolon. */
 const shellWord = /^(quit|exit|help|clear)$/i;
 
 /** The language of a prompt, and what runs its statements. */
-export interface PromptDialect {
-  /** The prompt's word, which also names the file of the history. */
-  readonly name: string;
+export interface PromptDialect extends HistoryDialect {
   readonly greeting: string;
   readonly help: string;
   readonly completion: CompletionSource;
@@ -63,7 +61,7 @@ class Shell {
           options.screen.write(isOn ? "\u001b[?2004h" : "\u001b[?2004l");
       },
     });
-    this.#history = new ShellHistory(io.environment, dialect.name, (text) => warn(io, text));
+    this.#history = new ShellHistory(io.environment, dialect, (text) => warn(io, text));
     this.#recalled = [...this.#history.entries];
     this.#completion = new ShellCompletion(dialect.completion);
     this.#lines = createInterface({

@@ -7,13 +7,22 @@ import type { CliIo } from "@blumfeld/terminal/io";
 
 export const historyCountMax = 1_000;
 
+export interface HistoryDialect {
+  /** The prompt's word, which also names the file of the history. */
+  readonly name: string;
+  /** Matches a string or a quoted name. */
+  readonly quoted: RegExp;
+  readonly lineComment: RegExp;
+}
+
 /** Matches quoted text and block comments, in its group, or else the line ends and line comments between two words. */
-const quotedOrLineEnd = /('[^']*'|`[^`]*`|\/\*[\s\S]*?\*\/)|(?:[ \t]*(?:(?:--|\/\/).*)?\n[ \t]*)+/g;
+const quotedOrLineEnd = ({ lineComment, quoted }: HistoryDialect): RegExp =>
+  new RegExp(String.raw`(${quoted.source}|/\*[\s\S]*?\*/)|(?:[ \t]*(?:${lineComment.source})?\n[ \t]*)+`, "g");
 
 /** Joins the lines of a statement, so that the up arrow brings back all of it. A line end inside quotes is part of a value, so it ends an entry. */
-const entriesOf = (typed: string): string[] =>
+const entriesOf = (typed: string, dialect: HistoryDialect): string[] =>
   `${typed}\n`
-    .replace(quotedOrLineEnd, (_, quoted: string | undefined) => quoted ?? " ")
+    .replace(quotedOrLineEnd(dialect), (_, quoted: string | undefined) => quoted ?? " ")
     .trim()
     .split("\n")
     .filter((line) => line !== "");
@@ -24,13 +33,15 @@ const withNewest = (added: readonly string[], older: readonly string[]): string[
 export class ShellHistory {
   /** The entries, the newest first. */
   entries: readonly string[] = [];
+  readonly #dialect: HistoryDialect;
   readonly #warn: (text: string) => void;
   #path: string | null;
 
   /** The file lies beside the connection profiles. Only the user may read it, because statements may have passwords in their options. */
-  constructor(environment: CliIo["environment"], name: string, warn: (text: string) => void) {
+  constructor(environment: CliIo["environment"], dialect: HistoryDialect, warn: (text: string) => void) {
     const profiles = profilePath(environment);
-    this.#path = profiles === null ? null : join(dirname(profiles), `${name}-history`);
+    this.#path = profiles === null ? null : join(dirname(profiles), `${dialect.name}-history`);
+    this.#dialect = dialect;
     this.#warn = warn;
     this.#withFile((path) => {
       this.entries = readEntries(path);
@@ -38,7 +49,7 @@ export class ShellHistory {
   }
 
   add(typed: string): void {
-    const added = entriesOf(typed);
+    const added = entriesOf(typed, this.#dialect);
     if (added.length === 0) return;
     this.entries = withNewest(added, this.entries);
     this.#withFile((path) => {

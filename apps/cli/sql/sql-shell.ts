@@ -29,6 +29,8 @@ export interface ShellOptions extends ShowOptions, PromptOptions {}
 export function openShell(io: CliIo, session: ShellSession, options: ShellOptions): Promise<void> {
   const dialect: PromptDialect = {
     name: "sql",
+    quoted: /'[^']*'|`[^`]*`/,
+    lineComment: /(?:--|\/\/).*/,
     greeting: "SQL.",
     help,
     completion: { tableLists: ["SHOW TABLES"], isBare, namesOf: (statement) => firstColumnOf(session, statement) },

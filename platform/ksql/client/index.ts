@@ -2,4 +2,4 @@
 export * from "./client.ts";
 export type * from "./entities.ts";
 export { KsqlFailure } from "./failure.ts";
-export { columnsOf, type QueryColumn, type QueryRow } from "./query-response.ts";
+export { columnsOf, lineBatches, type QueryColumn, type QueryRow } from "./query-response.ts";

@@ -13,7 +13,9 @@ export interface History {
 /** Follows `previous` from the current version back to the first. */
 export async function readHistory(metadata: MigrationMetadata): Promise<History> {
   await metadata.checkInitialized();
-  const current = await metadata.read(currentKey);
+  const latest = await metadata.read(currentKey);
+  // An event is written under its version first, and a run may have ended between the two writes.
+  const current = latest?.state === "RUNNING" ? ((await metadata.read(latest.version)) ?? latest) : latest;
   const unfinished = current?.state === "MIGRATED" ? null : current;
   const migrated = current === null || unfinished !== null ? [] : [current];
   for (let later = current; later !== null && later.previous !== noVersion; ) {
