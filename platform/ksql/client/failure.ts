@@ -33,7 +33,9 @@ export const strangeResponse = (url: string, text: string): KsqlFailure =>
 
 export const noResponse = (url: string, reason: string): KsqlFailure =>
   new KsqlFailure(`no ksqlDB server responds at ${url}: ${reason}`, {
-    nextStep: "start one with `blum ksql start`, or name another address",
+    nextStep: /certificate/i.test(reason)
+      ? "name its authority with ssl.truststore.location, and use a host name that its certificate has"
+      : "start one with `blum ksql start`, or name another address",
   });
 
 /** The failure for a response whose status is not 200. */
