@@ -49,8 +49,7 @@ function namedIn(entity: Entity): readonly { readonly name: string }[] {
 
 export const promptDialect = (session: KsqlSession, greeting: string): PromptDialect => ({
   name: "ksql",
-  quoted: /'[^']*'|`[^`]*`|"[^"]*"/,
-  lineComment: ksqlDialect.lineComment,
+  quotedOrLineEnd: /('[^']*'|`[^`]*`|"[^"]*"|\/\*[\s\S]*?\*\/)|(?:[ \t]*(?:--.*)?\n[ \t]*)+/g,
   greeting,
   help,
   completion: {

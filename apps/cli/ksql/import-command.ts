@@ -7,7 +7,7 @@ import type { ImportFlags } from "./run-import.ts";
 
 const examples = `
 Examples:
-  blum ksql import -b kafka1:9092 --service-id default_          show the script, and how each query goes on
+  blum ksql import -b kafka1:9092 --service-id default_          show the script, and how each query continues
   blum ksql import -b kafka1:9092 --service-id default_ --yes    do it, after ksqlDB's servers have stopped`;
 
 export function createImportCommand(io: CliIo): Command {

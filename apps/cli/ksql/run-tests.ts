@@ -1,8 +1,8 @@
 // Finds the files of `blum ksql test`, runs their tests, and prints the results.
 import { createReadStream, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { setImmediate } from "node:timers/promises";
-import { compareStrings } from "@blumfeld/core/base";
+import { compareStrings, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { lineBatches } from "@blumfeld/ksql/client";
 import { errorText, statementsOf } from "@blumfeld/ksql/syntax";
 import {
@@ -84,7 +84,7 @@ async function answerCases(io: CliIo, file: string): Promise<void> {
     for (const line of lines) {
       io.out(`${await answerQuestion(line)}\n`);
       // A case may never leave the queue of promises. A full pipe is written only in a turn of the event loop.
-      await setImmediate();
+      await sleep(systemTimers, 0);
     }
 }
 

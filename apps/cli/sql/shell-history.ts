@@ -10,19 +10,14 @@ export const historyCountMax = 1_000;
 export interface HistoryDialect {
   /** The prompt's word, which also names the file of the history. */
   readonly name: string;
-  /** Matches a string or a quoted name. */
-  readonly quoted: RegExp;
-  readonly lineComment: RegExp;
+  /** Matches quoted text and block comments, in its group, or else the line ends and line comments between two words. */
+  readonly quotedOrLineEnd: RegExp;
 }
-
-/** Matches quoted text and block comments, in its group, or else the line ends and line comments between two words. */
-const quotedOrLineEnd = ({ lineComment, quoted }: HistoryDialect): RegExp =>
-  new RegExp(String.raw`(${quoted.source}|/\*[\s\S]*?\*/)|(?:[ \t]*(?:${lineComment.source})?\n[ \t]*)+`, "g");
 
 /** Joins the lines of a statement, so that the up arrow brings back all of it. A line end inside quotes is part of a value, so it ends an entry. */
 const entriesOf = (typed: string, dialect: HistoryDialect): string[] =>
   `${typed}\n`
-    .replace(quotedOrLineEnd(dialect), (_, quoted: string | undefined) => quoted ?? " ")
+    .replace(dialect.quotedOrLineEnd, (_, quoted: string | undefined) => quoted ?? " ")
     .trim()
     .split("\n")
     .filter((line) => line !== "");

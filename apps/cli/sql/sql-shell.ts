@@ -29,8 +29,7 @@ export interface ShellOptions extends ShowOptions, PromptOptions {}
 export function openShell(io: CliIo, session: ShellSession, options: ShellOptions): Promise<void> {
   const dialect: PromptDialect = {
     name: "sql",
-    quoted: /'[^']*'|`[^`]*`/,
-    lineComment: /(?:--|\/\/).*/,
+    quotedOrLineEnd: /('[^']*'|`[^`]*`|\/\*[\s\S]*?\*\/)|(?:[ \t]*(?:(?:--|\/\/).*)?\n[ \t]*)+/g,
     greeting: "SQL.",
     help,
     completion: { tableLists: ["SHOW TABLES"], isBare, namesOf: (statement) => firstColumnOf(session, statement) },

@@ -1,4 +1,4 @@
-// Decides how a query goes on, and says what that does to its results.
+// Decides how a query continues, and says what that does to its results.
 import { type Properties, querySettingsOf, streamsSetting } from "../base/query-settings.ts";
 import type { Catalog, PersistentQuery } from "../catalog/catalog.ts";
 import type { Source } from "../catalog/source.ts";

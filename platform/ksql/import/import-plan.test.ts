@@ -115,7 +115,7 @@ describe("what still lives", () => {
   });
 });
 
-describe("how a query goes on", () => {
+describe("how a query continues", () => {
   it.each<[OldValue, Scene, string | null]>([
     [count(), {}, null],
     [count(steps("streamGroupByV1")), {}, "streamGroupByV1"],

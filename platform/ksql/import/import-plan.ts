@@ -1,4 +1,4 @@
-// Plans the import of a ksqlDB service: our commands for what still lives there, and how each query goes on.
+// Plans the import of a ksqlDB service: our commands for what still lives there, and how each query continues.
 import { schemaText } from "../base/columns.ts";
 import { errorText, SqlError } from "../base/errors.ts";
 import { type Properties, querySettings, querySettingsOf } from "../base/query-settings.ts";
