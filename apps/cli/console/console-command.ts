@@ -17,14 +17,15 @@ It listens on this machine only. docs/console.md tells how to give it to others.
 
 /**
  * Creates the command `blum console`, in which the word `start` may be left out. The environment variables
- * BLUM_REGISTRY, BLUM_CONNECT and BLUM_GATEWAY, which other commands use too, say which services the console shows.
+ * BLUM_REGISTRY, BLUM_CONNECT, BLUM_GATEWAY and BLUM_KSQL, which other commands use too, name the console's services.
  */
 export function createConsoleCommand(io: CliIo, row: ServiceRow): Command {
-  const { BLUM_CONNECT: connect, BLUM_GATEWAY: sql, BLUM_REGISTRY: registry } = io.environment;
+  const { BLUM_CONNECT: connect, BLUM_GATEWAY: sql, BLUM_KSQL: ksql, BLUM_REGISTRY: registry } = io.environment;
   const known = {
     ...(registry === undefined ? {} : { "schema.registry.url": registry }),
     ...(connect === undefined ? {} : { "blumfeld.connect.url": connect }),
     ...(sql === undefined ? {} : { "blumfeld.sql.url": sql }),
+    ...(ksql === undefined ? {} : { "blumfeld.ksql.url": ksql }),
   };
   const switches = [{ option: new Option("--read-only", "refuse every change"), setting: "blumfeld.read.only" }];
   return createServiceCommand(io, row, { isStartDefault: true, properties: known, examples, switches });

@@ -56,7 +56,7 @@ export const serviceTable: readonly ServiceRow[] = [
     secured: (folder) => ({
       ...registryLoginIn(folder),
       ...Object.fromEntries(
-        ["connect", "sql", "rest", "mqtt"].map((name) => [`blumfeld.${name}.login`, "SASL_INHERIT"]),
+        ["connect", "sql", "ksql", "rest", "mqtt"].map((name) => [`blumfeld.${name}.login`, "SASL_INHERIT"]),
       ),
     }),
     opened: { "blumfeld.hosts": "localhost" },
@@ -64,6 +64,7 @@ export const serviceTable: readonly ServiceRow[] = [
       registry: "schema.registry.url",
       connect: "blumfeld.connect.url",
       sql: "blumfeld.sql.url",
+      ksql: "blumfeld.ksql.url",
       rest: "blumfeld.rest.url",
       mqtt: "blumfeld.mqtt.url",
     },

@@ -1,8 +1,10 @@
 // POST api/plan and POST api/apply: every change of the cluster and its services. The page first asks for a plan, which says what will happen and can be
 // applied for 10 minutes. Nothing is ever changed without one.
+
 import type { Failure, Place, Thing } from "./common.ts";
 import type { BrokenLine } from "./records.ts";
 import type { SettingsOwner } from "./settings.ts";
+import type { KsqlSession } from "./sql.ts";
 
 export type Change =
   | { readonly kind: "topic.create"; readonly topics: readonly NewTopic[] }
@@ -77,6 +79,8 @@ export type Change =
   | { readonly kind: "schema.setCompatibility"; readonly subject: string | null; readonly level: string | null }
   /** Runs SQL that starts a job or writes into a table. */
   | { readonly kind: "sql.run"; readonly statements: string }
+  /** Runs ksqlDB's statements up to the last one that changes something. PAUSE, RESUME and TERMINATE are among these. */
+  | { readonly kind: "ksql.run"; readonly statements: string; readonly session?: KsqlSession }
   | { readonly kind: "job.stop"; readonly id: string; readonly name: string }
   | { readonly kind: "connector.save"; readonly name: string; readonly config: Readonly<Record<string, string>> }
   | {

@@ -9,6 +9,8 @@ export interface Failure {
   readonly message: string;
   /** What the user can do next. Null if the message already says it. */
   readonly nextStep: string | null;
+  /** Where the mistake is in the SQL that the user has typed. Both numbers count from 1. */
+  readonly at?: { readonly line: number; readonly column: number };
 }
 
 /** The codes of failures that the console itself has found, and not the cluster. */
@@ -93,6 +95,7 @@ export type Thing =
   | { readonly kind: "group"; readonly name: string }
   | { readonly kind: "broker"; readonly name: string }
   | { readonly kind: "connector"; readonly name: string }
+  | { readonly kind: "query"; readonly name: string }
   | { readonly kind: "subject"; readonly name: string }
   | { readonly kind: "transaction"; readonly name: string }
   | { readonly kind: "user"; readonly name: string }

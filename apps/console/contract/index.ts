@@ -4,6 +4,7 @@ export type * from "./cluster.ts";
 export type * from "./common.ts";
 export type * from "./connectors.ts";
 export type * from "./groups.ts";
+export type * from "./ksql.ts";
 export type * from "./overview.ts";
 export type * from "./records.ts";
 export * from "./routes.ts";

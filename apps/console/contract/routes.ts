@@ -15,6 +15,7 @@ import type {
   PluginRow,
 } from "./connectors.ts";
 import type { GroupPage, GroupRow } from "./groups.ts";
+import type { KsqlQueryList, KsqlQueryPage } from "./ksql.ts";
 import type { Changes, Checks, Overview, Picture } from "./overview.ts";
 import type {
   Decoding,
@@ -31,7 +32,7 @@ import type {
 import type { SchemaCandidate, SchemaPage, SchemaVerdict, SubjectRow } from "./schemas.ts";
 import type { LoggedOut, Login, Session } from "./session.ts";
 import type { ComparedTopics, SettingsOwner, SettingsPage } from "./settings.ts";
-import type { JobList, JobPage, QueryPage, QueryRequest } from "./sql.ts";
+import type { JobList, JobPage, QueryPage, QueryRequest, SqlDialect, SqlNames } from "./sql.ts";
 import type { TopicPage, TopicRow } from "./topics.ts";
 
 interface Since {
@@ -86,6 +87,9 @@ export interface GetRoutes {
   };
   readonly "api/jobs": { readonly query: object; readonly answer: JobList };
   readonly "api/job": { readonly query: { readonly id: string }; readonly answer: JobPage };
+  readonly "api/sql-names": { readonly query: { readonly dialect: SqlDialect }; readonly answer: SqlNames };
+  readonly "api/ksql-queries": { readonly query: object; readonly answer: KsqlQueryList };
+  readonly "api/ksql-query": { readonly query: { readonly id: string }; readonly answer: KsqlQueryPage };
   readonly "api/connectors": { readonly query: Since; readonly answer: List<ConnectorRow> };
   readonly "api/connector": { readonly query: { readonly name: string }; readonly answer: ConnectorPage };
   readonly "api/plugins": { readonly query: object; readonly answer: readonly PluginRow[] };

@@ -50,6 +50,7 @@ export interface Services {
   readonly registry: ServiceFacts | null;
   readonly connect: ServiceFacts | null;
   readonly sql: ServiceFacts | null;
+  readonly ksql: ServiceFacts | null;
   readonly rest: ServiceFacts | null;
   readonly mqtt: ServiceFacts | null;
 }

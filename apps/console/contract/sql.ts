@@ -1,12 +1,30 @@
-// POST api/query, GET api/jobs, GET api/job: run SQL on the cluster's topics, and show SQL jobs. The console uses the SQL gateway for all of them.
+// POST api/query, GET api/sql-names, GET api/jobs, GET api/job: run SQL on the cluster's topics, and show Flink SQL's jobs.
+
+/** `flink`: the SQL gateway runs the statements. `ksql`: ksqlDB does. */
+export type SqlDialect = "flink" | "ksql";
+
+/** What SET and DEFINE have said. ksqlDB has no sessions, so the page keeps this and sends it with its statements. */
+export interface KsqlSession {
+  readonly properties: Readonly<Record<string, string>>;
+  readonly variables: Readonly<Record<string, string>>;
+}
 
 /** The body of `POST api/query`. It starts statements, or asks for the next rows of a query. */
 export type QueryRequest =
   | {
+      readonly dialect?: "flink";
       /** SQL. Only the last statement may return rows, and none may change anything beyond the query's own session. */
       readonly statements: string;
       /** `now`: the query ends with the rows that exist. `live`: it goes on with new rows until the page stops it, or stops asking. */
       readonly mode: "now" | "live";
+    }
+  | {
+      readonly dialect: "ksql";
+      /** Only the last statement may be SELECT or PRINT. */
+      readonly statements: string;
+      readonly session?: KsqlSession;
+      /** Whether the change `ksql.run` has applied these statements. Those that it has run are skipped. */
+      readonly isApplied?: boolean;
     }
   | { readonly id: string; readonly isStopped?: boolean };
 
@@ -16,11 +34,28 @@ export interface QueryPage {
   readonly id: string | null;
   readonly columns: readonly QueryColumn[];
   readonly changes: readonly QueryChange[];
+  /** The results of ksqlDB's SHOW, DESCRIBE, EXPLAIN and ASSERT, and remarks on the rows. */
+  readonly reports?: readonly Report[];
+  /** The session after a SET, UNSET, DEFINE or UNDEFINE. */
+  readonly session?: KsqlSession;
+  /** True: the statements change something, so none has run. They need the change `ksql.run`. */
+  readonly needsPlan?: boolean;
 }
+
+/** A result that is complete at once: a sentence, a string with several lines, or a table. */
+export type Report = { readonly title: string } & (
+  | { readonly kind: "remark" }
+  | { readonly kind: "text"; readonly text: string }
+  | {
+      readonly kind: "table";
+      readonly columns: readonly QueryColumn[];
+      readonly rows: readonly QueryChange["cells"][];
+    }
+);
 
 export interface QueryColumn {
   readonly name: string;
-  /** Flink's name of the column's type, without length or precision, such as `DECIMAL`. */
+  /** The name of the column's type, without length or precision, such as `DECIMAL`. */
   readonly type: string;
 }
 
@@ -28,6 +63,22 @@ export interface QueryChange {
   /** `+I` and `+U` add a row to the result, `-U` and `-D` take one away. */
   readonly kind: "+I" | "-U" | "+U" | "-D";
   readonly cells: readonly (string | null)[];
+  /** Identifies the row, in ksqlDB's results. `+U` then replaces the row with this key, and `-D` deletes it. */
+  readonly key?: string;
+}
+
+/** The answer of `GET api/sql-names?dialect=`: what statements can name. */
+export interface SqlNames {
+  readonly sources: readonly SqlSource[];
+  readonly functions: readonly string[];
+}
+
+export interface SqlSource {
+  /** As a statement has to write it, with backquotes if it needs them. The same holds for the columns. */
+  readonly name: string;
+  readonly kind: "stream" | "table";
+  /** Empty for Flink SQL, which would have to read each topic to find them. */
+  readonly columns: readonly string[];
 }
 
 export type JobState = "RUNNING" | "RESTARTING" | "FINISHED" | "CANCELED" | "FAILED" | "SUSPENDED";

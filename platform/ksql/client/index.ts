@@ -3,3 +3,4 @@ export * from "./client.ts";
 export type * from "./entities.ts";
 export { KsqlFailure } from "./failure.ts";
 export { columnsOf, lineBatches, type QueryColumn, type QueryRow } from "./query-response.ts";
+export { schemaTypeText } from "./type-text.ts";

@@ -2,6 +2,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { accessibilityFindings, type OpenedPage } from "../../support/console/browser.ts";
+import { ConsoleClient } from "../../support/console/console-client.ts";
 import { ConsoleLab } from "../../support/console/lab.ts";
 import { exactNumber, fillShop, markup } from "../../support/console/shop.ts";
 
@@ -12,7 +13,7 @@ describe("the console's page", () => {
   let opened: OpenedPage;
   let page: Page;
   beforeAll(async () => {
-    lab = await ConsoleLab.start();
+    lab = await ConsoleLab.start({ services: ["ksql"] });
     await fillShop(lab.bootstrapServers, 240);
     opened = await lab.open();
     page = opened.page;
@@ -109,6 +110,59 @@ describe("the console's page", () => {
       await page.locator(".records td", { hasText: exactNumber }).waitFor();
     },
     msMax,
+  );
+
+  test(
+    "ksqlDB's table changes live with every digit, its query is listed and paused, and leaving ends the push query",
+    async () => {
+      const editor = page.getByRole("textbox", { name: "Statements" });
+      const cells = () => page.getByRole("table", { name: "Result" }).locator("td").allInnerTexts();
+      const patiently = { timeout: msMax };
+      const pay = (key: string, total: string | null) =>
+        lab.producer.send({ topic: "accounts", partition: 0, key, value: total && `{"total":${total}}` });
+      await lab.admin.createTopic({ name: "accounts", partitions: 1 });
+      await pay("ann", exactNumber);
+      await pay("bob", "2");
+      await pay("eve", '"much"');
+      await visit("#/sql");
+      await editor.fill(`SET 'auto.offset.reset' = 'earliest'; DEFINE source = 'accounts';
+CREATE TABLE accounts (name STRING PRIMARY KEY, total BIGINT) WITH (KAFKA_TOPIC = 'accounts', VALUE_FORMAT = 'JSON');
+CREATE TABLE copies AS SELECT name, totl FROM accounts;`);
+      const runPlan = async (): Promise<void> => {
+        await editor.press("Control+Enter");
+        await page.getByText("A query writes into COPIES").waitFor();
+        await page.getByRole("dialog").getByRole("button", { name: "Run" }).click();
+      };
+      await runPlan();
+      expect(await page.locator(".editor .wrong").innerText()).toBe("totl");
+      await editor.fill((await editor.inputValue()).replace("totl", "total"));
+      await runPlan();
+      await page.getByRole("button", { name: "COPIES", exact: true }).waitFor();
+      await page.getByRole("button", { name: "Remove SOURCE" }).waitFor();
+
+      await editor.fill(`SELECT * FROM \${source} `);
+      await editor.pressSequentially("em");
+      await page.getByRole("option", { name: "EMIT" }).waitFor();
+      await page.keyboard.press("Tab");
+      await page.keyboard.type(" CHANGES");
+      await page.keyboard.press("Control+Enter");
+      await expect.poll(cells, patiently).toEqual(["ann", exactNumber, "bob", "2"]);
+      await pay("ann", null);
+      await pay("bob", "3");
+      await expect.poll(cells, patiently).toEqual(["bob", "3"]);
+      await page.getByText("to a client").waitFor();
+      expect(await accessibilityFindings(page)).toEqual([]);
+
+      await page.getByRole("link", { name: /COPIES/ }).click();
+      await page.getByText(/^1 time skipped/).waitFor();
+      await page.getByRole("heading", { name: "Plan" }).waitFor();
+      await page.getByRole("button", { name: /^Pause/ }).click();
+      await page.getByRole("dialog").getByRole("button", { name: "Pause" }).click();
+      await page.locator(".page-head", { hasText: "paused" }).waitFor();
+      const listed = async () => (await new ConsoleClient(lab.url).get("api/ksql-queries")).rows;
+      await expect.poll(listed, patiently).toMatchObject([{ state: "PAUSED", sources: ["ACCOUNTS"], sink: "COPIES" }]);
+    },
+    2 * msMax,
   );
 
   test(

@@ -32,6 +32,10 @@ const services = {
     setting: "blumfeld.sql.url",
     start: async (place: Place) => startService((await import("@blumfeld/sql")).sqlServiceOf([]), place),
   },
+  ksql: {
+    setting: "blumfeld.ksql.url",
+    start: async (place: Place) => (await import("@blumfeld/ksql")).startKsql(place),
+  },
 } as const;
 type ServiceName = keyof typeof services;
 

@@ -82,7 +82,7 @@ async function sendOnce(path: string, init: RequestInit): Promise<Response> {
   serviceAwaySince.set(null);
   if (response.ok) return response;
   const body: unknown = await response.json().catch(() => null);
-  const { code, message, nextStep } = (body ?? {}) as Partial<Failure>;
+  const { at, code, message, nextStep } = (body ?? {}) as Partial<Failure>;
   if (code === "LOGIN_NEEDED") isLoginNeeded.set(true);
   if (code === "CLUSTER_AWAY") clusterRefusals.set(clusterRefusals.get() + 1);
   throw new RequestFailed(
@@ -90,6 +90,7 @@ async function sendOnce(path: string, init: RequestInit): Promise<Response> {
       code: code ?? `HTTP_${response.status}`,
       message: message ?? `The console responded with ${response.status} ${response.statusText} to ${path}`,
       nextStep: nextStep ?? null,
+      at,
     },
     body,
   );

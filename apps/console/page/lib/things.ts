@@ -18,6 +18,8 @@ export function hrefOf(thing: Thing): string {
       return formatAddress(["cluster", "brokers"]);
     case "connector":
       return formatAddress(["connector"], { name: thing.name });
+    case "query":
+      return formatAddress(["query"], { id: thing.name });
     case "subject":
       return formatAddress(["schemas"], { subject: thing.name });
     case "transaction":
@@ -39,6 +41,7 @@ const words: Record<Thing["kind"], string> = {
   group: "group",
   broker: "broker",
   connector: "connector",
+  query: "query",
   subject: "schema",
   transaction: "transaction",
   user: "user",

@@ -2,7 +2,7 @@
 // change back.
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ApplyEnd, ApplyLine, Change, Plan } from "../../contract/index.ts";
+import type { ApplyEnd, ApplyLine, Change, Failure, Plan } from "../../contract/index.ts";
 import { session } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
 import { say } from "./announce.tsx";
@@ -19,6 +19,8 @@ interface ChangeSheetProps {
   verb: string;
   onClose: () => void;
   onDone?: (end: ApplyEnd) => void;
+  /** Called when the change was refused as a whole, so that nothing was changed. */
+  onFailure?: (failure: Failure) => void;
   /** The fields that the user fills in. After every edit, the plan below these fields is made again. */
   children?: ComponentChildren;
   isWide?: boolean;
@@ -26,7 +28,17 @@ interface ChangeSheetProps {
   missing?: string;
 }
 
-export function ChangeSheet({ title, change, verb, onClose, onDone, children, isWide, missing }: ChangeSheetProps) {
+export function ChangeSheet({
+  title,
+  change,
+  verb,
+  onClose,
+  onDone,
+  onFailure,
+  children,
+  isWide,
+  missing,
+}: ChangeSheetProps) {
   const { plan: asked, failure, isPlanning, replan } = usePlan(change);
   const [typed, setTyped] = useState("");
   const applying = useApply((end) => {
@@ -37,6 +49,8 @@ export function ChangeSheet({ title, change, verb, onClose, onDone, children, is
   });
   // The user has confirmed the old plan by typing a text, and has to type it again for the new plan.
   useEffect(() => setTyped(""), [applying.newPlan]);
+  const refusal = failure ?? (applying.end?.outcome === "failed" ? applying.failures[0]?.error : undefined);
+  useEffect(() => refusal && onFailure?.(refusal), [refusal]);
   const environment = useStore(session).value?.cluster?.environment ?? null;
   const plan = applying.newPlan ?? asked;
   const isLoss = plan !== null && (plan.lost !== null || plan.effects.some((effect) => effect.level === "loss"));

@@ -13,6 +13,7 @@ import { ChecksPage } from "../pages/overview/checks-page.tsx";
 import { OverviewPage } from "../pages/overview/overview-page.tsx";
 import { SchemasPage } from "../pages/schemas/schemas-page.tsx";
 import { JobPage } from "../pages/sql/job-page.tsx";
+import { QueryPage } from "../pages/sql/query-page.tsx";
 import { SqlPage } from "../pages/sql/sql-page.tsx";
 import { TopicPage } from "../pages/topic/topic-page.tsx";
 import { ComparePage } from "../pages/topics/compare-page.tsx";
@@ -51,6 +52,8 @@ export function pageFor(path: readonly string[], query: Query): { title: string;
       return { title: "SQL", content: <SqlPage /> };
     case "job":
       return { title: "Job", content: <JobPage key={query.id} id={query.id ?? ""} /> };
+    case "query":
+      return { title: query.id || "Query", content: <QueryPage key={query.id} id={query.id ?? ""} /> };
     case "access":
       return { title: "Access", content: <AccessPage /> };
     case "cluster":

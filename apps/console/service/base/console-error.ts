@@ -47,6 +47,15 @@ export const notRead = (failure: Failure): HttpError => Object.assign(new HttpEr
 export const badRequest = (message: string, nextStep: string | null = null): ConsoleError =>
   new ConsoleError("BAD_REQUEST", message, nextStep);
 
+/** The error for a mistake in SQL. `at` is its place in what the user has typed. */
+export function badStatement(message: string, at: Failure["at"] | null): ConsoleError {
+  if (!at) return badRequest(message);
+  const { column, line } = at;
+  const error = badRequest(message, `look at line ${line}, column ${column}`);
+  Object.assign(error.failure, { at: { line, column } });
+  return error;
+}
+
 /** The error for a service's refusal. Its 401 is not passed on, because the user's session with the console is valid. */
 export const refusedBy = (message: string, status: 401 | 403): ConsoleError =>
   status === 403

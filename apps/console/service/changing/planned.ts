@@ -89,3 +89,7 @@ export const countText = (count: number, singular: string, plural = `${singular}
 
 /** How long a change that cannot be undone waits after the click, so that the user can still stop it. */
 export const regretMs = 5_000;
+
+/** A statement for the audit log: its beginning, up to the first literal, which might be a secret, or comment. */
+export const outlineOf = ({ text }: { readonly text: string }): string =>
+  text.replace(/('|--|\/\*).*/s, "…").replace(/\s+/g, " ");

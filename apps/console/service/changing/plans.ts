@@ -10,6 +10,7 @@ type Load<Kind extends Change["kind"]> = () => Promise<Planner<Kind>>;
 
 const access = () => import("./access-plans.ts");
 const groups = () => import("./group-plans.ts");
+const ksql = () => import("./ksql-plans.ts");
 const replicas = () => import("./replica-plans.ts");
 const roles = () => import("./role-plans.ts");
 const sending = () => import("./send-plans.ts");
@@ -44,6 +45,7 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "schema.delete": async () => (await services()).planDeleteSchema,
   "schema.setCompatibility": async () => (await services()).planCompatibility,
   "sql.run": async () => (await sql()).planStatements,
+  "ksql.run": async () => (await ksql()).planKsql,
   "job.stop": async () => (await sql()).planStopJob,
   "connector.save": async () => (await services()).planConnector,
   "connector.act": async () => (await services()).planConnectorAction,

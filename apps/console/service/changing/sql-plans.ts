@@ -1,21 +1,10 @@
 // Two changes that users can make in the console: running SQL statements that start jobs or write into tables, and stopping a job. The page first shows the
 // effects of the change, and makes it when the user confirms.
-import type { GatewayClient } from "@blumfeld/sql/client";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
-import type { Target } from "../requests/neighbours.ts";
-import { gatewayOf, openSession, runWhole } from "../sql/gateway.ts";
-import { isChange, outlineOf, parsed } from "../sql/statements.ts";
-import { info, loss, one, type Planner, regretMs, sheet } from "./planned.ts";
-
-async function inSession(target: Target, work: (client: GatewayClient) => Promise<unknown>): Promise<void> {
-  const client = await openSession(target, {});
-  try {
-    await work(client);
-  } finally {
-    await client.close().catch(() => {});
-  }
-}
+import { gatewayOf, inSession, runWhole } from "../sql/gateway.ts";
+import { isChange, parsed } from "../sql/statements.ts";
+import { info, loss, one, outlineOf, type Planner, regretMs, sheet } from "./planned.ts";
 
 export const planStatements: Planner<"sql.run"> = async (asked, { statements: script }) => {
   const target = gatewayOf(asked);

@@ -1,4 +1,4 @@
-// `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups and the connectors.
+// `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups, the connectors and ksqlDB's queries.
 
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Finding as Checked } from "@blumfeld/operations/doctor/finding";
@@ -16,7 +16,7 @@ import { shortened } from "./shortened-findings.ts";
  */
 const checksMsMin = 60_000;
 const checkMsOfPartition = 50;
-const connectorsMsMax = 4_000;
+const servicesMsMax = 4_000;
 /** How long the overview waits for what is still being read. It then shows what is known, and the page soon asks again for the rest. */
 const overviewWaitMs = 300;
 const furthestMax = 3;
@@ -87,15 +87,31 @@ async function connectorFindings({ connect }: Neighbours): Promise<Finding[]> {
   });
 }
 
-const connectorChecks = new WeakMap<Neighbours, Cached<readonly Finding[]>>();
+async function queryFindings({ targets }: Neighbours): Promise<Finding[]> {
+  return targets.ksql === null ? [] : (await import("../ksql/pages.ts")).failedQueries(targets.ksql);
+}
 
-function connectorsOf(view: ClusterView, neighbours: Neighbours): Cached<readonly Finding[]> {
-  let cached = connectorChecks.get(neighbours);
-  if (cached === undefined) {
-    cached = new Cached(view.parts, () => connectorFindings(neighbours));
-    connectorChecks.set(neighbours, cached);
-  }
-  return cached;
+/** The checks of the services around the cluster, by their names. */
+const serviceChecks = { connectors: connectorFindings, queries: queryFindings };
+const cachedChecks = new WeakMap<Neighbours, ReadonlyMap<string, Cached<readonly Finding[]>>>();
+
+/** A service that does not respond is a finding too. */
+async function serviceFindings(view: ClusterView, neighbours: Neighbours, waitMs: number): Promise<Finding[]> {
+  const checks =
+    cachedChecks.get(neighbours) ??
+    new Map(
+      Object.entries(serviceChecks).map(([name, find]) => [
+        name,
+        new Cached<readonly Finding[]>(view.parts, () => find(neighbours)),
+      ]),
+    );
+  cachedChecks.set(neighbours, checks);
+  const found = [...checks].map(async ([check, cached]): Promise<readonly Finding[]> => {
+    const { error, value } = await cached.part(servicesMsMax, waitMs);
+    if (error === null || error.code === "READING") return value ?? [];
+    return [...(value ?? []), { level: "warning", check, text: error.message, nextStep: error.nextStep, about: null }];
+  });
+  return (await Promise.all(found)).flat();
 }
 
 async function findings(
@@ -103,26 +119,14 @@ async function findings(
   neighbours: Neighbours,
   waitMs = waitMsMax,
 ): Promise<Part<readonly Finding[]>> {
-  const [own, connectors] = await Promise.all([
+  const [own, services] = await Promise.all([
     checksOf(view).part(
       checksMsMin + (view.topics.described.value?.topics.partitionCount ?? 0) * checkMsOfPartition,
       waitMs,
     ),
-    connectorsOf(view, neighbours).part(connectorsMsMax, waitMs),
+    serviceFindings(view, neighbours, waitMs),
   ]);
-  const away: Finding[] =
-    connectors.error === null || connectors.error.code === "READING"
-      ? []
-      : [
-          {
-            level: "warning",
-            check: "connectors",
-            text: connectors.error.message,
-            nextStep: connectors.error.nextStep,
-            about: null,
-          },
-        ];
-  const all = [...(own.value ?? []).map(findingOf), ...groupFindings(view), ...(connectors.value ?? []), ...away];
+  const all = [...(own.value ?? []).map(findingOf), ...groupFindings(view), ...services];
   return { ...own, value: all };
 }
 

@@ -7,7 +7,7 @@ import type { Clock } from "@blumfeld/core/base";
 import { callHttp, type HttpFetch } from "@blumfeld/host/http";
 import type { ServiceContext, User } from "@blumfeld/service";
 
-export type NeighbourName = "registry" | "connect" | "sql" | "rest" | "mqtt";
+export type NeighbourName = "registry" | "connect" | "sql" | "ksql" | "rest" | "mqtt";
 
 /** A user of the console. */
 export interface Person {
@@ -44,6 +44,7 @@ const probePaths = {
   registry: "/config",
   connect: "/connector-plugins",
   sql: "/jobs/overview",
+  ksql: "/info",
   rest: "/metrics",
   mqtt: "/metrics",
 } as const;
@@ -51,6 +52,7 @@ const titles = {
   registry: "The Schema Registry",
   connect: "Connect",
   sql: "The SQL gateway",
+  ksql: "ksqlDB",
   rest: "The REST proxy",
   mqtt: "The MQTT gateway",
 } as const;

@@ -58,7 +58,10 @@ export function neighboursFrom(
       fetch: plainFetch,
     };
   };
-  const all = [registryOptions(settings, isLoginNeeded), ...(["connect", "sql", "rest", "mqtt"] as const).map(other)];
+  const all = [
+    registryOptions(settings, isLoginNeeded),
+    ...(["connect", "sql", "ksql", "rest", "mqtt"] as const).map(other),
+  ];
   const known = new Map(
     all
       .filter(({ urls }) => urls.length > 0)
@@ -84,6 +87,7 @@ export function neighboursFrom(
         registry: target("registry"),
         connect,
         sql: target("sql"),
+        ksql: target("ksql"),
         rest: target("rest"),
         mqtt: target("mqtt"),
       },

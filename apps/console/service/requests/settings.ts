@@ -73,6 +73,11 @@ export const consoleSettings = defineServiceSettings({
     password(null, medium),
     "A fixed login for that gateway, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
   ),
+  "blumfeld.ksql.url": setting(string("", medium), "A ksqlDB server, such as `http://127.0.0.1:8088`. Empty: none."),
+  "blumfeld.ksql.login": setting(
+    password(null, medium),
+    "A fixed login for that server, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
+  ),
   "blumfeld.rest.url": setting(string("", low), "The REST proxy, whose figures the page shows. Empty: none."),
   "blumfeld.rest.login": setting(
     password(null, low),

@@ -44,7 +44,7 @@ export const loginNeeded = ({ isReadOnly, logins, version }: SessionOptions, now
   isReadOnly,
   principal: null,
   cluster: null,
-  services: { registry: null, connect: null, sql: null, rest: null, mqtt: null },
+  services: { registry: null, connect: null, sql: null, ksql: null, rest: null, mqtt: null },
   can: Object.fromEntries(Object.keys(operations).map((action) => [action, unknownPermission])) as Session["can"],
   missing: [],
 });
@@ -68,7 +68,7 @@ export async function sessionPage(
   if (error !== null && error.code !== "READING") view.awaySinceMs ??= clock.wallMs();
   else if (error === null) view.awaySinceMs = null;
   const service = (target: object | null): ServiceFacts | null => (target === null ? null : { error: null });
-  const { connect, mqtt, registry, rest, sql } = neighbours.targets;
+  const { connect, ksql, mqtt, registry, rest, sql } = neighbours.targets;
   return {
     nowMs: clock.wallMs(),
     consoleVersion: options.version,
@@ -89,6 +89,7 @@ export async function sessionPage(
       registry: service(registry),
       connect: service(connect),
       sql: service(sql),
+      ksql: service(ksql),
       rest: service(rest),
       mqtt: service(mqtt),
     },

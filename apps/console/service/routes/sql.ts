@@ -1,4 +1,4 @@
-// Declares the requests about SQL. Their code is loaded when it is first needed, since a console without a SQL gateway never needs it.
+// Declares the requests about SQL. Their code is loaded when it is first needed, since many consoles never need it.
 import type { Clock, Random, Timers } from "@blumfeld/core/base";
 import type { Router } from "../requests/router.ts";
 import type { Queries } from "../sql/queries.ts";
@@ -15,5 +15,12 @@ export function declareSql(
   });
   router.get("/api/jobs", async (asked) => (await import("../sql/job-pages.ts")).jobList(asked));
   router.get("/api/job", async (asked) => (await import("../sql/job-pages.ts")).jobPage(asked));
+  router.get("/api/sql-names", async (asked) =>
+    asked.query.get("dialect") === "ksql"
+      ? (await import("../ksql/pages.ts")).ksqlNames(asked)
+      : (await import("../sql/flink-results.ts")).flinkNames(asked),
+  );
+  router.get("/api/ksql-queries", async (asked) => (await import("../ksql/pages.ts")).queryList(asked));
+  router.get("/api/ksql-query", async (asked) => (await import("../ksql/pages.ts")).queryPage(asked));
   return async () => (await queries)?.close();
 }

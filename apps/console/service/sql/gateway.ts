@@ -15,6 +15,18 @@ export const gatewayOf = ({ neighbours }: Asked): Target =>
 export const openSession = (target: Target, settings: Readonly<Record<string, string>>): Promise<GatewayClient> =>
   asRefusal(() => GatewayClient.open(target, settings));
 
+export async function inSession<Result>(
+  target: Target,
+  work: (client: GatewayClient) => Promise<Result>,
+): Promise<Result> {
+  const client = await openSession(target, {});
+  try {
+    return await work(client);
+  } finally {
+    await client.close().catch(() => {});
+  }
+}
+
 /** Runs a statement to its end, and returns the last page of its result. */
 export async function runWhole(client: GatewayClient, statement: string): Promise<GatewayPage | null> {
   let last: GatewayPage | null = null;

@@ -1,6 +1,6 @@
 // Reads the SQL that a user has typed, and finds out which statements only read and which change something.
 import { parseScript, type Statement } from "@blumfeld/sql/syntax";
-import { badRequest, ConsoleError } from "../base/console-error.ts";
+import { badRequest, badStatement, ConsoleError } from "../base/console-error.ts";
 
 const reading = /^(query|show\w*|describe\w*|explain)$/;
 /** Statements that change only the session in which they run. The session ends together with the page's query. */
@@ -19,7 +19,7 @@ export function parsed(script: string): readonly Statement[] {
     const { at, message } = error as Error & {
       readonly at?: { readonly line: number; readonly column: number } | null;
     };
-    throw badRequest(message, at ? `look at line ${at.line}, column ${at.column}` : null);
+    throw badStatement(message, at);
   }
   if (statements.length === 0) throw badRequest("there is no statement", "write one, such as SELECT * FROM a topic");
   return statements;
@@ -57,6 +57,3 @@ export function readStatements(script: string, isReadOnly: boolean): readonly st
     throw badRequest("only the last statement may be a query", "run the others one by one");
   return statements.map(({ text }) => text);
 }
-
-/** A statement for the audit log: its beginning, up to the first literal, which might be a secret, or comment. */
-export const outlineOf = ({ text }: Statement): string => text.replace(/('|--|\/\*).*/s, "…").replace(/\s+/g, " ");

@@ -5,13 +5,14 @@ import { fileURLToPath } from "node:url";
 import { Consumer, Producer } from "@blumfeld/client";
 import { describe, test } from "vitest";
 import { pictureOf } from "../../../support/console/browser.ts";
+import { ConsoleClient } from "../../../support/console/console-client.ts";
 import { fillShop } from "../../../support/console/shop.ts";
 import { labFor } from "./suite.ts";
 
 const pictures = fileURLToPath(new URL("../../../../docs/console", import.meta.url));
+const names = { "blumfeld.cluster.label": "shop", "blumfeld.cluster.environment": "test" };
 
 describe("the documentation", () => {
-  const names = { "blumfeld.cluster.label": "shop", "blumfeld.cluster.environment": "test" };
   const lab = labFor({ console: names }, ({ bootstrapServers }) => fillShop(bootstrapServers));
 
   test("the pictures of docs/console.md", async () => {
@@ -42,4 +43,26 @@ describe("the documentation", () => {
       writeFileSync(join(pictures, `${name}.webp`), await pictureOf(page));
     }
   }, 400_000);
+});
+
+describe("the documentation of SQL", () => {
+  const lab = labFor({ console: names, services: ["sql", "ksql"] }, ({ bootstrapServers }) =>
+    fillShop(bootstrapServers),
+  );
+
+  test("the picture of the SQL page", async () => {
+    const statements = `SET 'auto.offset.reset' = 'earliest';
+      CREATE STREAM orders (id BIGINT, city STRING, total DECIMAL(10, 2)) WITH (KAFKA_TOPIC = 'orders', VALUE_FORMAT = 'JSON');
+      CREATE TABLE revenue AS SELECT city, COUNT(*) AS orders, SUM(total) AS total FROM orders GROUP BY city;`;
+    await new ConsoleClient(lab().url).change({ kind: "ksql.run", statements });
+    const { page } = await lab().open("#/sql?dialect=ksql", { viewport: { width: 1200, height: 760 } });
+    await page.getByRole("checkbox", { name: "Start with the oldest records" }).check();
+    const query =
+      "-- Updates replace their rows\nSELECT city, orders, total FROM revenue\nWHERE total > 100 EMIT CHANGES;";
+    await page.getByRole("textbox", { name: "Statements" }).fill(query);
+    await page.keyboard.press("Control+Enter");
+    await page.locator(".bar-cell").first().waitFor();
+    await page.getByText("to a client").waitFor();
+    writeFileSync(join(pictures, "sql.webp"), await pictureOf(page));
+  }, 120_000);
 });

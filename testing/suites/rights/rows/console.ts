@@ -129,6 +129,7 @@ export async function consoleTable(world: World): Promise<Table> {
       may: owners,
       change: () => ({ statements: "INSERT INTO `payroll-copy` SELECT * FROM payroll LIMIT 1" }),
     },
+    "ksql.run": { may: writers, change: () => ({ statements: "INSERT INTO console_copy (note) VALUES ('new')" }) },
     "job.stop": {
       may: who.operators,
       change: () => ({ id: job, name: jobName }),
@@ -150,6 +151,11 @@ export async function consoleTable(world: World): Promise<Table> {
   };
   const commit = () => admin.alterGroupOffsets("payroll-idle", [{ ...first, offset: 1 }]);
   await commit();
+  const statements = `CREATE STREAM console_source (note STRING) WITH (KAFKA_TOPIC = 'payroll', VALUE_FORMAT = 'JSON');
+    CREATE STREAM console_copy WITH (KAFKA_TOPIC = 'payroll-console') AS SELECT * FROM console_source;`;
+  const started = await change("administrator", { kind: "ksql.run", statements });
+  const queryId = /CSAS_CONSOLE_COPY_\d+/.exec(started.text)?.[0];
+  if (queryId === undefined) throw new Error(`ksqlDB has started no query: ${started.text}`);
   const get = (...names: readonly string[]) => names.map((name) => `GET /api/${name}`);
   return {
     values: { file: "none.js", "*": "metrics" },
@@ -177,7 +183,7 @@ export async function consoleTable(world: World): Promise<Table> {
         ),
         { may: who.users },
       ),
-      ...each(get("subjects", "connectors", "plugins", "jobs", "access"), { may: who.users }),
+      ...each(get("subjects", "connectors", "plugins", "jobs", "ksql-queries", "access"), { may: who.users }),
       ...each(get("quorum", "moves"), { may: administrators }),
       "GET /api/who-can": { may: administrators, query: "principal=User:owner" },
       "GET /api/changes": { may: who.users, query: "since=0" },
@@ -206,6 +212,8 @@ export async function consoleTable(world: World): Promise<Table> {
       "POST /api/connector-form": { may: owners, body: draft },
       "POST /api/connector-try": { may: owners, body: draft },
       "GET /api/job": { may: who.operators, query: `id=${job}` },
+      "GET /api/sql-names": { may: who.users, query: "dialect=ksql" },
+      "GET /api/ksql-query": { may: who.members, no: 404, query: `id=${queryId}` },
       "POST /api/query": { may: readers, body: { statements: "SELECT * FROM payroll", mode: "now" } },
       ...each(
         ["registry", "connect", "sql"].map((name) => `GET /api/${name}/*`),

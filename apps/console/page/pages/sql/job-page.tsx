@@ -1,6 +1,6 @@
 // The page of one SQL job: whether it runs, its steps as a graph with their rates, its lag, and up to which event time its rows are complete.
 import { useRef } from "preact/hooks";
-import type { JobPage as Job, JobReasonCount, JobStep } from "../../../contract/index.ts";
+import type { JobPage as Job, JobStep } from "../../../contract/index.ts";
 import { useAnswer } from "../../lib/answer.ts";
 import { openDialog } from "../../lib/dialogs.ts";
 import { go } from "../../lib/navigation.ts";
@@ -12,6 +12,7 @@ import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { Graph } from "../../parts/graph.tsx";
 import { Empty, FailureNotice, Notice, Waiting } from "../../parts/notice.tsx";
 import { JobMark } from "./job-mark.tsx";
+import { Reasons, TextCard } from "./job-parts.tsx";
 import { JobSources } from "./job-sources.tsx";
 
 export function JobPage({ id }: { id: string }) {
@@ -86,14 +87,7 @@ function Details({ job }: { job: Job }) {
       </section>
       <Progress job={job} />
       {job.sources.length > 0 && <JobSources sources={job.sources} />}
-      {job.statement !== null && (
-        <section class="card">
-          <header>
-            <h2>Statement</h2>
-          </header>
-          <pre class="data trace">{job.statement}</pre>
-        </section>
-      )}
+      <TextCard title="Statement" text={job.statement} />
     </div>
   );
 }
@@ -142,19 +136,6 @@ function Progress({ job }: { job: Job }) {
       <Reasons counts={job.dropped} noun="row" fate="skipped" />
       <Reasons counts={job.changedValues} noun="value" fate="changed" />
     </section>
-  );
-}
-
-function Reasons({ counts, fate, noun }: { counts: readonly JobReasonCount[]; noun: string; fate: string }) {
-  return (
-    <>
-      {counts.map(({ count: times, reason, sample }) => (
-        <Notice key={reason} level="warn">
-          {many(times, noun)} {fate}: {reason}
-          {sample !== "" && <pre class="data trace">{sample}</pre>}
-        </Notice>
-      ))}
-    </>
   );
 }
 

@@ -14,22 +14,38 @@ export const keptRowsMax = 10_000;
 export class QueryResult {
   /** Each different row of the result, with the number of times that it occurs. */
   readonly #rows = new Map<string, { readonly cells: Cells; count: number }>();
+  /** The keys of a table's rows that are beyond the limit. */
+  readonly #hiddenKeys = new Set<string>();
   /** How many rows the result has, including those that are not kept. */
   rowCount = 0;
   changeCount = 0;
 
   change(changes: readonly QueryChange[]): void {
-    for (const { cells, kind } of changes) {
-      const step = kind.startsWith("+") ? 1 : -1;
-      this.changeCount++;
-      this.rowCount += step;
-      const key = JSON.stringify(cells);
-      const known = this.#rows.get(key);
-      if (known !== undefined) {
-        known.count += step;
-        if (known.count <= 0) this.#rows.delete(key);
-      } else if (step > 0 && this.#rows.size < keptRowsMax) this.#rows.set(key, { cells, count: 1 });
+    this.changeCount += changes.length;
+    for (const change of changes) {
+      if (change.key === undefined) this.#changeByCells(change);
+      else this.#changeByKey(change.key, change);
     }
+  }
+
+  #changeByCells({ cells, kind }: QueryChange): void {
+    const step = kind.startsWith("+") ? 1 : -1;
+    this.rowCount += step;
+    const key = JSON.stringify(cells);
+    const known = this.#rows.get(key);
+    if (known !== undefined) {
+      known.count += step;
+      if (known.count <= 0) this.#rows.delete(key);
+    } else if (step > 0 && this.#rows.size < keptRowsMax) this.#rows.set(key, { cells, count: 1 });
+  }
+
+  /** An updated row keeps its place. */
+  #changeByKey(key: string, { cells, kind }: QueryChange): void {
+    if (this.#rows.has(key) || this.#hiddenKeys.delete(key)) this.rowCount--;
+    if (kind === "-D") return void this.#rows.delete(key);
+    this.rowCount++;
+    if (this.#rows.has(key) || this.#rows.size < keptRowsMax) this.#rows.set(key, { cells, count: 1 });
+    else if (kind === "+U") this.#hiddenKeys.add(key);
   }
 
   rows(): ResultRow[] {

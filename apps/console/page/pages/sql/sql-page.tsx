@@ -1,86 +1,174 @@
-// The page for SQL: statements to type, the result of a query, which may change live, and the jobs.
+// The page for SQL in both dialects: statements to type, their result, which may change live, and what runs.
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { JobRow } from "../../../contract/index.ts";
+import type { Failure, SqlDialect } from "../../../contract/index.ts";
 import { formatAddress } from "../../lib/address.ts";
 import { useAnswer } from "../../lib/answer.ts";
 import { openDialog } from "../../lib/dialogs.ts";
 import { address, changeQuery } from "../../lib/navigation.ts";
-import { many } from "../../lib/numbers.ts";
-import { timeZone } from "../../lib/preferences.ts";
+import { session } from "../../lib/session.ts";
 import { useStore } from "../../lib/store.ts";
-import { shortTime } from "../../lib/time.ts";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
+import { Command } from "../../parts/copy.tsx";
 import { Empty, FailureNotice, Waiting } from "../../parts/notice.tsx";
-import { type Column, Table } from "../../parts/table.tsx";
-import { JobMark } from "./job-mark.tsx";
+import { dialects } from "./dialects.ts";
+import { Editor, insertText } from "./editor.tsx";
+import { Jobs } from "./jobs.tsx";
+import { KsqlQueries } from "./ksql-queries.tsx";
+import { FromOldest, ksqlSession, SessionValues } from "./ksql-session.tsx";
 import { ResultTable } from "./result-table.tsx";
-import { useQuery } from "./use-query.ts";
-
-const example = "SELECT * FROM ";
+import { SourceList } from "./source-list.tsx";
+import { type RunningQuery, useQuery } from "./use-query.ts";
 
 export function SqlPage() {
-  const { query: shown } = useStore(address);
-  const [text, setText] = useState(shown.q ?? "");
-  const isLive = shown.live !== undefined;
-  const query = useQuery();
-  const editor = useRef<HTMLTextAreaElement>(null);
-  const jobs = useAnswer("api/jobs", {}, 4000);
-
-  // When the user goes back in the browser, the editor shows the earlier statements again.
-  useEffect(() => setText(shown.q ?? ""), [shown.q]);
-  useEffect(() => editor.current?.focus({ preventScroll: true }), []);
-
-  const run = (): void => {
-    changeQuery({ q: text || undefined });
-    query.run({ statements: text, mode: isLive ? "live" : "now" });
-  };
-  const startJob = (): void =>
-    openDialog((close) => (
-      <ChangeSheet
-        title="Start a job"
-        change={{ kind: "sql.run", statements: text }}
-        verb="Start"
-        onClose={close}
-        onDone={jobs.reload}
-      >
-        <pre class="data trace">{text}</pre>
-      </ChangeSheet>
-    ));
+  const { query } = useStore(address);
+  const services = useStore(session).value?.services;
+  if (services === undefined) return <Waiting />;
+  const offered = (["flink", "ksql"] as const).filter((each) => services[each === "flink" ? "sql" : each] !== null);
+  const dialect = offered.find((each) => each === query.dialect) ?? offered[0];
+  if (dialect === undefined)
+    return (
+      <Empty isPage title="No SQL service is configured" action={<Command text="blum start --with sql,ksql" />}>
+        This page runs Flink SQL and ksqlDB. Start them beside the broker, or name running ones in the console's
+        settings <code>blumfeld.sql.url</code> and <code>blumfeld.ksql.url</code>.
+      </Empty>
+    );
+  const { motto, title } = dialects[dialect];
   return (
     <>
       <header class="page-head">
         <h1>SQL</h1>
-        <span class="facts">Topics are tables</span>
+        <span class="facts">{offered.length > 1 ? motto : `${title} · ${motto}`}</span>
       </header>
-      <div class="stack">
-        <label class="label">
-          <span class="hidden-text">Statements</span>
-          <textarea
-            ref={editor}
-            class="field data sql"
-            rows={Math.min(16, Math.max(4, text.split("\n").length + 1))}
-            spellcheck={false}
-            autocomplete="off"
-            placeholder={`${example}orders LIMIT 100`}
-            value={text}
-            onInput={(event) => setText(event.currentTarget.value)}
-            onKeyDown={(event) => {
-              if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
-              event.preventDefault();
-              run();
-            }}
+      {offered.length > 1 && (
+        <nav class="tabs" aria-label="Dialect">
+          {offered.map((each) => (
+            <a
+              key={each}
+              href={formatAddress(["sql"], { dialect: each })}
+              aria-current={each === dialect ? "page" : undefined}
+            >
+              {dialects[each].title}
+            </a>
+          ))}
+        </nav>
+      )}
+      <Workbench key={dialect} dialect={dialect} />
+    </>
+  );
+}
+
+/** What was typed last in each dialect. It is there again after a look at the other dialect, or at another page. */
+const drafts: Record<SqlDialect, string> = { flink: "", ksql: "" };
+
+function Workbench({ dialect }: { dialect: SqlDialect }) {
+  const isKsql = dialect === "ksql";
+  const { query: shown } = useStore(address);
+  const [text, setText] = useState(shown.q ?? drafts[dialect]);
+  const [sent, setSent] = useState<{ text: string; failure?: Failure } | null>(null);
+  const field = useRef<HTMLTextAreaElement>(null);
+  const query = useQuery();
+  const names = useAnswer("api/sql-names", { dialect });
+  const jobs = useAnswer(isKsql ? null : "api/jobs", {}, 4000);
+  const queries = useAnswer(isKsql ? "api/ksql-queries" : null, {}, 4000);
+  drafts[dialect] = text;
+
+  // When the user goes back in the browser, the editor shows the earlier statements again.
+  useEffect(() => setText((old) => shown.q ?? old), [shown.q]);
+  useEffect(() => field.current?.focus({ preventScroll: true }), []);
+
+  const runKsql = (isApplied: boolean): void =>
+    query.run({ dialect: "ksql", statements: text, session: ksqlSession.get(), isApplied }, plan);
+  const run = (): void => {
+    changeQuery({ q: text || undefined, dialect: isKsql ? dialect : shown.dialect });
+    setSent({ text });
+    if (isKsql) runKsql(false);
+    else query.run({ statements: text, mode: shown.live === undefined ? "now" : "live" });
+  };
+  const onDone = (): void => {
+    for (const answer of [names, jobs, queries]) answer.reload();
+    // The user may have left the page while the sheet was open.
+    if (isKsql && field.current !== null) runKsql(true);
+  };
+  const plan = (): void => openSheet(dialect, text, onDone, (failure) => setSent({ text, failure }));
+  const failure = sent?.failure ?? query.failure;
+  return (
+    <div class="stack">
+      <div class="workbench">
+        <div class="stack tight">
+          <Editor
+            field={field}
+            dialect={dialect}
+            text={text}
+            names={names.value ?? { sources: [], functions: [] }}
+            mistake={sent?.text === text ? failure?.at : undefined}
+            onChange={setText}
+            onRun={run}
           />
-        </label>
-        <div class="toolbar">
-          {query.isRunning ? (
-            <button type="button" class="button main" onClick={query.stop}>
-              Stop
-            </button>
-          ) : (
-            <button type="button" class="button main" disabled={text.trim() === ""} onClick={run}>
-              Run <kbd>Ctrl ↵</kbd>
-            </button>
-          )}
+          <Toolbar isKsql={isKsql} isEmpty={text.trim() === ""} query={query} onRun={run} onPlan={plan} />
+          {isKsql && <SessionValues />}
+        </div>
+        <SourceList
+          title={isKsql ? "Streams and tables" : "Tables"}
+          names={names}
+          onChoose={(name) => insertText(field.current!, name)}
+        />
+      </div>
+      {failure !== null && <FailureNotice failure={failure} />}
+      <ResultTable query={query} />
+      {isKsql ? <KsqlQueries answer={queries} /> : <Jobs answer={jobs} />}
+    </div>
+  );
+}
+
+function openSheet(dialect: SqlDialect, statements: string, onDone: () => void, onMistake: (failure: Failure) => void) {
+  const sheet =
+    dialect === "ksql"
+      ? ({
+          title: "Run in ksqlDB",
+          verb: "Run",
+          change: { kind: "ksql.run", statements, session: ksqlSession.get() },
+        } as const)
+      : ({ title: "Start a job", verb: "Start", change: { kind: "sql.run", statements } } as const);
+  openDialog((close) => {
+    // The sheet makes way for the editor if the failure has a place there.
+    const onFailure = (failure: Failure): void => {
+      if (failure.at === undefined) return;
+      onMistake(failure);
+      close();
+    };
+    return (
+      <ChangeSheet {...sheet} onClose={close} onDone={onDone} onFailure={onFailure}>
+        <pre class="data trace whole">{statements}</pre>
+      </ChangeSheet>
+    );
+  });
+}
+
+interface ToolbarProps {
+  isKsql: boolean;
+  isEmpty: boolean;
+  query: RunningQuery;
+  onRun: () => void;
+  onPlan: () => void;
+}
+
+function Toolbar({ isEmpty, isKsql, onPlan, onRun, query }: ToolbarProps) {
+  const isLive = useStore(address).query.live !== undefined;
+  return (
+    <div class="row wrap">
+      {query.isRunning ? (
+        <button type="button" class="button main" onClick={query.stop}>
+          Stop
+        </button>
+      ) : (
+        <button type="button" class="button main" disabled={isEmpty} onClick={onRun}>
+          Run <kbd>Ctrl ↵</kbd>
+        </button>
+      )}
+      {isKsql ? (
+        <FromOldest />
+      ) : (
+        <>
           <label class="check">
             <input
               type="checkbox"
@@ -89,59 +177,11 @@ export function SqlPage() {
             />
             Continue with new records
           </label>
-          <span class="grow" />
-          <button type="button" class="button" disabled={text.trim() === ""} onClick={startJob}>
+          <button type="button" class="button push" disabled={isEmpty} onClick={onPlan}>
             Start a job…
           </button>
-        </div>
-        {query.failure !== null && <FailureNotice failure={query.failure} />}
-        <ResultTable query={query} />
-        <Jobs answer={jobs} />
-      </div>
-    </>
-  );
-}
-
-const columns = (zone: string): readonly Column<JobRow>[] => [
-  {
-    id: "name",
-    title: "Job",
-    cell: (row) => (
-      <a class="opener" href={formatAddress(["job"], { id: row.id })} title={row.name}>
-        {row.name}
-      </a>
-    ),
-  },
-  { id: "state", title: "State", width: "140px", cell: (row) => <JobMark state={row.state} /> },
-  {
-    id: "started",
-    title: "Started",
-    width: "200px",
-    priority: 2,
-    cell: (row) => shortTime(row.startedMs, zone),
-  },
-];
-
-function Jobs({ answer }: { answer: ReturnType<typeof useAnswer<"api/jobs">> }) {
-  const zone = useStore(timeZone);
-  const { failure, reload, value } = answer;
-  const rows = value?.rows ?? [];
-  return (
-    <section class="card">
-      <header>
-        <h2>Jobs</h2>
-        {rows.length > 0 && <span class="muted">{many(rows.length, "job")}</span>}
-      </header>
-      {failure !== null && <FailureNotice failure={failure} retry={reload} />}
-      {value === undefined && failure === null && <Waiting lines={2} />}
-      {rows.length > 0 && (
-        <Table caption="Jobs" columns={columns(zone)} rows={rows} keyOf={(row) => row.id} isMain={false} />
+        </>
       )}
-      {value !== undefined && rows.length === 0 && (
-        <Empty title="No jobs">
-          An INSERT INTO a table or topic starts a job, which continues when this page is closed.
-        </Empty>
-      )}
-    </section>
+    </div>
   );
 }

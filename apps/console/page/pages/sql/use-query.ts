@@ -1,13 +1,15 @@
 // Runs a query and keeps its result up to date until the query ends, is stopped, or the user leaves the page.
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Failure, QueryPage, QueryRequest } from "../../../contract/index.ts";
+import type { Failure, QueryPage, QueryRequest, Report } from "../../../contract/index.ts";
 import { failureOf, isAborted, post } from "../../lib/api.ts";
+import { ksqlSession } from "./ksql-session.tsx";
 import { QueryResult, type ResultRow } from "./query-result.ts";
 
 export interface QueryState {
   readonly isRunning: boolean;
   readonly columns: QueryPage["columns"];
   readonly rows: readonly ResultRow[];
+  readonly reports: readonly Report[];
   readonly rowCount: number;
   readonly changeCount: number;
   /** How long the query took until its first answer with rows or, if there was none, until its end. Null before that. */
@@ -19,6 +21,7 @@ const idle: QueryState = {
   isRunning: false,
   columns: [],
   rows: [],
+  reports: [],
   rowCount: 0,
   changeCount: 0,
   firstMs: null,
@@ -29,7 +32,8 @@ const idle: QueryState = {
 const hiddenMs = 5_000;
 
 export interface RunningQuery extends QueryState {
-  run(request: Extract<QueryRequest, { readonly statements: string }>): void;
+  /** `onPlanNeeded` is called if the statements change something, and have therefore not run. */
+  run(request: Extract<QueryRequest, { readonly statements: string }>, onPlanNeeded?: () => void): void;
   stop(): void;
 }
 
@@ -43,7 +47,7 @@ export function useQuery(): RunningQuery {
   };
   useEffect(() => () => running.current?.abort(), []);
 
-  const run: RunningQuery["run"] = async (request) => {
+  const run: RunningQuery["run"] = async (request, onPlanNeeded) => {
     running.current?.abort();
     const ended = new AbortController();
     running.current = ended;
@@ -56,14 +60,17 @@ export function useQuery(): RunningQuery {
       for (;;) {
         id = page.id;
         result.change(page.changes);
-        const { columns } = page;
-        setState(({ firstMs, rows }) => ({
+        if (page.session !== undefined) ksqlSession.set(page.session);
+        if (page.needsPlan === true) onPlanNeeded?.();
+        const { changes, columns, reports: more = [] } = page;
+        setState(({ firstMs, reports, rows }) => ({
           isRunning: id !== null,
           columns,
-          rows: page.changes.length > 0 ? result.rows() : rows,
+          reports: [...reports, ...more],
+          rows: changes.length > 0 ? result.rows() : rows,
           rowCount: result.rowCount,
           changeCount: result.changeCount,
-          firstMs: firstMs ?? (page.changes.length > 0 || id === null ? performance.now() - startedAt : null),
+          firstMs: firstMs ?? (changes.length > 0 || id === null ? performance.now() - startedAt : null),
           failure: null,
         }));
         if (id === null) return;
@@ -79,7 +86,7 @@ export function useQuery(): RunningQuery {
       setState((old) => ({ ...old, isRunning: false, failure: failureOf(error) }));
     }
   };
-  return { ...state, run: (request) => void run(request), stop };
+  return { ...state, run, stop };
 }
 
 /** Waits until the tab is visible again, or until the page has to ask for rows to keep the service from ending the query. */

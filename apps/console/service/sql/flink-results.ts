@@ -1,0 +1,59 @@
+// Runs Flink SQL in a session of its own on the SQL gateway.
+import type { GatewayClient } from "@blumfeld/sql/client";
+import { flinkDialect } from "@blumfeld/sql/syntax";
+import type { QueryChange, SqlNames } from "../../contract/index.ts";
+import type { Asked } from "../requests/router.ts";
+import { asRefusal, gatewayOf, inSession, openSession, runWhole } from "./gateway.ts";
+import type { ResultPart, Results } from "./results.ts";
+import { readStatements } from "./statements.ts";
+
+const kinds: Readonly<Record<string, QueryChange["kind"]>> = {
+  INSERT: "+I",
+  UPDATE_BEFORE: "-U",
+  UPDATE_AFTER: "+U",
+  DELETE: "-D",
+};
+
+export async function flinkResults(asked: Asked, script: string, isLive: boolean): Promise<Results> {
+  const statements = readStatements(script, asked.isReadOnly);
+  const client = await openSession(gatewayOf(asked), { "execution.runtime-mode": isLive ? "streaming" : "batch" });
+  // Closing the session ends the query's job. If the gateway does not respond, it closes the session itself later.
+  const close = () => client.close().catch(() => {});
+  try {
+    for (const statement of statements.slice(0, -1)) await runWhole(client, statement);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  const parts = partsOf(client, statements.at(-1)!);
+  return { parts: { next: () => asRefusal(() => parts.next()) }, close };
+}
+
+async function* partsOf(client: GatewayClient, statement: string): AsyncGenerator<ResultPart> {
+  for await (const { columns, rows } of client.run(statement))
+    yield {
+      columns: columns.map(({ logicalType, name }) => ({ name, type: logicalType.type })),
+      changes: rows.map(({ fields, kind }) => ({ kind: kinds[kind] ?? "+I", cells: fields })),
+    };
+}
+
+const nameText = (name: string): string =>
+  /^[a-z_]\w*$/i.test(name) && !flinkDialect.reservedWords.has(name.toUpperCase())
+    ? name
+    : `\`${name.replaceAll("`", "``")}\``;
+
+export function flinkNames(asked: Asked): Promise<SqlNames> {
+  return inSession(gatewayOf(asked), async (client) => {
+    const listed = async (statement: string): Promise<string[]> => {
+      const names: string[] = [];
+      for await (const { rows } of client.run(statement)) for (const { fields } of rows) names.push(fields[0]!);
+      return names;
+    };
+    const tables = await asRefusal(() => listed("SHOW TABLES"));
+    const functions = await asRefusal(() => listed("SHOW FUNCTIONS"));
+    return {
+      sources: tables.map((name) => ({ name: nameText(name), kind: "table", columns: [] })),
+      functions: functions.filter((name) => /^\w+$/.test(name)).map((name) => name.toUpperCase()),
+    };
+  });
+}
