@@ -1,25 +1,27 @@
 // What the streams demo needs around its application: a broker with a topic for flights, their producer, and a table of airports on the terminal.
 
-import { Admin, json, Producer, topic } from "@blumfeld/client";
+import { Admin, Producer } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { KafkaStreams, ReadOnlyKeyValueStore, ValueAndTimestamp } from "@blumfeld/streams";
 import { processIo } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { startBroker } from "blumfeld";
-import { departureMs, type Flight, readFlights } from "./flights.ts";
+import { departureMs, flightsTopic, readFlights } from "./flights.ts";
 
 export interface Airport {
   readonly flights: number;
   readonly late: number;
 }
 
-export const flightsTopic = topic("flights", json<Flight>());
 const portionSize = 500;
 const airportsShown = 8;
 
 /** Starts a broker in this process and creates the topic for flights. The broker ends when `use` has ended. */
-export async function withFlightsBroker(use: (bootstrapServers: string) => Promise<void>): Promise<void> {
+export async function withFlightsBroker(
+  partitions: number,
+  use: (bootstrapServers: string) => Promise<void>,
+): Promise<void> {
   const properties = {
     "group.streams.initial.rebalance.delay.ms": 0,
     "group.streams.min.heartbeat.interval.ms": 100,
@@ -28,7 +30,7 @@ export async function withFlightsBroker(use: (bootstrapServers: string) => Promi
   await using broker = await startBroker({ storage: "memory", host: "127.0.0.1", port: 0, properties });
   await using admin = new Admin({ bootstrapServers: broker.bootstrap });
   // The records are from 2001, so retention by time would delete them at once.
-  await admin.createTopic({ name: flightsTopic.name, partitions: 2, configs: { "retention.ms": "-1" } });
+  await admin.createTopic({ name: flightsTopic.name, partitions, configs: { "retention.ms": "-1" } });
   await use(broker.bootstrap);
 }
 

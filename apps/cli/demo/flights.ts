@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
+import { json, topic } from "@blumfeld/client";
+import Papa from "papaparse";
 
 export interface Flight {
   /** The departure, for example `2001/01/14 09:30`. This is the airport's local time, but the demo treats it as UTC. */
@@ -14,10 +16,20 @@ export interface Flight {
   readonly destination: string;
 }
 
-/** All flights, sorted by departure. */
-export function readFlights(): Flight[] {
+export const flightsTopic = topic("flights", json<Flight>());
+
+function readData(file: string): string {
   const entry = createRequire(import.meta.url).resolve("vega-datasets");
-  return JSON.parse(readFileSync(join(dirname(entry), "..", "data", "flights-20k.json"), "utf8")) as Flight[];
+  return readFileSync(join(dirname(entry), "..", "data", file), "utf8");
+}
+
+/** All flights, sorted by departure. */
+export const readFlights = (): Flight[] => JSON.parse(readData("flights-20k.json"));
+
+/** The airports of the United States, with their codes. */
+export function readAirports(): { readonly iata: string; readonly city: string }[] {
+  const [, ...rows] = Papa.parse(readData("airports.csv").trim(), { delimiter: "," }).data;
+  return rows.map(([iata, , city]) => ({ iata: iata!, city: city! }));
 }
 
 export function departureMs({ date }: Flight): number {

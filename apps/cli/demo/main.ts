@@ -1,6 +1,5 @@
 // `npm run demo`: produces and consumes twenty thousand real flights with a broker in this process and prints statistics about them. With --bootstrap it uses
-// any Kafka cluster. Exits with 1 if a record is lost, repeated, changed or out of order. `npm run demo -- streams` and `npm run demo -- sql` are in files of
-// their own.
+// any Kafka cluster. Exits with 1 if a record is lost, repeated, changed or out of order. The demos `streams`, `sql` and `ksql` are in files of their own.
 import { Admin, Consumer, Producer, type ProducerRecord } from "@blumfeld/client";
 import { colors, errorColors } from "@blumfeld/terminal/colors";
 import { printFailure } from "@blumfeld/terminal/failure";
@@ -80,6 +79,10 @@ async function main(): Promise<number> {
     .command("sql")
     .description("SQL queries on the flights, answered while they come in.")
     .action(() => sqlDemo());
+  program
+    .command("ksql")
+    .description("ksqlDB's streams, tables and queries on the flights, while they come in.")
+    .action(async () => (await import("./ksql.ts")).ksqlDemo());
   try {
     await program.parseAsync(process.argv);
     return code;
