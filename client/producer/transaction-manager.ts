@@ -329,7 +329,11 @@ export class TransactionManager {
 
   async #end(isCommit: boolean, wasPrepared: boolean): Promise<void> {
     if (!wasPrepared) {
-      if (!isCommit) this.#host.failUnsent(clientError("CLIENT_INVALID_ARGUMENT", "its transaction was aborted"));
+      if (!isCommit) {
+        // The cause tells Streams that the record itself is fine, so that its tasks begin again instead of stopping.
+        const cause = clientError("INVALID_TXN_STATE", "the transaction has ended");
+        this.#host.failUnsent(clientError("CLIENT_INVALID_ARGUMENT", "its transaction was aborted", cause));
+      }
       await (isCommit ? this.#written() : this.#written().catch(() => {}));
     }
     if (this.#isFatal) throw this.#error;

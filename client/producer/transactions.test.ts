@@ -103,7 +103,7 @@ describe.each([false, true])("transactions v2: %s", (isV2) => {
     const tx = producer.beginTransaction();
     const sent = tx.send(record("never"));
     await until(tx.abort());
-    await expect(sent).rejects.toMatchObject({ code: "CLIENT_INVALID_ARGUMENT" });
+    await expect(sent).rejects.toMatchObject({ code: "CLIENT_INVALID_ARGUMENT", cause: { code: "INVALID_TXN_STATE" } });
     await until(producer.transaction((next) => next.send(record("kept"))));
     expect(cluster.valuesOf("orders", 0).filter((value) => value === "never")).toEqual([]);
     expect(model.committedValues("orders", 0)).toEqual(["kept"]);
