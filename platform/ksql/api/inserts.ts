@@ -1,5 +1,6 @@
 // POST /inserts-stream: a line that names the target, then a line for each row. Each row is acknowledged while the
 // request is still open.
+import { isUtf8 } from "node:buffer";
 import { isJsonObject, parseJson } from "@blumfeld/core/json";
 import { type Answer, answer, type HttpRequest } from "@blumfeld/service";
 import { keyColumns, recordColumns, valueColumns } from "../base/columns.ts";
@@ -13,14 +14,24 @@ import { contentTypes, formFor } from "./query-responses.ts";
 
 const lineBytesMax = 10 * 1024 * 1024;
 
-/** The complete lines that have arrived, without empty ones. */
-async function* linesOf(body: AsyncIterable<readonly Buffer[]>): AsyncGenerator<string[], void> {
+/** A record of this size may be too large for its topic. It is sent alone, so that its failure hides no other's result. */
+const aloneBytesMin = 64 * 1024;
+
+/** The lines of these bytes, without empty ones. */
+function split(parts: readonly Buffer[]): Buffer[] {
+  const bytes = Buffer.concat(parts);
+  const lines: Buffer[] = [];
+  for (let start = 0; start < bytes.length; ) {
+    const line = bytes.subarray(start, bytes.indexOf(0x0a, start) + 1 || bytes.length);
+    if (line.some((byte) => byte > 0x20)) lines.push(line);
+    start += line.length;
+  }
+  return lines;
+}
+
+/** The complete lines that have arrived. */
+async function* linesOf(body: AsyncIterable<readonly Buffer[]>): AsyncGenerator<Buffer[], void> {
   let [rest, restBytes]: [Buffer[], number] = [[], 0];
-  const split = (parts: readonly Buffer[]) =>
-    Buffer.concat(parts)
-      .toString()
-      .split("\n")
-      .filter((line) => line.trim() !== "");
   for await (const chunks of body) {
     const bytes = Buffer.concat(chunks);
     const end = bytes.lastIndexOf(0x0a) + 1;
@@ -37,16 +48,17 @@ async function* linesOf(body: AsyncIterable<readonly Buffer[]>): AsyncGenerator<
   yield split(rest);
 }
 
-function parsed<Result>(line: string, parse: (line: string) => Result): Result {
+function parsed<Result>(line: Buffer, parse: (line: string) => Result): Result {
+  if (!isUtf8(line)) throw apiError("badRequest", "A line has invalid UTF-8. Send BYTES as Base64.");
   try {
-    return parse(line);
+    return parse(line.toString());
   } catch (error) {
     throw apiError("badRequest", `A line has invalid JSON: ${errorText(error)}`);
   }
 }
 
 /** Reads the first line, and returns the function that makes a record of a row's line. */
-async function targetOf(line: string | undefined, call: Call): Promise<(line: string) => Promise<EncodedRecord>> {
+async function targetOf(line: Buffer | undefined, call: Call): Promise<(line: Buffer) => Promise<EncodedRecord>> {
   const { access, backend } = call;
   const head = objectOf(line && parsed(line, JSON.parse), 'The first line, such as {"target":"ORDERS"},');
   if (typeof head.target !== "string")
@@ -67,6 +79,17 @@ async function targetOf(line: string | undefined, call: Call): Promise<(line: st
   };
 }
 
+function* batchesOf(records: readonly EncodedRecord[]): Iterable<readonly EncodedRecord[]> {
+  let start = 0;
+  for (const [index, record] of records.entries()) {
+    if ((record.key?.length ?? 0) + (record.value?.length ?? 0) < aloneBytesMin) continue;
+    if (index > start) yield records.slice(start, index);
+    yield [record];
+    start = index + 1;
+  }
+  if (start < records.length) yield records.slice(start);
+}
+
 export async function insertRows(
   request: HttpRequest<string, AsyncIterable<readonly Buffer[]>>,
   call: Call,
@@ -81,14 +104,16 @@ export async function insertRows(
   const form = formFor(request, ["lines", "array"]);
   let seq = 0;
   /** The rows before one that is refused are written. The stream ends with the refusal. */
-  async function* acknowledge(rows: readonly string[]) {
+  async function* acknowledge(rows: readonly Buffer[]) {
     const results = await Promise.allSettled(rows.map(recordFor));
     const refused = results.find((result) => result.status === "rejected");
     const records = results
       .slice(0, refused && results.indexOf(refused))
       .map((result) => (result as PromiseFulfilledResult<EncodedRecord>).value);
-    if (records.length > 0) await call.access.produce(records);
-    for (const _ of records) yield { status: "ok", seq: seq++ };
+    for (const batch of batchesOf(records)) {
+      await call.access.produce(batch);
+      for (const _ of batch) yield { status: "ok", seq: seq++ };
+    }
     if (refused !== undefined) throw refused.reason;
   }
   async function* acks() {

@@ -1,4 +1,5 @@
 // The forms in which /query, /query-stream and /ws/query send a query's rows.
+import { sleep, type Timers } from "@blumfeld/core/base";
 import { type Answer, answer, closeCodes, type HttpRequest, type TextSocket } from "@blumfeld/service";
 import { schemaText } from "../base/columns.ts";
 import { typeText } from "../base/types.ts";
@@ -85,7 +86,7 @@ const wholeLengthMax = 64 * 1024;
 export async function queryAnswer(
   query: OpenQuery | OpenPrint,
   form: Form,
-  request: Pick<HttpRequest, "httpVersion">,
+  { httpVersion, timers }: Pick<HttpRequest, "httpVersion"> & { readonly timers: Timers },
   statement: string,
 ): Promise<Answer> {
   if (query.kind === "print")
@@ -95,9 +96,11 @@ export async function queryAnswer(
       beginsAtOnce: true,
     });
   const headers = { "content-type": contentTypes[form] };
-  const writer = form === "elements" || form === "protobuf" ? elementWriter(query, form) : plainWriter(query, form);
-  // A client of HTTP/2 takes each piece that arrives for one line.
-  const isLineByLine = form === "lines" && request.httpVersion === "2.0";
+  const hasElements = form === "elements" || form === "protobuf";
+  const writer = hasElements ? elementWriter(query, form) : plainWriter(query, form);
+  const isPushedElements = hasElements && query.kind === "push";
+  // Clients of these forms take each piece that arrives for one line.
+  const isLineByLine = isPushedElements || (form === "lines" && httpVersion === "2.0");
   const pieces = piecesOf(query, writer);
   const first = [writer.head];
   let isComplete = false;
@@ -113,7 +116,7 @@ export async function queryAnswer(
   async function* body() {
     try {
       yield* joined(first);
-      for await (const list of pieces) yield* joined(list);
+      for await (const list of isPushedElements ? keptAlive(pieces, timers) : pieces) yield* joined(list);
     } catch (error) {
       yield writer.failure(error);
     } finally {
@@ -132,6 +135,26 @@ async function* piecesOf({ batches }: OpenQuery, writer: Writer): AsyncGenerator
   yield [writer.end(rowCount)];
 }
 
+/** Shorter than the read timeouts of clients and proxies. */
+const quietMsMax = 4000;
+
+/** Adds an empty line whenever the query has been quiet for a while. */
+async function* keptAlive(pieces: AsyncIterator<string[], void>, timers: Timers): AsyncIterable<string[]> {
+  for (;;) {
+    const next = pieces.next();
+    // `Promise.race` with `next` would hold memory for each empty line until a row comes.
+    const arrival = new AbortController();
+    const onSettled = () => arrival.abort(null);
+    next.then(onSettled, onSettled);
+    const { signal } = arrival;
+    for (await sleep(timers, quietMsMax, signal); !signal.aborted; await sleep(timers, quietMsMax, signal))
+      yield ["\n"];
+    const { done, value } = await next;
+    if (done) return;
+    yield value;
+  }
+}
+
 async function* printed({ lines }: OpenPrint): AsyncIterable<string> {
   try {
     for await (const list of lines) yield `${list.join("\n")}\n`;
@@ -142,6 +165,8 @@ async function* printed({ lines }: OpenPrint): AsyncIterable<string> {
 
 /** Sends a query's rows through a WebSocket, and closes it with the reason if the query is refused or fails. */
 export async function sendToSocket(open: () => Promise<OpenQuery | OpenPrint>, socket: TextSocket): Promise<void> {
+  // The client's messages mean nothing, but a socket that is not read misses the client's close and its pongs too.
+  socket.onText(() => {});
   try {
     const query = await open();
     if (query.kind === "print") for await (const list of query.lines) await socket.send(`${list.join("\n")}\n`);
@@ -153,9 +178,10 @@ export async function sendToSocket(open: () => Promise<OpenQuery | OpenPrint>, s
     socket.close(closeCodes.done, "done");
   } catch (error) {
     const told = toldError(error);
-    if (told.status >= 500) throw told;
     // The reason of a close is cut to 120 bytes, so the whole message is sent before it.
     await socket.send(JSON.stringify({ error: told.message }));
-    socket.close(closeCodes.unsupported, told.message);
+    socket.close(told.status < 500 ? closeCodes.unsupported : closeCodes.failed, told.message);
+    // The service logs the cause.
+    if (told.status >= 500 && told.cause !== undefined) throw told;
   }
 }

@@ -40,7 +40,7 @@ function declareStatementRoutes(http: Http, api: Api): void {
     return queryAnswer(
       await openQuery(script, call),
       formFor(request, forms),
-      request,
+      { httpVersion: request.httpVersion, timers: api.timers },
       `${script.parts.at(-1)!.text};`,
     );
   };
@@ -72,7 +72,7 @@ function declareStatementRoutes(http: Http, api: Api): void {
     },
   );
   http.route("POST", "/ksql/terminate", async ({ body, user }) => {
-    const patterns = objectOf(body ?? {}, "The request's body").deleteTopicList ?? [];
+    const patterns = objectOf(body === undefined ? {} : body, "The request's body").deleteTopicList ?? [];
     if (!Array.isArray(patterns) || patterns.some((pattern) => typeof pattern !== "string"))
       throw apiError("badRequest", "deleteTopicList must be an array of regular expressions.");
     await api.backend

@@ -38,6 +38,8 @@ export function toldError(error: unknown): HttpError {
   if (error instanceof SqlError) return apiError("badStatement", errorText(error));
   const told = httpErrorOf(error);
   if (told === error || told.status !== 500 || !(error instanceof Error)) return told;
+  if (error.name === "KafkaError" && /TOO_LARGE/.test(String((error as { code?: string }).code)))
+    return apiError("badStatement", errorText(error));
   if (error.name === "RegistryCallError") {
     const { status } = error as Error & { status?: number };
     if (status === 401 || status === 403) return apiError("forbidden", errorText(error));

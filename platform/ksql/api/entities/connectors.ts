@@ -36,6 +36,12 @@ async function ask<Body>(
 
 export const warning = (message: string): object => ({ "@type": "warning_entity", message });
 
+/** Connect also knows a class without its package, and without the ending Connector. */
+function namesOf(className: string): string[] {
+  const simple = className.slice(className.lastIndexOf(".") + 1);
+  return [className, simple, simple.replace(/Connector$/, "")];
+}
+
 export async function createConnector(
   { ifNotExists, name, options, type }: StatementOf<"createConnector">,
   call: Call,
@@ -53,9 +59,7 @@ export async function createConnector(
     return warning(`The connector ${name} exists already.`);
   const plugins = await ask<readonly { class: string; type: string }[]>(call, "GET", "/connector-plugins");
   const given = config["connector.class"];
-  const other = plugins!.find(
-    (plugin) => (plugin.class === given || plugin.class.endsWith(`.${given}`)) && plugin.type.toUpperCase() !== type,
-  );
+  const other = plugins!.find((plugin) => namesOf(plugin.class).includes(given!) && plugin.type.toUpperCase() !== type);
   if (other !== undefined)
     throw apiError(
       "badStatement",
