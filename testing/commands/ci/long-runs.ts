@@ -243,5 +243,12 @@ export const longRuns: readonly LongRun[] = [
     slice: "FILE_SEEDS=2000 npx vitest run platform/sql/connectors/files/saved-files.test.ts",
     seconds: 20,
   },
+  {
+    name: "ksql",
+    folders: ["platform/ksql"],
+    full: `COMPAT_FAULTS=12 ${compat("ksql")}`,
+    slice: `COMPAT_FAULTS=2 ${compat("ksql")}`,
+    seconds: 60,
+  },
   { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 300, isAlone: true },
 ];

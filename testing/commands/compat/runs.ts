@@ -9,6 +9,7 @@ import { deployRun, runDeploy } from "./deploy/run.ts";
 import { fieldEncryptionRun, runFieldEncryption } from "./field-encryption/run.ts";
 import { gssapiRun, runGssapi } from "./gssapi/run.ts";
 import { kafkajsProgramsRun, runKafkajsPrograms } from "./kafkajs-programs/run.ts";
+import { ksqlRuns, runKsql } from "./ksql/run.ts";
 import { memberRuns, sets as memberSets, runMembers } from "./members/runs.ts";
 import { delayedRun, runDelayed } from "./mixed/delayed.ts";
 import { mixedRuns } from "./mixed/plans.ts";
@@ -115,6 +116,9 @@ const runs: readonly Run[] = [
   { names: [sqlRun], isOnlyByName: true, places: 2, run: onOwnBrokers(runSql) },
   { names: [queriesRun], isOnlyByName: true, places: 2, run: runQueries },
   { names: [topologiesRun], isOnlyByName: true, places: 2, run: runTopologies },
+  ...ksqlRuns.map(
+    (name): Run => ({ names: [name], isOnlyByName: true, run: onOwnBrokers((options) => runKsql(name, options)) }),
+  ),
 ];
 
 /** The runs that `npm run compat` carries out if the user names none. */
@@ -135,6 +139,7 @@ export const sets: Readonly<Record<string, readonly string[]>> = {
   security: [...securityRuns, gssapiRun],
   connect: connectRuns,
   cdc: cdcRuns,
+  ksql: ksqlRuns,
 };
 
 /** Returns the work for the runs with these names, divided into parts that can be done at the same time. Each part has brokers of its own. */
