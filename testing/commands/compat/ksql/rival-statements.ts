@@ -70,8 +70,8 @@ export class RivalStatements {
     for (const { name, outcomes, rivalry } of this.#sent) {
       const [told, found] = [await outcomes, rivalry.sidesIn(catalog, name)];
       const story = `${rivalry.statement(name, "?")} was ${told.join(" and ")}, and the catalog has [${found}]`;
-      assert(found.length === 1 || (found.length === 0 && told.every((each) => each === "unknown")), story);
       assert(!told.includes("failed"), story);
+      assert(found.length === 1 || (found.length === 0 && told.every((each) => each === "unknown")), story);
       for (const [index, side] of sides.entries())
         assert(told[index] === "unknown" || (told[index] === "applied") === found.includes(side), story);
     }
