@@ -2,7 +2,9 @@
 import { aclOperations } from "@blumfeld/client";
 import { RecentMap } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
+import { refusal } from "../../base/errors.ts";
 import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
+import type { Command } from "../../catalog/command.ts";
 import type { Change } from "../../engine/index.ts";
 import type { Context } from "../base/server-settings.ts";
 import type { History } from "../commands/history.ts";
@@ -17,6 +19,24 @@ const keptMax = 20_000;
 export const topicsOf = ({ inputs }: PersistentQuery, names: Iterable<string> = inputs.sources.keys()): string[] =>
   [...names].map((name) => inputs.sources.get(name)!.topic);
 
+/** What a command changes, for the audit log. The entry of its request has only the path, and none if it fails later. */
+function accessesOf(command: Command, { deleteTopic }: Change["effects"]) {
+  const { dropSource, dropType, pause = [], query, resume = [], source, system = {}, terminate = [], type } = command;
+  const accesses = (operation: string, kind: string, names: readonly (string | undefined)[]) =>
+    names.flatMap((name) => (name === undefined ? [] : [{ operation, type: kind, name }]));
+  return [
+    ...accesses("write", "ksql-source", [source?.name]),
+    ...accesses("delete", "ksql-source", [dropSource]),
+    ...accesses("write", "ksql-type", [type?.name]),
+    ...accesses("delete", "ksql-type", [dropType]),
+    ...accesses("alter", "ksql-setting", Object.keys(system)),
+    ...accesses("write", "job", [query?.id]),
+    ...accesses("alter", "job", [...pause, ...resume]),
+    ...accesses("delete", "job", terminate),
+    ...accesses("delete", "topic", [deleteTopic]),
+  ];
+}
+
 export class Permissions {
   readonly #context: Context;
   /** When the brokers last confirmed a permission. */
@@ -28,29 +48,40 @@ export class Permissions {
   }
 
   /** Those of the topics on which the user has the permission. For a missing topic the brokers only check `describe`. */
-  async allowed(user: User, operation: Operation, topics: readonly string[]): Promise<ReadonlySet<string>> {
-    const allowed = new Set(topics);
-    if (user.name === null) return allowed;
+  async #ask(user: User, operation: Operation, topics: readonly string[]) {
+    const [allowed, missing] = [new Set(topics), new Set<string>()];
+    if (user.name === null) return { allowed, missing };
     const nowMs = this.#context.clock.monotonicMs();
     const keyOf = (topic: string) => `${operation} ${topic} ${user.name}`;
     const asked = [...allowed].filter((topic) => !(nowMs - (this.#confirmed.get(keyOf(topic)) ?? Number.NaN) < keptMs));
-    if (asked.length === 0) return allowed;
+    if (asked.length === 0) return { allowed, missing };
     for (const { authorizedOperations, error, name } of await (await user.admin()).describeTopics(asked)) {
-      if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "INVALID_TOPIC_EXCEPTION") continue;
-      if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
-      if (error === null && ((authorizedOperations ?? -1) & (1 << aclOperations[operation])) !== 0)
+      if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "INVALID_TOPIC_EXCEPTION") missing.add(name);
+      else if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
+      else if (error === null && ((authorizedOperations ?? -1) & (1 << aclOperations[operation])) !== 0)
         this.#confirmed.set(keyOf(name), nowMs);
       else allowed.delete(name);
     }
-    return allowed;
+    return { allowed, missing };
   }
 
-  /** Rejects with an HttpError 403. */
+  /**
+   * Rejects with an HttpError 403. Reading a missing topic is refused with an SqlError: the brokers do not say who may
+   * read it, and a table's state outlasts its topic.
+   */
   async require(user: User, operation: Operation, topics: readonly string[]): Promise<void> {
     if (user.name === null) return;
-    const allowed = await this.allowed(user, operation, topics);
+    const [missing] = await this.#requireExisting(user, operation, topics);
+    if (missing !== undefined && operation === "read")
+      throw refusal(`The topic ${missing} does not exist. SHOW TOPICS lists the topics.`);
+  }
+
+  /** Resolves with the topics that are missing. */
+  async #requireExisting(user: User, operation: Operation, topics: readonly string[]): Promise<ReadonlySet<string>> {
+    const { allowed, missing } = await this.#ask(user, operation, topics);
     const name = topics.find((topic) => !allowed.has(topic));
     if (name !== undefined) throw this.#context.rights.refusal(user, { operation, type: "topic", name });
+    return missing;
   }
 
   /** The items on all of whose topics the user has the permission. */
@@ -61,11 +92,8 @@ export class Permissions {
     of: (item: Item) => readonly string[],
   ): Promise<Item[]> {
     const all = [...items];
-    const allowed = await this.allowed(
-      user,
-      operation,
-      all.flatMap((item) => of(item)),
-    );
+    const topics = all.flatMap((item) => of(item));
+    const { allowed } = await this.#ask(user, operation, topics);
     return all.filter((item) => of(item).every((topic) => allowed.has(topic)));
   }
 
@@ -80,7 +108,7 @@ export class Permissions {
 
   /** What a query needs on the topics of its sources and its sink. */
   async requireQuery(user: User, query: PersistentQuery): Promise<void> {
-    await this.require(user, "read", topicsOf(query, query.sources));
+    await this.#requireExisting(user, "read", topicsOf(query, query.sources));
     await this.require(user, "write", topicsOf(query, query.sink === null ? [] : [query.sink]));
   }
 
@@ -91,8 +119,10 @@ export class Permissions {
       await (await user.admin()).listGroupOffsets(groupId);
     } catch (error) {
       if (!hasCode(error, "GROUP_AUTHORIZATION_FAILED")) throw error;
-      const nextStep = `the query needs the group, the topics and the transactional ids that begin with ${prefix}; docs/security.md has the commands`;
-      throw this.#context.rights.refusal(user, { operation: "read", type: "group", name: groupId }, nextStep);
+      // A statement that is only tried has a negative number, which its query will not have.
+      const [name, start] = [groupId.replace(/_-\d+$/, "_*"), prefix.replace(/_-$/, "_")];
+      const nextStep = `the query needs the group, the topics and the transactional ids that begin with ${start}; docs/security.md has the commands`;
+      throw this.#context.rights.refusal(user, { operation: "read", type: "group", name }, nextStep);
     }
   }
 
@@ -113,6 +143,7 @@ export class Permissions {
       const stored = history.catalog.queries.get(id);
       if (stored !== undefined) await this.#requireControl(user, stored);
     }
+    for (const access of accessesOf(command, effects)) this.#context.audit.access(user.name, access, true);
   }
 
   async #requireControl(user: User, query: PersistentQuery): Promise<void> {
@@ -120,7 +151,7 @@ export class Permissions {
     const owner = query.owner?.name ?? null;
     // With ALL, the refusal must not name a query that the user cannot see.
     if (owner !== user.name && (await this.filter(user, "describe", [query], topicsOf)).length === 0)
-      return rights.requireAdministrator(user, "change all queries, because some belong to others");
+      return rights.requireAdministrator(user, "change a query of another user whose topics they may not describe");
     await rights.require(user, { operation: "alter", type: "job", name: query.id }, { owner });
   }
 
