@@ -1,5 +1,6 @@
 // The people of the rights matrix, and the secrets that only some of them may see. Everything that is at stake has a
 // name that begins with `payroll`, and belongs to `owner`.
+import { passwordOf } from "../../support/service/secured-cluster.ts";
 
 const topicRules = (user: string, prefix: string): string[] => [
   `allow ${user} read topic:${prefix}*`,
@@ -55,4 +56,5 @@ export const secrets = {
   password: { text: "the-marked-password", may: who.ownerAlone },
   field: { text: "the_marked_field", may: who.members },
   file: { text: "the-marked-line", may: who.administrators },
+  serviceLogin: { text: passwordOf("service"), may: who.none },
 } as const;

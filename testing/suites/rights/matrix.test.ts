@@ -4,6 +4,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connectTable } from "./rows/connect.ts";
 import { consoleTable } from "./rows/console.ts";
+import { ksqlTable } from "./rows/ksql.ts";
 import { mqttTable } from "./rows/mqtt.ts";
 import { registryTable } from "./rows/registry.ts";
 import { restTable } from "./rows/rest.ts";
@@ -17,6 +18,7 @@ const tables: Record<ServiceName, (world: World) => Promise<Table>> = {
   rest: restTable,
   mqtt: mqttTable,
   sql: sqlTable,
+  ksql: ksqlTable,
   console: consoleTable,
 };
 

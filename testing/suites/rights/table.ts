@@ -12,11 +12,13 @@ export interface Row {
   readonly withoutLogin?: number;
   /** For a response whose status is sent before the answer is known: with this text it counts as 403. */
   readonly refusal?: RegExp;
+  /** A text that those who may must get. */
+  readonly shows?: string;
   /** Brings back what an attempt has changed. It runs after each attempt that has succeeded. */
   readonly undo?: () => Promise<unknown>;
 }
 
-export interface RouteRow extends Row, Pick<Request, "body" | "headers" | "until"> {
+export interface RouteRow extends Row, Pick<Request, "body" | "headers" | "isHttp2" | "until"> {
   readonly query?: string;
   /** The values of the path's variables, besides those of the table. */
   readonly values?: Readonly<Record<string, string>>;
@@ -25,6 +27,8 @@ export interface RouteRow extends Row, Pick<Request, "body" | "headers" | "until
 /** Something that is not a route, such as a SQL statement. Its outcome is told as a status of HTTP. */
 export interface Operation extends Row {
   readonly name: string;
+  /** The text of the request. If it lacks the owner's names, strangers must not get them. */
+  readonly asked?: string;
   run(actor: Actor): Promise<Response>;
 }
 
@@ -38,6 +42,10 @@ export interface Table {
   readonly operations?: readonly Operation[];
   /** The path under which the console passes this request on, if it does. */
   readonly inConsole?: (route: string) => boolean;
+  /** Whether the route is tried over HTTP/2 too. */
+  readonly overHttp2?: (route: string) => boolean;
+  /** Checks what the attempts have left behind. It runs if no cell was wrong. */
+  readonly finish?: () => Promise<void>;
 }
 
 export interface Outcome {
@@ -65,16 +73,27 @@ export async function runTable(world: World, service: ServiceName, table: Table)
       outcome.wrong.push(`${route}: this route has no row in the matrix`);
       continue;
     }
-    for (const isPassedOn of path !== "/" && table.inConsole?.(route) === true ? [false, true] : [false]) {
+    const ways = [
+      "directly",
+      ...(table.overHttp2?.(route) === true ? ["over HTTP/2"] : []),
+      ...(path !== "/" && table.inConsole?.(route) === true ? ["through the console"] : []),
+    ];
+    for (const way of ways) {
+      const isPassedOn = way === "through the console";
       for (const actor of actors) {
         const row = typeof given === "function" ? await given(actor) : given;
         const own = filled(path, { ...table.values, ...row.values }) + (row.query === undefined ? "" : `?${row.query}`);
-        const request = { ...row, method, path: isPassedOn ? `/api/${service}${own}` : own };
+        const request = {
+          isHttp2: way === "over HTTP/2",
+          ...row,
+          method,
+          path: isPassedOn ? `/api/${service}${own}` : own,
+        };
         const response = await world.send(actor, isPassedOn ? "console" : service, request);
         const cell = {
           actor,
           response,
-          name: `${method} ${request.path}`,
+          name: `${method} ${request.path} ${way}`,
           asked: request.path + JSON.stringify(row.body),
         };
         await judge(outcome, isPassedOn ? { ...row, may: row.may.filter((one) => one !== "nobody") } : row, cell);
@@ -86,10 +105,11 @@ export async function runTable(world: World, service: ServiceName, table: Table)
       await judge(outcome, operation, {
         actor,
         name: operation.name,
-        asked: "payroll",
+        asked: operation.asked ?? "payroll",
         response: await operation.run(actor),
       });
   outcome.wrong.push(...[...unused].map((key) => `${key}: the service has no such route`));
+  if (outcome.wrong.length === 0) await table.finish?.();
   return outcome;
 }
 
@@ -117,19 +137,15 @@ async function judge(outcome: Outcome, row: Row, { actor, asked, name, response 
   const isAllowed = row.may.includes(actor);
   const expected = isAllowed ? row.yes : actor === "nobody" ? (row.withoutLogin ?? 401) : (row.no ?? 403);
   if (expected === undefined ? status >= 300 : status !== expected) complain(`${status}, not ${expected ?? "success"}`);
+  if (isAllowed && !text.includes(row.shows ?? "")) complain(`lacks ${row.shows}`);
+  // ksqlDB writes names in upper case.
+  const isRevealed = (part: string) => text.toLowerCase().includes(part) && !asked.toLowerCase().includes(part);
   for (const secret of Object.values(secrets)) {
-    const isShown = text.includes(secret.text) && !asked.includes(secret.text);
-    if (isShown && !(secret.may as readonly Actor[]).includes(actor)) complain(`shows ${secret.text}`);
+    if (isRevealed(secret.text) && !(secret.may as readonly Actor[]).includes(actor)) complain(`shows ${secret.text}`);
   }
-  if (
-    ["nobody", "guest", "rival"].includes(actor) &&
-    text.includes("payroll") &&
-    !asked.includes("payroll") &&
-    status !== 403
-  )
-    complain("shows a name");
+  if (["nobody", "guest", "rival"].includes(actor) && isRevealed("payroll") && status !== 403) complain("shows a name");
   outcome.cellCount++;
-  if (isAllowed && status < 300) await row.undo?.();
+  if (isAllowed && status < 300) await row.undo?.().catch((error: unknown) => complain(`cannot be undone: ${error}`));
 }
 
 /** The same row for several routes. */

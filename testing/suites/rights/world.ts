@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import * as http from "node:http";
+import * as http2 from "node:http2";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -15,16 +16,20 @@ import { authority } from "../security/certificates.ts";
 import { type Actor, actors, rulesOf, secrets, who } from "./actors.ts";
 
 export type Login = "password" | "bearer token" | "certificate";
-export type ServiceName = "registry" | "connect" | "rest" | "mqtt" | "sql" | "console";
+export type ServiceName = "registry" | "connect" | "rest" | "mqtt" | "sql" | "ksql" | "console";
 export type World = Awaited<ReturnType<typeof startWorld>>;
 
 export interface Request {
   readonly method: string;
   readonly path: string;
+  /** It is sent as JSON, unless it is a Buffer. */
   readonly body?: unknown;
+  readonly isHttp2?: boolean | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** For a response without an end: the client leaves once it has this text. */
-  readonly until?: string | undefined;
+  readonly until?: string | RegExp | undefined;
+  /** Gets the response so far, each time that it has grown. */
+  readonly onText?: ((text: string) => void) | undefined;
 }
 
 export interface Response {
@@ -73,6 +78,7 @@ export async function startWorld(login: Login) {
         ...cluster.serviceProperties(service.clusterPrefix),
         ...row.stored?.(base),
         ...(row.name === "mqtt" ? { "blumfeld.topic.rules": "pay/{rest...}=payroll-copy:{rest}" } : {}),
+        ...(row.name === "ksql" ? { "ksql.streams.commit.interval.ms": "200" } : {}),
         ...(row.name === "console" ? { "blumfeld.change.delay.ms": "0" } : {}),
         listeners: `${plain}://127.0.0.1:0,${secure}://127.0.0.1:0`,
         "authentication.method": login === "bearer token" ? "BEARER" : "BASIC",
@@ -106,10 +112,18 @@ export async function startWorld(login: Login) {
     cookies.set(user, response.headers.getSetCookie()[0]!.split(";")[0]!);
   }
 
+  const sessions = new Map<string, http2.ClientHttp2Session>();
+  function sessionOf(actor: Actor, url: string): http2.ClientHttp2Session {
+    const key = `${actor} ${url}`;
+    if (sessions.get(key)?.closed !== false) sessions.set(key, http2.connect(url, credentials.get(actor)!.tls));
+    return sessions.get(key)!;
+  }
+
   function send(actor: Actor, service: ServiceName, request: Request): Promise<Response> {
     const { agent, headers: own } = credentials.get(actor)!;
     const headers = service === "console" && cookies.has(actor) ? { cookie: cookies.get(actor)! } : own;
-    return exchange(urlOf(service).replace(/^mqtt/, "http"), agent, {
+    const url = urlOf(service).replace(/^mqtt/, "http");
+    return exchange(url, request.isHttp2 === true ? sessionOf(actor, url) : agent, {
       ...request,
       headers: { ...headers, ...request.headers },
     });
@@ -133,6 +147,7 @@ export async function startWorld(login: Login) {
     },
     async close(): Promise<void> {
       for (const { agent } of credentials.values()) agent.destroy();
+      for (const session of sessions.values()) session.destroy();
       for (const service of Object.values(services).reverse()) await service.close();
       await cluster.close();
       provider.close();
@@ -141,21 +156,18 @@ export async function startWorld(login: Login) {
   };
 }
 
-function exchange(url: string, agent: http.Agent, { body, headers, method, path, until }: Request): Promise<Response> {
-  const sent = body === undefined ? undefined : JSON.stringify(body);
+function exchange(url: string, via: http.Agent | http2.ClientHttp2Session, given: Request): Promise<Response> {
+  const { body, headers, method, onText, path, until } = given;
+  const sent = body === undefined || Buffer.isBuffer(body) ? body : JSON.stringify(body);
   const own =
     sent === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(sent) };
   return new Promise((resolve, reject) => {
-    const request = (url.startsWith("https") ? https : http).request(url + path, {
-      agent,
-      method,
-      headers: { ...own, ...headers },
-    });
     const read = (status: number, stream: NodeJS.ReadableStream & { destroy(): void }, first = ""): void => {
       let text = "";
       const add = (part: unknown): void => {
         text += part;
-        if (until === undefined || !text.includes(until)) return;
+        onText?.(text);
+        if (until === undefined || !(typeof until === "string" ? text.includes(until) : until.test(text))) return;
         resolve({ status, text });
         stream.destroy();
       };
@@ -165,6 +177,13 @@ function exchange(url: string, agent: http.Agent, { body, headers, method, path,
         .on("error", reject);
       add(first);
     };
+    if (!(via instanceof http.Agent)) {
+      const stream = via.request({ ":method": method, ":path": path, ...own, ...headers });
+      stream.on("response", (head) => read(head[":status"]!, stream));
+      return void stream.on("error", reject).end(sent);
+    }
+    const options = { agent: via, method, headers: { ...own, ...headers } };
+    const request = (url.startsWith("https") ? https : http).request(url + path, options);
     request.on("response", (response) => read(response.statusCode!, response));
     request.on("upgrade", (_response, socket, head) => read(101, socket, head.toString()));
     request.on("error", reject).end(sent);
