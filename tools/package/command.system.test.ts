@@ -1,5 +1,5 @@
-// Runs `blum start --with all` from the installed tarball: every service, a connector, and a SQL job in threads. Then
-// once more where fsync behaves as on Windows.
+// Runs `blum start --with all` from the installed tarball: every service, a connector, a SQL job in threads, and a ksqlDB
+// query. Then once more where fsync behaves as on Windows.
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
@@ -55,6 +55,21 @@ test.each([
   const file = join(project, "sums.txt");
   const lastLine = () => (existsSync(file) ? readFileSync(file, "utf8").trimEnd().split("\n").at(-1) : output());
   await expect.poll(lastLine, patiently).toBe('{"city":"Linz","total":12}');
+
+  // The job's topic → ksqlDB's query, which writes Avro → a pull query.
+  await blum(
+    ...["ksql", "--set", "auto.offset.reset=earliest", "--execute"],
+    `CREATE TABLE sums (city STRING PRIMARY KEY, total INT) WITH (KAFKA_TOPIC = 'sums', VALUE_FORMAT = 'JSON');
+     CREATE TABLE copies WITH (VALUE_FORMAT = 'AVRO') AS SELECT * FROM sums;`,
+  );
+  const pull = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: '{"sql":"SELECT * FROM copies;"}',
+  };
+  const pulled = async () => (await fetch(`${urls.ksql}/query-stream`, pull)).text();
+  await expect.poll(pulled, patiently).toContain('["Linz",12]');
+  expect(await json(`${urls.registry}/subjects`)).toContain("COPIES-value");
 
   const { jobs } = await json<{ jobs: { id: string }[] }>(`${urls.sql}/jobs`);
   const job = `${urls.sql}/jobs/${jobs[0]!.id}`;

@@ -1,5 +1,5 @@
-// One run of the real command with all services: they work together without any address being set, a job survives kill
-// -9 on other ports, and no process is left behind.
+// One run of the real command with all services: they work together without any address being set, a job and a ksqlDB
+// query survive kill -9 on other ports, and no process is left behind.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,6 +28,40 @@ async function order({ urls }: StartedCommand, city: string, amount: number): Pr
 }
 
 const json = async (url: string): Promise<unknown> => (await fetch(url)).json();
+
+const readingSchema = JSON.stringify({
+  type: "record",
+  name: "Reading",
+  fields: [
+    { name: "place", type: "string" },
+    { name: "serial", type: "long" },
+    { name: "level", type: "double" },
+    { name: "raw", type: "bytes" },
+    { name: "tags", type: { type: "array", items: "string" } },
+  ],
+});
+/** As JSON, because JavaScript would round the serial number. */
+const reading = (level: number): string =>
+  `{"place":"Plzeň 🚋","serial":9007199254740993,"level":${level},"raw":"\\u0000ÿ","tags":["a",""]}`;
+
+async function sendReading({ urls }: StartedCommand, level: number): Promise<void> {
+  const response = await fetch(`${urls.rest}/topics/readings`, {
+    method: "POST",
+    headers: { "content-type": "application/vnd.kafka.avro.v2+json" },
+    body: `{"value_schema":${JSON.stringify(readingSchema)},"records":[{"value":${reading(level)}}]}`,
+  });
+  expect(await response.json()).toMatchObject({ offsets: [{ error: null }] });
+}
+
+/** The lines of a pull query's response, without that of the columns. */
+async function pull({ urls }: StartedCommand, sql: string): Promise<string[]> {
+  const headers = { "content-type": "application/json" };
+  const response = await fetch(`${urls.ksql}/query-stream`, { method: "POST", headers, body: JSON.stringify({ sql }) });
+  return (await response.text())
+    .trimEnd()
+    .split("\n")
+    .slice(response.ok ? 1 : 0);
+}
 
 test("blum start --with all", { timeout: 300_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-whole-"));
@@ -72,15 +106,31 @@ test("blum start --with all", { timeout: 300_000 }, async () => {
   expect(await json(`${first.urls.console}/api/registry/subjects`)).toEqual(["orders-value", "totals-value"]);
   expect(await json(`${first.urls.console}/api/connect/connectors`)).toEqual(["totals"]);
 
+  // REST proxy → registry and topic → ksqlDB's query → its table, and its topic → console.
+  await sendReading(first, 0.1);
+  await first.blum(
+    ...["ksql", "--set", "auto.offset.reset=earliest", "--set", "processing.guarantee=exactly_once_v2", "--execute"],
+    `CREATE STREAM readings WITH (KAFKA_TOPIC = 'readings', VALUE_FORMAT = 'AVRO');
+     CREATE TABLE places AS SELECT place, LATEST_BY_OFFSET(serial) AS serial, COLLECT_LIST(level) AS levels,
+       LATEST_BY_OFFSET(raw) AS raw, LATEST_BY_OFFSET(tags) AS tags FROM readings GROUP BY place;`,
+  );
+  const place = (levels: string) => [`["Plzeň \\uD83D\\uDE8B",9007199254740993,[${levels}],"AP8=",["a",""]]`];
+  await expect.poll(() => pull(first, "SELECT * FROM places;"), patiently).toEqual(place("0.1"));
+  const written = async () =>
+    (await fetch(`${first.urls.console}/api/text?topic=PLACES&partition=0&offset=0&part=value`)).text();
+  await expect.poll(written, patiently).toContain("9007199254740993");
+
   // The broker has another port after this restart.
   const killed = new Set(first.processes().values());
-  expect(killed.size).toBe(7);
+  expect(killed.size).toBe(8);
   await first.end("SIGKILL");
   const second = await start();
   expect([...killed].filter(isAlive)).toEqual([]);
   await order(second, "Prague", 7);
   await expect.poll(() => linesOf("totals.txt").at(-1), patiently).toBe('{"city":"Prague","total":12}');
   expect(await json(`${second.urls.console}/api/jobs`)).toMatchObject({ rows: [{ state: "RUNNING" }] });
+  await sendReading(second, 0.30000000000000004);
+  await expect.poll(() => pull(second, "SELECT * FROM places;"), patiently).toEqual(place("0.1,0.30000000000000004"));
   expect(await second.blum("consume", "mqtt-messages", "--count", "1")).toBe("open\n");
 
   // Windows has no signals: there the command is killed, and its services notice that.

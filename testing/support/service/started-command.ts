@@ -16,6 +16,7 @@ const titles = {
   rest: "REST Proxy",
   mqtt: "MQTT gateway",
   sql: "SQL gateway",
+  ksql: "ksqlDB",
   console: "Web console",
 } as const;
 export type ServiceName = keyof typeof titles;
