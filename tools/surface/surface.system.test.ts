@@ -13,6 +13,8 @@ import { linesWithoutExports } from "./surface.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const promised = promisedLines().get("90a4e0ac.txt")!;
+/** That release has no ksqlDB. */
+const releasedServices = serviceTable.filter(({ name }) => name !== "ksql");
 const undo: (() => void)[] = [];
 let offered: string[];
 
@@ -45,7 +47,7 @@ test.each([
   "environment BLUM_REGISTRY_TOKEN",
   "setting `log.dirs`",
   "metric `blumfeld_cdc_slot_lag_bytes`",
-  ...serviceTable.flatMap(({ name }) =>
+  ...releasedServices.flatMap(({ name }) =>
     ["setting", "route", "metric", "environment", "port"].map((kind) => `service ${name} ${kind} `),
   ),
   ...["source", "sink", "transformation", "predicate", "converter"].map((kind) => `plugin ${kind} `),
