@@ -247,7 +247,7 @@ export const longRuns: readonly LongRun[] = [
     name: "ksql",
     folders: ["platform/ksql"],
     full: `COMPAT_FAULTS=12 ${compat("ksql")}`,
-    slice: `COMPAT_FAULTS=2 ${compat("--jobs 2 ksql")}`,
+    slice: `COMPAT_FAULTS=2 ${compat("ksql")}`,
     seconds: 60,
   },
   { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 300, isAlone: true },
