@@ -281,6 +281,29 @@ describe("statements", () => {
     expect(await server.rows("SELECT * FROM sums;")).toEqual([["a", 9, "A"]]);
   });
 
+  it("gives the same rows with a kept plan as with a new one", async () => {
+    await using server = await MemoryServer.with(`${withSums}
+      CREATE TABLE timed AS SELECT item, COUNT(*) AS c FROM orders WINDOW TUMBLING (SIZE 40 MILLISECONDS) GROUP BY item;`);
+    writeShop(server, 4);
+    const starts = [
+      "SELECT * FROM sums WHERE shop =",
+      "SELECT c, WINDOWEND FROM timed WHERE item=",
+      "SELECT * FROM sums WHERE n =",
+    ];
+    const more = [
+      "SELECT * FROM timed WHERE c > 3 AND item =",
+      "SELECT * FROM timed WHERE item >=",
+      "SELECT id FROM orders WHERE id =",
+    ];
+    const outcome = (query: string) => server.rows(query).catch(() => "refused");
+    for (const start of [...starts, ...more])
+      // A statement with a comment is never kept.
+      for (const key of ["'a'", "'b'", "''", "'none'", "1", "2", "-0", "77", "'1'"])
+        expect(await outcome(`${start} ${key};`), `${start} ${key}`).toEqual(await outcome(`${start} ${key}; --`));
+    await server.run("CREATE OR REPLACE TABLE sums AS SELECT shop, SUM(n) AS n, 7 AS seven FROM orders GROUP BY shop;");
+    expect(await server.rows(`${starts[0]} 'a';`)).toEqual([["a", expect.any(Number), 7]]);
+  });
+
   it("gives internal topics and stores ksqlDB's names", async () => {
     await using server = await MemoryServer.with(`${withSums}
       CREATE STREAM j AS SELECT * FROM orders o JOIN items i ON o.item = i.item;

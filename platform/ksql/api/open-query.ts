@@ -3,11 +3,12 @@ import type { Column } from "../base/columns.ts";
 import { refusal, SqlError } from "../base/errors.ts";
 import { partitionCountsOf, type Session } from "../engine/index.ts";
 import { recordPrinter } from "../formats/index.ts";
-import { planPull, planPush } from "../plan/index.ts";
-import type { Statement, StatementOf } from "../syntax/index.ts";
+import { type PullPlan, planPull, planPush } from "../plan/index.ts";
+import { type Statement, type StatementOf, statementsOf } from "../syntax/index.ts";
 import type { PushedRow } from "./base/backend.ts";
 import { apiError, StatementError } from "./base/errors.ts";
 import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./base/request.ts";
+import { preparedPull, preparePull } from "./prepared-pulls.ts";
 
 export interface OpenQuery {
   readonly kind: "push" | "pullTable" | "pullStream";
@@ -24,7 +25,13 @@ export interface OpenPrint {
 }
 
 /** The query ends when the request's signal aborts or the server stops, even if nobody has read from it. */
-export async function openQuery({ parts, session: first }: Script, call: Call): Promise<OpenQuery | OpenPrint> {
+export async function openQuery({ session: first, text }: Script, call: Call): Promise<OpenQuery | OpenPrint> {
+  const prepared = preparedPull(text, first.properties, call.backend.catalog);
+  if (prepared !== undefined)
+    return pull(prepared, null, text, first, call).catch((error: unknown) =>
+      Promise.reject(new StatementError(error, text)),
+    );
+  const parts = statementsOf(text);
   const last = parts.at(-1);
   if (last === undefined) throw apiError("badRequest", "The request has no statement. Send one SELECT or PRINT.");
   let [session, current] = [first, last];
@@ -38,7 +45,7 @@ export async function openQuery({ parts, session: first }: Script, call: Call): 
     if (statement.kind === "print") return await print(statement, call);
     if (statement.kind !== "query")
       throw refusal("This route runs only SELECT and PRINT. Send other statements to /ksql.", statement.at);
-    return await select(statement, session, call).catch(async (error: unknown) => {
+    return await select(statement, session, text, call).catch(async (error: unknown) => {
       if (error instanceof SqlError) await checkVisible(statement, call.backend.catalog, call);
       throw error;
     });
@@ -68,27 +75,43 @@ function untilEnd({ signal, stopping }: Call): { readonly signal: AbortSignal; e
   return { signal: controller.signal, end };
 }
 
-async function select({ query, text }: StatementOf<"query">, session: Session, call: Call): Promise<OpenQuery> {
+async function select(
+  { query, text }: StatementOf<"query">,
+  session: Session,
+  script: string,
+  call: Call,
+): Promise<OpenQuery> {
   const { access, backend } = call;
-  const environment = planEnvironment(call, session, backend.catalog);
-  const request = { statement: text, settings: session.settings, signal: call.signal };
+  const environment = { ...planEnvironment(call, session, backend.catalog), catalog: backend.catalog };
   const { limit } = query;
   if (query.emit === null) {
     const plan = planPull(query, environment);
-    const batches = mapBatches(await access.pull(plan, request), (row) => ({ row, isTombstone: false }));
-    const id = `query_${backend.runOf("pull").now()}`;
-    return {
-      kind: plan.source.type === "TABLE" ? "pullTable" : "pullStream",
-      id,
-      columns: plan.columns,
-      limit,
-      batches,
-    };
+    preparePull(script, session.properties, query, environment);
+    return pull(plan, limit, text, session, call);
   }
   const plan = planPush(query, await partitionCountsOf(query, environment, access.cluster), environment);
   const { end, signal } = untilEnd(call);
-  const { id, rows } = await access.push(plan, { ...request, signal }).catch(endAndThrow(end));
+  const { id, rows } = await access
+    .push(plan, { statement: text, settings: session.settings, signal })
+    .catch(endAndThrow(end));
   return { kind: "push", id, columns: plan.columns, limit, batches: upTo(limit, rows, end, call) };
+}
+
+async function pull(
+  plan: PullPlan,
+  limit: number | null,
+  statement: string,
+  { settings }: Session,
+  call: Call,
+): Promise<OpenQuery> {
+  const rows = await call.access.pull(plan, { statement, settings, signal: call.signal });
+  return {
+    kind: plan.source.type === "TABLE" ? "pullTable" : "pullStream",
+    id: `query_${call.backend.runOf("pull").now()}`,
+    columns: plan.columns,
+    limit,
+    batches: mapBatches(rows, (row) => ({ row, isTombstone: false })),
+  };
 }
 
 const endAndThrow = (end: () => void) => (error: unknown) => {

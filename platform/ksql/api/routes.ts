@@ -41,7 +41,7 @@ function declareStatementRoutes(http: Http, api: Api): void {
       await openQuery(script, call),
       formFor(request, forms),
       { httpVersion: request.httpVersion, timers: api.timers },
-      `${script.parts.at(-1)!.text};`,
+      script.text,
     );
   };
   http.route("POST", "/query", { isChange: false }, query("ksql", ["elements", "protobuf"]));

@@ -12,7 +12,7 @@ import {
   recordEncoder,
   type Session,
 } from "../engine/index.ts";
-import type { Statement } from "../syntax/index.ts";
+import { type Statement, statementsOf } from "../syntax/index.ts";
 import { apiError, StatementError } from "./base/errors.ts";
 import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./base/request.ts";
 import { assertSchema, assertTopic } from "./entities/assertions.ts";
@@ -44,11 +44,11 @@ export async function runStatements(script: Script, call: Call) {
   return answer({ body: entities, isAudited: steps.some(changes) });
 }
 
-async function tried({ parts, session: first }: Script, call: Call): Promise<Step[]> {
+async function tried({ session: first, text }: Script, call: Call): Promise<Step[]> {
   const steps: Step[] = [];
   const draft = new Draft(call.access.cluster);
   let [session, catalog] = [first, call.backend.catalog];
-  for (const part of parts) {
+  for (const part of statementsOf(text)) {
     try {
       const step = { statement: session.parse(part), session };
       // The numbers of the real ids are not known yet. These cannot clash with them.

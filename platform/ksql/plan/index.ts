@@ -2,7 +2,7 @@
 export type { PlanEnvironment, QueryRun, RowOutcome } from "./base/environment.ts";
 export type { RunnablePlan } from "./persistent-plan.ts";
 export type { KeyRange, LookUp } from "./pull/look-ups.ts";
-export { type PullPlan, planPull } from "./pull/pull-plan.ts";
+export { type PullPlan, planPull, planPullByKey } from "./pull/pull-plan.ts";
 export { pullStream, pullTable, type StoredEntry, type TableStore } from "./pull/pull-rows.ts";
 export { type Emit, isScalable, type PushPlan, planPush } from "./push-plan.ts";
 export type { PartitionCounts } from "./steps/join-steps.ts";

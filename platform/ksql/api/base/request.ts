@@ -6,7 +6,7 @@ import type { Properties } from "../../base/query-settings.ts";
 import type { Catalog } from "../../catalog/catalog.ts";
 import { Session } from "../../engine/index.ts";
 import type { PlanEnvironment } from "../../plan/index.ts";
-import { type ScriptStatement, type Statement, statementLengthMax, statementsOf } from "../../syntax/index.ts";
+import { type Statement, statementLengthMax } from "../../syntax/index.ts";
 import type { Access, Backend } from "./backend.ts";
 import { apiError } from "./errors.ts";
 
@@ -66,7 +66,7 @@ export function sessionOf(body: Readonly<Record<string, unknown>>, { backend }: 
 }
 
 export interface Script {
-  readonly parts: readonly ScriptStatement[];
+  readonly text: string;
   readonly session: Session;
 }
 
@@ -84,7 +84,7 @@ export async function scriptOf(given: unknown, member: "ksql" | "sql", call: Cal
   if (typeof awaited === "number") await call.backend.reached(awaited, call.signal);
   else if (awaited !== undefined && awaited !== null)
     throw apiError("badRequest", "commandSequenceNumber must be a number.");
-  return { parts: statementsOf(text), session: sessionOf(body, call) };
+  return { text, session: sessionOf(body, call) };
 }
 
 function sourcesIn(statement: Statement): string[] {

@@ -32,7 +32,34 @@ interface Rows {
 
 export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
   checkClauses(query, environment);
+  return planOf(query, analyze(query, environment, false), true, environment);
+}
+
+/**
+ * For a query that `planPull` accepts and that ends with `WHERE key = literal`: returns the function that gives its plan
+ * for another literal of that type. Null for other queries.
+ */
+export function planPullByKey(query: Query, environment: PlanEnvironment): ((key: string | number) => PullPlan) | null {
   const analysis = analyze(query, environment, false);
+  const { groupBy, names, where } = analysis;
+  const [key, ...others] = keyColumns(names.sources[0]!.source.columns);
+  const [column, literal] = where?.kind === "comparison" && where.operator === "=" ? where.args : [];
+  const endsWithWhere = groupBy === null && query.orderBy.length === 0 && query.limit === null;
+  if (!endsWithWhere || others.length > 0 || column?.kind !== "column" || column.name !== key?.name) return null;
+  const kinds = { VARCHAR: ["VARCHAR"], INT: ["INT", "BIGINT"] }[
+    literal!.kind === "literal" ? (literal!.type.kind as string) : ""
+  ];
+  if (kinds?.includes(key.type.kind) !== true) return null;
+  const plan = planOf(query, analysis, false, environment);
+  if (plan.keys.scanReason !== null) return null;
+  return (value) => {
+    const lookUps = () => [{ key: [value], startMin: 0, startMax: Number.MAX_SAFE_INTEGER }];
+    return { ...plan, keys: { ...plan.keys, lookUps } };
+  };
+}
+
+/** Without `isFiltered`, the rows that are looked up are not compared with WHERE again. */
+function planOf(query: Query, analysis: Analysis, isFiltered: boolean, environment: PlanEnvironment): PullPlan {
   const { groupBy, names, select, where } = analysis;
   const { source } = names.sources[0]!;
   const { settings } = environment;
@@ -42,7 +69,7 @@ export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
   checkSource(source, [...selected, ...sortKeys, ...(groupBy ?? []), ...(where === null ? [] : [where])], environment);
   const { collector, records, results } =
     groupBy === null
-      ? plainRows(analysis, [...selected, ...sortKeys], environment)
+      ? plainRows(isFiltered ? analysis : { ...analysis, where: null }, [...selected, ...sortKeys], environment)
       : groupedRows(analysis, sortKeys, environment);
   const keys = keysOf(source, where, query, environment);
   const compare =

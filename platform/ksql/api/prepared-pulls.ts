@@ -1,0 +1,42 @@
+// Keeps the plans of pull queries that differ only in their key, so that a program's look-ups are not parsed and
+// planned again and again (docs/decisions/0039).
+import { RecentMap } from "@blumfeld/core/base";
+import type { Properties } from "../base/query-settings.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { type PlanEnvironment, type PullPlan, planPullByKey } from "../plan/index.ts";
+import type { Query } from "../syntax/index.ts";
+
+/** A statement that ends with `= literal`. It has no other string, and no comment or variable. */
+const endsWithKey = /^([^';$/-]{1,2000}=\s*)(?:'([^'$]*)'|(-?\d{1,9}))\s*(?:;\s*)?$/;
+const plansMax = 200;
+
+type Plans = RecentMap<string, (key: string | number) => PullPlan>;
+
+const plansByCatalog = new WeakMap<Catalog, Plans>();
+
+function shapeOf(script: string, properties: Properties) {
+  const [, start, string, integer] = endsWithKey.exec(script) ?? [];
+  if (start === undefined) return null;
+  const key = string ?? Number(integer) + 0;
+  return { key, id: `${typeof key}${JSON.stringify(properties)}${start}` };
+}
+
+/** `properties` are what the request has set. */
+export function preparedPull(script: string, properties: Properties, catalog: Catalog): PullPlan | undefined {
+  const shape = shapeOf(script, properties);
+  return shape === null ? undefined : plansByCatalog.get(catalog)?.get(shape.id)?.(shape.key);
+}
+
+/** Keeps a plan for scripts like this one, whose only statement is `query`, if it is a look-up of one key. */
+export function preparePull(
+  script: string,
+  properties: Properties,
+  query: Query,
+  environment: PlanEnvironment & { readonly catalog: Catalog },
+): void {
+  const shape = shapeOf(script, properties);
+  const planOf = shape && planPullByKey(query, environment);
+  if (planOf === null) return;
+  if (!plansByCatalog.has(environment.catalog)) plansByCatalog.set(environment.catalog, new RecentMap(plansMax));
+  plansByCatalog.get(environment.catalog)!.set(shape!.id, planOf);
+}
