@@ -1,7 +1,7 @@
 // The result of each kind of statement as text for people.
-import type { Entity, EntityOf, EntityType, ListedSource } from "@blumfeld/ksql/client";
+import { type Entity, type EntityOf, type EntityType, type ListedSource, schemaTypeText } from "@blumfeld/ksql/client";
 import { queriesText, queryText, sourceText } from "./description-text.ts";
-import { joined, listing, pairs, paragraph, section, table, typeOf } from "./text-parts.ts";
+import { joined, listing, pairs, paragraph, section, table } from "./text-parts.ts";
 
 const sourcesText = (title: string, sources: readonly ListedSource[]): string =>
   table(
@@ -89,7 +89,7 @@ const texts: { readonly [Type in EntityType]: (entity: EntityOf<Type>) => string
   type_list: ({ types }) =>
     table(
       ["name", "type"],
-      Object.entries(types).map(([name, schema]) => [name, typeOf(schema)]),
+      Object.entries(types).map(([name, schema]) => [name, schemaTypeText(schema)]),
     ),
   function_names: ({ functions }) => members(functions, { function: "name", type: "type", category: "category" }),
   describe_function: functionText,

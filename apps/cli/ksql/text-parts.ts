@@ -1,5 +1,5 @@
 // The parts of which the text of an entity is made. They escape what comes from the server, except for line ends.
-import type { FieldInfo, FieldSchema } from "@blumfeld/ksql/client";
+import { type FieldInfo, schemaTypeText } from "@blumfeld/ksql/client";
 import { colors } from "@blumfeld/terminal/colors";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textPairs } from "@blumfeld/terminal/text-table";
@@ -35,19 +35,11 @@ export const joined = (parts: readonly string[]): string => parts.filter((part) 
 
 export const oneLine = (text: string): string => text.replace(/\s+/g, " ").trim();
 
-export function typeOf({ fields, memberSchema, parameters, type }: FieldSchema): string {
-  if (type === "STRUCT")
-    return `STRUCT<${(fields ?? []).map(({ name, schema }) => `${name} ${typeOf(schema)}`).join(", ")}>`;
-  // The API does not give the type of a map's keys.
-  if (memberSchema) return `${type}<${type === "MAP" ? "…, " : ""}${typeOf(memberSchema)}>`;
-  return parameters?.precision === undefined ? type : `${type}(${parameters.precision}, ${parameters.scale})`;
-}
-
 export function fieldTable(fields: readonly FieldInfo[], keyWord: string): string {
   const roleOf = ({ headerKey, type }: FieldInfo) =>
     type === "KEY" ? keyWord : type === "HEADER" ? (headerKey ? `HEADER('${headerKey}')` : "HEADERS") : "";
   return table(
     ["column", "type", ""],
-    fields.map((field) => [field.name, typeOf(field.schema), roleOf(field)]),
+    fields.map((field) => [field.name, schemaTypeText(field.schema), roleOf(field)]),
   );
 }

@@ -104,7 +104,13 @@ async function pull(
   { settings }: Session,
   call: Call,
 ): Promise<OpenQuery> {
-  const rows = await call.access.pull(plan, { statement, settings, signal: call.signal });
+  const rows = await call.access.pull(plan, {
+    statement,
+    settings,
+    get signal() {
+      return call.signal;
+    },
+  });
   return {
     kind: plan.source.type === "TABLE" ? "pullTable" : "pullStream",
     id: `query_${call.backend.runOf("pull").now()}`,

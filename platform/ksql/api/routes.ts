@@ -6,7 +6,7 @@ import { answer, type HttpRequest, type MediaTypes, type ServiceContext } from "
 import { errorText, SqlError } from "../base/errors.ts";
 import type { Backend } from "./base/backend.ts";
 import { apiError, toldError } from "./base/errors.ts";
-import { type Api, callOf, objectOf, scriptOf } from "./base/request.ts";
+import { type Api, Call, objectOf, scriptOf } from "./base/request.ts";
 import { insertRows } from "./inserts.ts";
 import { openQuery } from "./open-query.ts";
 import { contentTypes, formFor, queryAnswer, sendToSocket } from "./query-responses.ts";
@@ -31,11 +31,11 @@ export function declareRoutes(http: Http, backend: Backend, timers: Timers = sys
 
 function declareStatementRoutes(http: Http, api: Api): void {
   http.route("POST", "/ksql", async (request) => {
-    const call = callOf(api, request);
+    const call = new Call(api, request);
     return runStatements(await scriptOf(request.body, "ksql", call), call);
   });
   const query = (member: "ksql" | "sql", forms: Parameters<typeof formFor>[1]) => async (request: HttpRequest) => {
-    const call = callOf(api, request);
+    const call = new Call(api, request);
     const script = await scriptOf(request.body, member, call);
     return queryAnswer(
       await openQuery(script, call),
@@ -47,7 +47,7 @@ function declareStatementRoutes(http: Http, api: Api): void {
   http.route("POST", "/query", { isChange: false }, query("ksql", ["elements", "protobuf"]));
   http.route("POST", "/query-stream", { isChange: false }, query("sql", ["lines", "array", "elements", "protobuf"]));
   http.route("POST", "/inserts-stream", { body: "stream", isChange: false }, (request) =>
-    insertRows(request, callOf(api, request)),
+    insertRows(request, new Call(api, request)),
   );
   http.route("POST", "/close-query", { isChange: false }, async ({ body, user }) => {
     const { queryId } = objectOf(body, "The request's body");
@@ -63,7 +63,7 @@ function declareStatementRoutes(http: Http, api: Api): void {
     {
       webSocket: ({ query: parameters, user }, socket) =>
         sendToSocket(async () => {
-          const call = callOf(api, { user, signal: socket.signal });
+          const call = new Call(api, { user, signal: socket.signal });
           return openQuery(await scriptOf(requestIn(parameters), "ksql", call), call);
         }, socket),
     },

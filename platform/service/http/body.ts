@@ -87,12 +87,14 @@ function tooLarge(bytesMax: number): HttpError {
   return new HttpError(413, `The body is larger than ${bytesMax} bytes`);
 }
 
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
 /** Parses a body. Returns undefined for an empty one. Throws an HttpError if it is not valid JSON or is nested too deeply. */
 export function parseJson(bytes: Buffer): unknown {
   if (bytes.length === 0) return undefined;
   if (bytes.length > 2 * jsonDepthMax) checkShape(bytes);
   try {
-    return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+    return JSON.parse(utf8.decode(bytes));
   } catch (error) {
     throw new HttpError(400, `The body is not valid JSON: ${(error as Error).message}`, { cause: error });
   }

@@ -1,5 +1,5 @@
-// What the REST API needs from the rest of a server. A server implements this on a cluster (../server), and tests do it
-// in memory (../tester). Refusals are an SqlError (status 400) or an HttpError.
+// What the REST API needs from the rest of a server. A server implements this on a cluster (server/), and tests do it
+// in memory (tester/). Refusals are an SqlError (status 400) or an HttpError.
 import type { User } from "@blumfeld/service";
 import type { Row } from "@blumfeld/sql/values";
 import type { Properties, QuerySettings } from "../../base/query-settings.ts";
@@ -35,8 +35,8 @@ export interface Access {
   /** Rejects if the user may not make this change to this catalog, or if a limit forbids it. Nothing is changed. */
   check(change: Change, catalog: Catalog): Promise<void>;
   /**
-   * Calls `prepare` with the catalog after all stored commands, while no other server can store one. Then checks the
-   * change, performs its effects, stores its command, and resolves when this server has applied it.
+   * Calls `prepare` with the catalog after all stored commands, and again if another server stores one meanwhile. Checks
+   * the change, performs its effects, stores its command, and resolves when this server has applied it.
    */
   change(prepare: (catalog: Catalog, queryNumber: number) => Promise<Change>): Promise<StoredChange>;
   /** The last command of each id that the user may see. */

@@ -18,18 +18,26 @@ export interface Api {
 }
 
 /** One request of one user. */
-export interface Call extends Api {
+export class Call implements Api {
+  readonly backend: Backend;
+  readonly timers: Timers;
+  readonly stopping: AbortSignal;
   readonly access: Access;
-  readonly signal: AbortSignal;
-}
+  readonly #request: { readonly signal: AbortSignal };
 
-export const callOf = (api: Api, { signal, user }: { readonly signal: AbortSignal; readonly user: User }): Call => ({
-  backend: api.backend,
-  timers: api.timers,
-  stopping: api.stopping,
-  access: api.backend.as(user),
-  signal,
-});
+  constructor(api: Api, request: { readonly signal: AbortSignal; readonly user: User }) {
+    this.backend = api.backend;
+    this.timers = api.timers;
+    this.stopping = api.stopping;
+    this.access = api.backend.as(request.user);
+    this.#request = request;
+  }
+
+  /** A request makes its signal at the first use, which a look-up by key does not have. */
+  get signal(): AbortSignal {
+    return this.#request.signal;
+  }
+}
 
 export const planEnvironment = ({ backend }: Api, { settings }: Session, catalog: Catalog): PlanEnvironment => ({
   catalog,

@@ -94,7 +94,7 @@ function planOf(query: Query, analysis: Analysis, isFiltered: boolean, environme
     records,
     finish(batches, run) {
       const grouped = collector === null ? batches : collected(batches, collector(run));
-      if (compare === null) return limited(grouped, query.limit);
+      if (compare === null) return query.limit === null ? grouped : limited(grouped, query.limit);
       const sorter = sortCollector(compare, query.limit, settings.get("blumfeld.ksql.pull.rows.max"));
       return collected(grouped, {
         add: sorter.add,
@@ -198,8 +198,8 @@ async function* collected(batches: AsyncIterable<readonly Row[]>, collector: Col
   for (let start = 0; start < rows.length; start += batchRows) yield rows.slice(start, start + batchRows);
 }
 
-async function* limited(batches: AsyncIterable<readonly Row[]>, limit: number | null): AsyncIterable<readonly Row[]> {
-  let left = limit ?? Number.POSITIVE_INFINITY;
+async function* limited(batches: AsyncIterable<readonly Row[]>, limit: number): AsyncIterable<readonly Row[]> {
+  let left = limit;
   if (left === 0) return;
   for await (const batch of batches) {
     yield batch.length > left ? batch.slice(0, left) : batch;

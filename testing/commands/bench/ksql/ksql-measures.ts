@@ -9,7 +9,7 @@ import { cpuSeconds, residentMegabytes } from "../process-figures.ts";
 import { openBlumfeld, openJava, type StartApplication } from "../streams/applications.ts";
 import { createTopics } from "../streams/fill-topics.ts";
 import { type SubjectName, startSubject } from "../subject.ts";
-import { pullLatencies } from "./pull-latency.ts";
+import { protocols, pullLatencies } from "./pull-latency.ts";
 import { startServer } from "./server.ts";
 import { customerCount, fillCustomers, fillOrders, type QueryName, queries } from "./workload.ts";
 
@@ -124,15 +124,21 @@ async function pullRows({ bootstrap, folder, isQuick, marks, rounds }: Bench): P
   await using server = await startServer(bootstrap, folder);
   await server.run(queries.count);
   await server.hasRead(marks[1]);
-  await pullLatencies(server.url, 500, 2);
-  await pullLatencies(server.url, 2000, isQuick ? 2 : 5);
-  const runs: number[][] = [];
-  for (let round = 0; round < rounds; round++) runs.push(await pullLatencies(server.url, 2000, isQuick ? 3 : 10));
-  const at = (share: number) => runs.map((latencies) => latencies[Math.floor(share * latencies.length)]!);
-  return [
-    own({ name: "pull by key at 2,000/s: median", unit: "ms", better: "lower" }, at(0.5)),
-    own({ name: "pull by key at 2,000/s: p99", unit: "ms", better: "lower", bound: 5 }, at(0.99)),
-  ];
+  const rows: Row[] = [];
+  for (const protocol of protocols) {
+    await pullLatencies(server.url, protocol, 1000, 3);
+    await pullLatencies(server.url, protocol, 2000, isQuick ? 2 : 5);
+    const runs: number[][] = [];
+    for (let round = 0; round < rounds; round++)
+      runs.push(await pullLatencies(server.url, protocol, 2000, isQuick ? 3 : 10));
+    const at = (share: number) => runs.map((latencies) => latencies[Math.floor(share * latencies.length)]!);
+    const name = `pull by key at 2,000/s, ${protocol}`;
+    rows.push(
+      own({ name: `${name}: median`, unit: "ms", better: "lower" }, at(0.5)),
+      own({ name: `${name}: p99`, unit: "ms", better: "lower", bound: 5 }, at(0.99)),
+    );
+  }
+  return rows;
 }
 
 /** Half of the queries filter, and half count. Their topic has four partitions and no records. */

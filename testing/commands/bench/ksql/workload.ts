@@ -4,6 +4,8 @@ import { keyOf, send } from "../streams/fill-topics.ts";
 import { customersTopic, ordersTopic, resultsTopic } from "../streams/topologies.ts";
 
 export const customerCount = 100_000;
+/** The records must be recent, or retention would delete them during the benchmark. */
+const firstMs = Date.now() - 3_600_000;
 const statuses = ["paid", "open", "sent", "back"];
 
 export const fillCustomers = (bootstrap: string): Promise<void> =>
@@ -11,7 +13,7 @@ export const fillCustomers = (bootstrap: string): Promise<void> =>
     topic: customersTopic,
     key: keyOf(number),
     value: JSON.stringify({ NAME: `name of ${number}`, CITY: `city ${number % 500}` }),
-    timestamp: 1,
+    timestamp: firstMs - 1,
   }));
 
 /** Some customers order far more often than others, so a cache helps with some orders and not with others. */
@@ -27,7 +29,7 @@ export function fillOrders(bootstrap: string, count: number): Promise<void> {
       AMOUNT: random.below(100_000) / 100,
       NOTE: "Please leave the parcel at the front desk.",
     }),
-    timestamp: 2 + Math.floor(number / 20),
+    timestamp: firstMs + Math.floor(number / 20),
   }));
 }
 

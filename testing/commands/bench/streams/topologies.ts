@@ -48,17 +48,17 @@ function jsonTopologyOf(name: JsonApplicationName, onOrder: () => void): Topolog
     orders
       .filter((_customer, order) => order.STATUS !== "back")
       .mapValues(({ AMOUNT, ID, ITEM }) => ({ ID, ITEM, AMOUNT }))
-      .to(resultsTopic, objects);
+      .to(resultsTopic, { key: string(), value: json() });
   else if (name === "json-count")
     orders
       .groupByKey(objects)
       .count({ store: countsStore })
       .toStream()
       .mapValues((N) => ({ N }))
-      .to(resultsTopic, objects);
+      .to(resultsTopic, { key: string(), value: json() });
   else
     orders
       .join(builder.table(customersTopic, objects), ({ AMOUNT, ID }, { NAME }) => ({ ID, AMOUNT, NAME }), objects)
-      .to(resultsTopic, objects);
+      .to(resultsTopic, { key: string(), value: json() });
   return builder.build();
 }
