@@ -296,8 +296,8 @@ describe("statements", () => {
       "SELECT id FROM orders WHERE id =",
     ];
     const outcome = (query: string) => server.rows(query).catch(() => "refused");
+    // A statement with a comment is never kept.
     for (const start of [...starts, ...more])
-      // A statement with a comment is never kept.
       for (const key of ["'a'", "'b'", "''", "'none'", "1", "2", "-0", "77", "'1'"])
         expect(await outcome(`${start} ${key};`), `${start} ${key}`).toEqual(await outcome(`${start} ${key}; --`));
     await server.run("CREATE OR REPLACE TABLE sums AS SELECT shop, SUM(n) AS n, 7 AS seven FROM orders GROUP BY shop;");

@@ -1,22 +1,26 @@
 // Starts the one SELECT or PRINT of a request, whichever route it has come by.
+import type { Row } from "@blumfeld/sql/values";
 import type { Column } from "../base/columns.ts";
 import { refusal, SqlError } from "../base/errors.ts";
+import type { QuerySettings } from "../base/query-settings.ts";
 import { partitionCountsOf, type Session } from "../engine/index.ts";
 import { recordPrinter } from "../formats/index.ts";
 import { type PullPlan, planPull, planPush } from "../plan/index.ts";
 import { type Statement, type StatementOf, statementsOf } from "../syntax/index.ts";
-import type { PushedRow } from "./base/backend.ts";
+import type { PushedRow, QueryRequest } from "./base/backend.ts";
 import { apiError, StatementError } from "./base/errors.ts";
 import { type Call, checkVisible, planEnvironment, type Script, shownText } from "./base/request.ts";
 import { preparedPull, preparePull } from "./prepared-pulls.ts";
+
+let pullCount = 0;
 
 export interface OpenQuery {
   readonly kind: "push" | "pullTable" | "pullStream";
   readonly id: string;
   readonly columns: readonly Column[];
   readonly limit: number | null;
-  /** Ends at the limit. */
-  readonly batches: AsyncIterable<readonly PushedRow[]>;
+  /** Ends at the limit. A result that is complete already is an array with one batch. */
+  readonly batches: AsyncIterable<readonly PushedRow[]> | readonly [readonly PushedRow[]];
 }
 
 export interface OpenPrint {
@@ -104,21 +108,33 @@ async function pull(
   { settings }: Session,
   call: Call,
 ): Promise<OpenQuery> {
-  const rows = await call.access.pull(plan, {
-    statement,
-    settings,
-    get signal() {
-      return call.signal;
-    },
-  });
+  const rows = await call.access.pull(plan, new PullRequest(statement, settings, call));
   return {
     kind: plan.source.type === "TABLE" ? "pullTable" : "pullStream",
-    id: `query_${call.backend.runOf("pull").now()}`,
+    id: `query_${++pullCount}`,
     columns: plan.columns,
     limit,
-    batches: mapBatches(rows, (row) => ({ row, isTombstone: false })),
+    batches: Symbol.asyncIterator in rows ? mapBatches(rows, asPushed) : [rows.map(asPushed)],
   };
 }
+
+class PullRequest implements QueryRequest {
+  readonly statement: string;
+  readonly settings: QuerySettings;
+  readonly #call: Call;
+
+  constructor(statement: string, settings: QuerySettings, call: Call) {
+    this.statement = statement;
+    this.settings = settings;
+    this.#call = call;
+  }
+
+  get signal(): AbortSignal {
+    return this.#call.signal;
+  }
+}
+
+const asPushed = (row: Row): PushedRow => ({ row, isTombstone: false });
 
 const endAndThrow = (end: () => void) => (error: unknown) => {
   end();

@@ -20,7 +20,8 @@ type Form = keyof typeof contentTypes;
 
 /** The first of the route's forms that `Accept` names, or else the first one. */
 export function formFor({ headers }: Pick<HttpRequest, "headers">, forms: readonly Form[]): Form {
-  const accepted = (headers.accept ?? "").split(",").map((type) => type.split(";")[0]!.trim().toLowerCase());
+  if (headers.accept === undefined || headers.accept === "*/*") return forms[0]!;
+  const accepted = headers.accept.split(",").map((type) => type.split(";")[0]!.trim().toLowerCase());
   return accepted.flatMap((type) => forms.filter((form) => contentTypes[form] === type))[0] ?? forms[0]!;
 }
 
@@ -36,7 +37,7 @@ interface Writer {
 const failureText = (error: unknown): string => JSON.stringify(errorBody(toldError(error)));
 
 function rowElement({ columns }: OpenQuery, form: Form): (row: PushedRow) => string {
-  const write = rowWriter(columns);
+  const { write } = described(columns);
   const encode = form === "protobuf" ? protobufRows(columns).encode : null;
   return ({ isTombstone, row }) => {
     const content =
@@ -45,11 +46,28 @@ function rowElement({ columns }: OpenQuery, form: Form): (row: PushedRow) => str
   };
 }
 
+/** A kept plan has the same columns for each of its queries, so what depends on them is made once. */
+const descriptions = new WeakMap<OpenQuery["columns"], ReturnType<typeof describe>>();
+
+const describe = (columns: OpenQuery["columns"]) => ({
+  write: rowWriter(columns),
+  schema: schemaText(columns),
+  members: JSON.stringify({
+    columnNames: columns.map(({ name }) => name),
+    columnTypes: columns.map(({ type }) => typeText(type)),
+  }).slice(1, -1),
+});
+
+function described(columns: OpenQuery["columns"]) {
+  if (!descriptions.has(columns)) descriptions.set(columns, describe(columns));
+  return descriptions.get(columns)!;
+}
+
 /** One array. Clients read it line by line, so each element has a line of its own, with its comma. */
 function elementWriter(query: OpenQuery, form: Form): Writer {
   const { columns, id, kind, limit } = query;
   const protoSchema = form === "protobuf" ? protobufRows(columns).schema : undefined;
-  const header = JSON.stringify({ header: { queryId: id, schema: schemaText(columns), protoSchema } });
+  const header = JSON.stringify({ header: { queryId: id, schema: described(columns).schema, protoSchema } });
   const elementOf = rowElement(query, form);
   // A table's rows have no final message after them, so the comma of each waits for the next.
   const [before, after] = kind === "pullTable" ? [",\n", ""] : ["", ",\n"];
@@ -65,12 +83,8 @@ function elementWriter(query: OpenQuery, form: Form): Writer {
 
 /** The forms of /query-stream, which have no tombstones. */
 function plainWriter({ columns, id, kind }: OpenQuery, form: Form): Writer {
-  const write = rowWriter(columns);
-  const head = JSON.stringify({
-    queryId: kind === "push" ? id : null,
-    columnNames: columns.map(({ name }) => name),
-    columnTypes: columns.map(({ type }) => typeText(type)),
-  });
+  const { members, write } = described(columns);
+  const head = `{"queryId":${JSON.stringify(kind === "push" ? id : null)},${members}}`;
   const [open, before, after, close] = form === "array" ? ["[", ",", "", "]"] : ["", "", "\n", ""];
   return {
     head: `${open}${head}${after}`,
@@ -101,6 +115,11 @@ export async function queryAnswer(
   const isPushedElements = hasElements && query.kind === "push";
   // Clients of these forms take each piece that arrives for one line.
   const isLineByLine = isPushedElements || (form === "lines" && httpVersion === "2.0");
+  if (!(Symbol.asyncIterator in query.batches)) {
+    const [rows] = query.batches;
+    const all = [writer.head, ...rows.map((row) => writer.row(row)!), writer.end(rows.length)];
+    return answer({ headers, body: isLineByLine ? oneByOne(all) : all.join("") });
+  }
   const pieces = piecesOf(query, writer);
   const first = [writer.head];
   let isComplete = false;
@@ -124,6 +143,10 @@ export async function queryAnswer(
     }
   }
   return answer({ headers, body: body() });
+}
+
+async function* oneByOne(pieces: readonly string[]): AsyncIterable<string> {
+  for (const piece of pieces) if (piece !== "") yield piece;
 }
 
 async function* piecesOf({ batches }: OpenQuery, writer: Writer): AsyncGenerator<string[], void> {

@@ -3,7 +3,7 @@ export type { PlanEnvironment, QueryRun, RowOutcome } from "./base/environment.t
 export type { RunnablePlan } from "./persistent-plan.ts";
 export type { KeyRange, LookUp } from "./pull/look-ups.ts";
 export { type PullPlan, planPull, planPullByKey } from "./pull/pull-plan.ts";
-export { pullStream, pullTable, type StoredEntry, type TableStore } from "./pull/pull-rows.ts";
+export { type PulledRows, pullStream, pullTable, type StoredEntry, type TableStore } from "./pull/pull-rows.ts";
 export { type Emit, isScalable, type PushPlan, planPush } from "./push-plan.ts";
 export type { PartitionCounts } from "./steps/join-steps.ts";
 export { type Description, descriptionText, type Key, keyRow, type StoredTable } from "./steps/relation.ts";

@@ -10,6 +10,7 @@ import { runnablePlanOf } from "../engine/index.ts";
 import {
   isScalable,
   type Key,
+  type PulledRows,
   type PullPlan,
   type PushPlan,
   pullStream,
@@ -87,7 +88,7 @@ async function readable(records: readonly LoggedRecord[], source: Source, engine
   return (await Promise.allSettled(read)).flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }
 
-async function pull(plan: PullPlan, engine: MemoryEngine): Promise<AsyncIterable<readonly Row[]>> {
+async function pull(plan: PullPlan, engine: MemoryEngine): Promise<PulledRows> {
   const { catalog, environment, queries, run } = engine;
   const { source } = plan;
   await queries.catchUp();

@@ -102,10 +102,16 @@ export class StoreQueries {
     // listeners on.
     setMaxListeners(0, signal);
     const codec = places.codecOf(store);
-    const ask = (partition: number, read: StoreRead) =>
-      isLocal
-        ? this.#askHere(store, { ...read, partition, includesStandby })
-        : this.#ask(store, { ...read, partition, includesStandby }, isGlobal, signal);
+    const ask = (partition: number, read: StoreRead) => {
+      const question = {
+        method: read.method,
+        args: read.args,
+        encodedArgs: read.encodedArgs,
+        partition,
+        includesStandby,
+      };
+      return isLocal ? this.#askHere(store, question) : this.#ask(store, question, isGlobal, signal);
+    };
     const decoded = (answer: unknown) => (codec === null ? answer : codec.decode(answer));
     const keyOf = async (key: unknown) => (key === null || key === undefined ? null : codec!.encodeKey(key));
     /** The first `keyCount` arguments are keys. */

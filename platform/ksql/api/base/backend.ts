@@ -7,7 +7,7 @@ import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { Change, Cluster, EncodedRecord } from "../../engine/index.ts";
 import type { Functions } from "../../functions/index.ts";
-import type { PullPlan, PushPlan, QueryRun } from "../../plan/index.ts";
+import type { PulledRows, PullPlan, PushPlan, QueryRun } from "../../plan/index.ts";
 
 export interface Backend {
   readonly serviceId: string;
@@ -42,8 +42,8 @@ export interface Access {
   /** The last command of each id that the user may see. */
   commandStatuses(): Promise<ReadonlyMap<string, { readonly statement: string; readonly queryId: string | null }>>;
   produce(records: readonly EncodedRecord[]): Promise<void>;
-  /** Resolves when the query is accepted. Its rows come in batches. */
-  pull(plan: PullPlan, request: QueryRequest): Promise<AsyncIterable<readonly Row[]>>;
+  /** Resolves when the query is accepted. */
+  pull(plan: PullPlan, request: QueryRequest): Promise<PulledRows>;
   /**
    * Resolves when the query runs: it will not miss a record that is written afterwards. The query ends when the
    * iteration ends or the signal aborts. The caller applies LIMIT.

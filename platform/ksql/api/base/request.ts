@@ -1,5 +1,5 @@
 // Reads the body of a request with statements, and holds what its statements share.
-import type { Timers } from "@blumfeld/core/base";
+import { RecentMap, type Timers } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
 import { errorText, SqlError } from "../../base/errors.ts";
 import type { Properties } from "../../base/query-settings.ts";
@@ -60,7 +60,21 @@ function stringsOf(value: unknown, member: string): Properties {
   return Object.fromEntries(entries);
 }
 
+/** By the server's defaults: the sessions that requests have brought. A program sends the same one again and again. */
+const recentSessions = new WeakMap<Properties, RecentMap<string, Session>>();
+const recentSessionsMax = 100;
+const sessionLengthMax = 2000;
+
 export function sessionOf(body: Readonly<Record<string, unknown>>, { backend }: Api): Session {
+  if (!recentSessions.has(backend.defaults)) recentSessions.set(backend.defaults, new RecentMap(recentSessionsMax));
+  const recent = recentSessions.get(backend.defaults)!;
+  const id = JSON.stringify([body.streamsProperties, body.properties, body.sessionVariables]);
+  const session = recent.get(id) ?? newSession(body, backend);
+  if (id.length <= sessionLengthMax) recent.set(id, session);
+  return session;
+}
+
+function newSession(body: Readonly<Record<string, unknown>>, backend: Backend): Session {
   const properties = {
     ...stringsOf(body.streamsProperties, "streamsProperties"),
     ...stringsOf(body.properties, "properties"),

@@ -12,12 +12,14 @@ import { columnNode, predicateOf, projector, scopeOf, typeCondition, usedBy } fr
 import { RecordQuery } from "../steps/record-query.ts";
 import { typeColumns } from "../steps/row-steps.ts";
 import { type Collector, comparatorOf, groupCollector, sortCollector } from "./collect.ts";
-import { type KeyFilter, keyFilterOf } from "./look-ups.ts";
+import { type KeyFilter, keyFilterOf, type LookUp } from "./look-ups.ts";
 
 export interface PullPlan {
   readonly source: Source;
   readonly columns: readonly Column[];
   readonly keys: KeyFilter;
+  /** Replaces the look-ups of `keys` in a plan of `planPullByKey`. */
+  readonly onlyKey: LookUp | null;
   readonly records: RecordQuery;
   /** Turns the batches that `records` gives into those of the response. It stops reading at LIMIT. */
   finish(batches: AsyncIterable<readonly Row[]>, run: QueryRun): AsyncIterable<readonly Row[]>;
@@ -52,9 +54,10 @@ export function planPullByKey(query: Query, environment: PlanEnvironment): ((key
   if (kinds?.includes(key.type.kind) !== true) return null;
   const plan = planOf(query, analysis, false, environment);
   if (plan.keys.scanReason !== null) return null;
+  const { columns, finish, keys, records, source } = plan;
   return (value) => {
-    const lookUps = () => [{ key: [value], startMin: 0, startMax: Number.MAX_SAFE_INTEGER }];
-    return { ...plan, keys: { ...plan.keys, lookUps } };
+    const onlyKey = { key: [value], startMin: 0, startMax: Number.MAX_SAFE_INTEGER };
+    return { source, columns, keys, onlyKey, records, finish };
   };
 }
 
@@ -91,6 +94,7 @@ function planOf(query: Query, analysis: Analysis, isFiltered: boolean, environme
       part: isKey(name) ? "key" : "value",
     })),
     keys,
+    onlyKey: null,
     records,
     finish(batches, run) {
       const grouped = collector === null ? batches : collected(batches, collector(run));

@@ -19,15 +19,17 @@ export interface TableStore {
   all(range: KeyRange): AsyncIterable<readonly StoredEntry[]>;
 }
 
-/** Throws an SqlError at once if a key in WHERE does not fit its column. */
-export function pullTable(
+/** The rows of a response: all at once if there is at most one, and otherwise in batches. */
+export type PulledRows = readonly Row[] | AsyncIterable<readonly Row[]>;
+
+/** Rejects with an SqlError if a key in WHERE does not fit its column. */
+export async function pullTable(
   plan: PullPlan,
   table: StoredTable,
   store: TableStore,
   run: QueryRun,
-): AsyncIterable<readonly Row[]> {
-  const { keys, records, source } = plan;
-  const lookUps = keys.scanReason === null ? keys.lookUps(run) : null;
+): Promise<PulledRows> {
+  const { keys, onlyKey, records, source } = plan;
   const [valuesOf, resultsOf, append] = [table.valuesOf(run), records.onRows(run), records.rows.appender()];
   const rowsOf = ({ key, value: entry }: StoredEntry): Row[] => {
     const { timestamp, value } =
@@ -38,22 +40,26 @@ export function pullTable(
     append({ key, value: values, timestamp, partition: -1, offset: -1, headers: [] }, row);
     return resultsOf(row);
   };
-  async function* batches() {
-    if (lookUps === null) for await (const entries of store.all(keys.range)) yield entries.flatMap(rowsOf);
-    else for (const lookUp of lookUps) yield (await store.find(lookUp, source.window)).flatMap(rowsOf);
+  if (onlyKey !== null && source.window === null) {
+    const [entry] = await store.find(onlyKey, null);
+    return entry === undefined ? [] : rowsOf(entry);
   }
-  return plan.finish(batches(), run);
+  const lookUps = onlyKey !== null ? [onlyKey] : keys.scanReason === null ? keys.lookUps(run) : null;
+  return plan.finish(
+    mapped(lookUps === null ? store.all(keys.range) : found(lookUps, store, source.window), rowsOf),
+    run,
+  );
 }
 
 /** `records` are the stream's records up to its present end, as `sourceSerdes` decodes them. */
-export function pullStream(
-  plan: PullPlan,
-  records: AsyncIterable<readonly SourceRecord[]>,
-  run: QueryRun,
-): AsyncIterable<readonly Row[]> {
-  const rowsOf = plan.records.onRecords(run);
-  async function* batches() {
-    for await (const batch of records) yield batch.flatMap(rowsOf);
-  }
-  return plan.finish(batches(), run);
+export function pullStream(plan: PullPlan, records: AsyncIterable<readonly SourceRecord[]>, run: QueryRun): PulledRows {
+  return plan.finish(mapped(records, plan.records.onRecords(run)), run);
+}
+
+async function* found(lookUps: readonly LookUp[], store: TableStore, window: KeyWindow | null) {
+  for (const lookUp of lookUps) yield await store.find(lookUp, window);
+}
+
+async function* mapped<Item>(batches: AsyncIterable<readonly Item[]>, rowsOf: (item: Item) => Row[]) {
+  for await (const batch of batches) yield batch.flatMap(rowsOf);
 }

@@ -5,7 +5,14 @@ import type { Row } from "@blumfeld/sql/values";
 import type { QueryRequest } from "../../api/index.ts";
 import { refusal } from "../../base/errors.ts";
 import type { Source } from "../../catalog/source.ts";
-import { offsetResetOf, type PullPlan, pullStream, pullTable, type StoredTable } from "../../plan/index.ts";
+import {
+  offsetResetOf,
+  type PulledRows,
+  type PullPlan,
+  pullStream,
+  pullTable,
+  type StoredTable,
+} from "../../plan/index.ts";
 import type { History } from "../commands/history.ts";
 import type { Parts } from "../queries/parts.ts";
 import type { PersistentQueries } from "../queries/persistent-queries.ts";
@@ -43,13 +50,19 @@ export class PullQueries {
     );
   }
 
-  async open(user: User, plan: PullPlan, request: QueryRequest): Promise<Rows> {
+  async open(user: User, plan: PullPlan, request: QueryRequest): Promise<PulledRows> {
     await this.#parts.permissions.require(user, "read", [plan.source.topic]);
     this.#checkRoom();
-    const rows =
-      plan.source.type === "TABLE" ? this.#ofTable(user, plan, request) : this.#ofStream(user, plan, request);
     this.#total.add(1);
-    return this.#counted(await rows);
+    this.runningCount++;
+    try {
+      const rows = await (plan.source.type === "TABLE"
+        ? this.#ofTable(user, plan, request)
+        : this.#ofStream(user, plan, request));
+      return Symbol.asyncIterator in rows ? this.#counted(rows) : rows;
+    } finally {
+      this.runningCount--;
+    }
   }
 
   /** For another server. Null if this one does not have the partition, or has another version of the table. */
@@ -83,7 +96,7 @@ export class PullQueries {
     }
   }
 
-  #ofTable(user: User, plan: PullPlan, request: QueryRequest): Rows {
+  #ofTable(user: User, plan: PullPlan, request: QueryRequest): Promise<PulledRows> {
     const { source } = plan;
     // A table gets another query only together with a new definition.
     if (!this.#makers.has(source)) this.#makers.set(source, this.#history.catalog.makerOf(source.name)?.id ?? "");
@@ -107,7 +120,7 @@ export class PullQueries {
     return pullTable(plan, finishedRows, table, run);
   }
 
-  async #ofStream(user: User, plan: PullPlan, { settings, signal }: QueryRequest): Promise<Rows> {
+  async #ofStream(user: User, plan: PullPlan, { settings, signal }: QueryRequest): Promise<PulledRows> {
     const { source } = plan;
     const registry = this.#parts.neighbours.registryOf(user);
     const from =
