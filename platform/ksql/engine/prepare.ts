@@ -65,6 +65,8 @@ function drop(
   return { id, command, message, effects: { deleteTopic: source.topic, deleteSubjects: subjectsOf(source) } };
 }
 
+const typesMax = 1000;
+
 function createType(statement: StatementOf<"createType">, { catalog }: StatementEnvironment): Change {
   const { at, ifNotExists, text } = statement;
   const name = statement.name.toUpperCase();
@@ -73,6 +75,8 @@ function createType(statement: StatementOf<"createType">, { catalog }: Statement
     return { id, command: null, message: `The type ${name} exists already.`, effects: {} };
   if (catalog.types.has(name) || plainTypes.has(name))
     throw refusal(`There is a type ${name} already. Choose another name.`, at);
+  if (catalog.types.size >= typesMax)
+    throw refusal(`There are ${typesMax} types, which is the limit. Drop one first.`, at);
   const type = typeText(resolveType(statement.type, catalog.types));
   return {
     id,

@@ -46,9 +46,11 @@ async function ownFacts({ parts, pushes, queries }: Server, user: User, ids: rea
       standByPartitions: thread?.standbyTasks.flatMap(({ topicPartitions }) => topicPartitions) ?? [],
     };
     const mayRead = readable.includes(runner);
-    // Its owner must learn why a query has stopped after the loss of that very permission.
+    // Its owner must learn why a query has stopped after the loss of that very permission, or of its topic.
     const isShown = (text: string) =>
-      mayRead || (runner.query.owner?.name === user.name && /has no \w+ permission/.test(text));
+      mayRead ||
+      (runner.query.owner?.name === user.name &&
+        /has no \w+ permission|topics are still missing|topic \S+ does not exist/.test(text));
     const errors = facts.errors.map((error) =>
       isShown(error.errorMessage) ? error : { ...error, errorMessage: hidden },
     );

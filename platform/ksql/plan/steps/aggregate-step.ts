@@ -138,6 +138,10 @@ function overTable(table: RowTable, { aggregator, grouped, inputOf, keyOf, store
 function overStream(stream: RowStream, groups: Groups, windowing: ReturnType<typeof windowingOf> | null): RowTable {
   const { aggregator, grouped, inputOf, keyOf, stored } = groups;
   const create = () => aggregator.create();
+  if (keyOf === null && windowing === null) {
+    const groupsOfRows = stream.groupByKey() as KGroupedStream<Key, Row>;
+    return groupsOfRows.aggregate(create, (_, row, group) => aggregator.add(group, inputOf(row)), stored);
+  }
   const add = (_: Key, input: Row, group: Row) => aggregator.add(group, input);
   // Streams' windows would take the records without a value too.
   const rows = stream.filter((_, row): row is Row => row !== null);

@@ -93,8 +93,10 @@ export class Permissions {
   ): Promise<Item[]> {
     const all = [...items];
     const topics = all.flatMap((item) => of(item));
-    const { allowed } = await this.#ask(user, operation, topics);
-    return all.filter((item) => of(item).every((topic) => allowed.has(topic)));
+    const { allowed, missing } = await this.#ask(user, operation, topics);
+    // The brokers do not say who may read a missing topic, and examples of its records may outlast it.
+    const isAllowed = (topic: string) => allowed.has(topic) && !(operation === "read" && missing.has(topic));
+    return all.filter((item) => of(item).every(isAllowed));
   }
 
   async visibleSources(user: User, catalog: Catalog): Promise<ReadonlySet<string>> {

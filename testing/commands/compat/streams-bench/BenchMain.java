@@ -56,15 +56,15 @@ final class BenchMain {
     private static void build(String measure, String[] marks, StreamsBuilder builder) {
         long first = Long.parseLong(marks[0]);
         long last = Long.parseLong(marks[1]);
-        ForeachAction<String, Object> count = (customer, order) -> {
+        ForeachAction<String, Object> onOrder = (customer, order) -> {
             long seen = SEEN.incrementAndGet();
             if (seen == first || seen == last) say("" + seen);
         };
         if (measure.startsWith("json-")) {
-            buildJson(measure, builder.stream("orders", Consumed.with(TEXT, json(Order.class))).peek(count), builder);
+            buildJson(measure, builder.stream("orders", Consumed.with(TEXT, json(Order.class))).peek(onOrder), builder);
             return;
         }
-        KStream<String, String> orders = builder.stream("orders", Consumed.with(TEXT, TEXT)).peek(count);
+        KStream<String, String> orders = builder.stream("orders", Consumed.with(TEXT, TEXT)).peek(onOrder);
         switch (measure) {
             case "filter" -> orders.filter((customer, order) -> !order.startsWith("back"))
                 .mapValues(order -> order.toUpperCase())
