@@ -29,6 +29,8 @@ const lookMs = 100;
 
 /** The locks of this process, by path. The holder's process id alone could not distinguish two brokers in one process. */
 const heldHere = new Set<string>();
+/** One timer touches all of them, so that many locks wake an idle process no more often than one. */
+let touching: NodeJS.Timeout | undefined;
 
 interface Holder {
   readonly pid: number;
@@ -61,9 +63,7 @@ export function takeLock(path: string, silentMs?: number): DiskLock | null {
     }
     ftruncateSync(descriptor, 0);
     writeSync(descriptor, ownText(true), 0);
-    const touching = touchRegularly(path);
     return held(path, () => {
-      clearInterval(touching);
       // When the lock is released, its file is not deleted, as in Kafka: otherwise one process could lock the old file and another a new one.
       ftruncateSync(descriptor, 0);
       closeSync(descriptor);
@@ -86,6 +86,7 @@ export function lockHolder(path: string): string | null {
 }
 
 function held(path: string, free: () => void): DiskLock {
+  if (heldHere.size === 0) touching = setInterval(touchAll, touchMs).unref();
   heldHere.add(path);
   let isReleased = false;
   return {
@@ -93,6 +94,7 @@ function held(path: string, free: () => void): DiskLock {
       if (isReleased) return;
       isReleased = true;
       heldHere.delete(path);
+      if (heldHere.size === 0) clearInterval(touching);
       free();
     },
   };
@@ -102,9 +104,7 @@ function takeByText(path: string, silentMs?: number): DiskLock | null {
   const own = ownText(false);
   for (let attempt = 0; attempt < 3; attempt++) {
     if (writeNew(path, own)) {
-      const touching = touchRegularly(path);
       return held(path, () => {
-        clearInterval(touching);
         if (readText(path) === own) unlinkSync(path);
       });
     }
@@ -118,12 +118,10 @@ function takeByText(path: string, silentMs?: number): DiskLock | null {
   return null;
 }
 
-function touchRegularly(path: string): NodeJS.Timeout {
-  return setInterval(() => {
-    const now = new Date();
-    // Errors are ignored here: if the device fails, the next write of records fails too and reports it.
-    utimes(path, now, now, () => {});
-  }, touchMs).unref();
+function touchAll(): void {
+  const now = new Date();
+  // Errors are ignored here: if the device fails, the next write of records fails too and reports it.
+  for (const path of heldHere) utimes(path, now, now, () => {});
 }
 
 function writeNew(path: string, text: string): boolean {

@@ -67,20 +67,28 @@ export function holdYoungGeneration(): void {
   setFlagsFromString("--semi-space-growth-factor=1");
 }
 
+/** The garbage of a process that is never busy is collected once in this many intervals. */
+const quietIntervalsMin = 15;
+
 /** Collects garbage as if memory were short, once after each busy time. A large heap would pause the process too long. */
 export function shrinkHeapWhenIdle(intervalMs = 4000): void {
   let last = performance.eventLoopUtilization();
   let shrunkBytes = 0;
+  let intervalsToWait = 0;
   const timer = setInterval(async () => {
     const isBusy = performance.eventLoopUtilization(last).utilization > 0.1;
     last = performance.eventLoopUtilization();
+    intervalsToWait = isBusy ? 0 : Math.max(0, intervalsToWait - 1);
+    if (isBusy || intervalsToWait > 0) return;
     const bytes = getHeapStatistics().total_heap_size;
-    if (isBusy || bytes > 128 * mebibyte || bytes < shrunkBytes + 4 * mebibyte || !process.features.inspector) return;
+    if (bytes > 128 * mebibyte || bytes < shrunkBytes + 4 * mebibyte || !process.features.inspector) return;
     const session = new (await import("node:inspector/promises")).Session();
     session.connect();
     await session.post("HeapProfiler.collectGarbage");
     session.disconnect();
     shrunkBytes = getHeapStatistics().total_heap_size;
+    intervalsToWait = quietIntervalsMin;
+    last = performance.eventLoopUtilization();
   }, intervalMs);
   timer.unref();
 }

@@ -24,6 +24,8 @@ export interface ApplicationOptions {
 /** How long the last commit of a query may take. */
 export const closeMsMax = 10_000;
 
+const sessionTimeoutMs = 15_000;
+
 /**
  * The classic protocol works with every cluster, takes over the groups of ksqlDB, and allows a changed topology. The
  * long waits keep idle queries cheap, and delay no record.
@@ -32,7 +34,7 @@ const defaults: Tuning = {
   groupProtocol: "classic",
   commitIntervalMs: 2000,
   cacheBytesMax: 10_000_000,
-  sessionTimeoutMs: 15_000,
+  sessionTimeoutMs,
   idleSleepMsMax: 10_000,
 };
 export const fetchWaitMsMax = 10_000;
@@ -56,7 +58,8 @@ export class Applications {
   tuningOf({ unknown }: QuerySettings): Tuning {
     const tuning = streamsOptionsOf(this.#own, Object.fromEntries(unknown));
     const isExactlyOnce = tuning.processingGuarantee === "exactly_once_v2";
-    return { ...defaults, ...tuning, ...(isExactlyOnce && { isolationLevel: "read_committed" }) };
+    const heartbeatIntervalMs = Math.min(5000, Math.floor((tuning.sessionTimeoutMs ?? sessionTimeoutMs) / 3));
+    return { ...defaults, heartbeatIntervalMs, ...tuning, ...(isExactlyOnce && { isolationLevel: "read_committed" }) };
   }
 
   async create(options: ApplicationOptions): Promise<KafkaStreams> {

@@ -40,7 +40,7 @@ export async function startServer(bootstrap: string, folder: string): Promise<Be
       const query = listed!.queries.find(({ id }) => id.includes("RESULTS"))!;
       if (query.state === "ERROR") throw new Error(`the query ${query.id} has failed`);
       if (query.processedCount >= count) return query.processedCount;
-      await setTimeout(200);
+      await setTimeout(500);
     }
   };
   await run(declarations).catch(async (error: unknown) => {
