@@ -49,7 +49,7 @@ test("topics belong to the query with the longest id", () => {
   ];
   expect(names.map((name) => isInternalOf("q_CSAS_A_1", name, others))).toEqual([true, true, false, false, false]);
   const id = pushApplicationIdOf("s_", "CN=a.b", "transient_A_1234567890123", 1_700_000_000_000);
-  expect(id).toBe("_confluent-ksql-s_transient_CN-a-b.transient_A_1234567890123_1700000000000");
+  expect(id).toBe("_confluent-ksql-s_transient_CN-a-b_578412ce54ed4032.transient_A_1234567890123_1700000000000");
   expect([id, `${id}-X-changelog`, "orders"].map((name) => pushApplicationIn("s_", name))).toEqual([id, id, null]);
 });
 
@@ -102,4 +102,11 @@ test("a queue pauses its maker, and fails after its rows when it overflows", asy
   };
   await expect(read()).rejects.toThrow(/more than 1500 rows behind/);
   expect([taken.length, taken.at(-1), calls[1]]).toEqual([1500, 1499, false]);
+});
+
+test("the prefix of one user's push queries covers no other user's", () => {
+  const long = "x".repeat(60);
+  const users = ["a", "a-b", "a.b", "a_b", "张三", "李四", long, `${long}1`, `${long}2`];
+  const ids = users.map((user) => pushApplicationIdOf("s_", user, "Q", 0));
+  for (const id of ids) expect(ids.filter((other) => other.startsWith(id.slice(0, -"Q_0".length)))).toEqual([id]);
 });
