@@ -2,6 +2,8 @@
 import type { Timers } from "@blumfeld/core/base";
 import { describe, expect, it, vi } from "vitest";
 import { MemoryServer } from "../test-support/memory-server.ts";
+import { MemoryApi } from "../tester/memory-api.ts";
+import { memoryBackend } from "../tester/memory-backend.ts";
 import type { PushedRow } from "./base/backend.ts";
 import type { OpenQuery } from "./open-query.ts";
 import { queryAnswer, sendToSocket } from "./query-responses.ts";
@@ -63,5 +65,27 @@ describe("a request", () => {
   it("to /ksql/terminate with the body null is refused", async () => {
     await using server = new MemoryServer();
     expect((await server.api.post("/ksql/terminate", null)).status).toBe(400);
+  });
+});
+
+describe("a refusal", () => {
+  it.each([
+    ["DROP STREAM notes;", "These queries use NOTES: CSAS_COPY_0, 1 that you have no permission to see."],
+    [
+      "CREATE OR REPLACE STREAM copy AS SELECT * FROM notes;",
+      "insert into COPY: 1 that you have no permission to see.",
+    ],
+    ["EXPLAIN CREATE OR REPLACE STREAM copy AS SELECT * FROM notes;", "COPY: 1 that you have no permission to see."],
+  ])("of %s only counts the queries that the user may not see", async (ksql, expected) => {
+    await using server = await MemoryServer.with(`
+      CREATE STREAM notes (text STRING) WITH (kafka_topic='notes', format='JSON', partitions=1);
+      CREATE STREAM copy AS SELECT * FROM notes;
+      CREATE STREAM secret AS SELECT * FROM notes;
+      INSERT INTO copy SELECT * FROM secret;`);
+    const backend = memoryBackend(server.engine);
+    const visibleSources = async () => new Set(["NOTES", "COPY"]);
+    const api = new MemoryApi({ ...backend, as: (user) => ({ ...backend.as(user), visibleSources }) });
+    const { message } = JSON.parse(await (await api.post("/ksql", { ksql })).text());
+    expect(message).toContain(expected);
   });
 });

@@ -100,6 +100,7 @@ function prepare(
     defaults,
     properties,
     queryNumber,
+    visibleSources: () => call.access.visibleSources(catalog),
   });
 }
 

@@ -18,6 +18,10 @@ export interface PersistentQuery extends StoredQuery {
   readonly inputs: QueryInputs;
 }
 
+/** A user sees a query if they see its sources and its sink. */
+export const isVisible = ({ inputs }: PersistentQuery, visibleSources: ReadonlySet<string>): boolean =>
+  [...inputs.sources.keys()].every((name) => visibleSources.has(name));
+
 interface Contents extends QueryInputs {
   /** In the order of their creation. */
   readonly queries: ReadonlyMap<string, PersistentQuery>;

@@ -1,6 +1,6 @@
 // What preparing a statement needs, and what it gives.
 import type { Properties } from "../base/query-settings.ts";
-import type { Catalog } from "../catalog/catalog.ts";
+import { type Catalog, isVisible, type PersistentQuery } from "../catalog/catalog.ts";
 import type { Command } from "../catalog/command.ts";
 import type { PlanEnvironment } from "../plan/index.ts";
 import type { Draft, Effects } from "./cluster.ts";
@@ -13,6 +13,8 @@ export interface StatementEnvironment extends PlanEnvironment {
   readonly properties: Properties;
   /** The number in the id of a query that the statement starts. It must never be used twice. */
   readonly queryNumber: number;
+  /** The names of the sources that the user may see, and that a refusal may therefore name. Default: all. */
+  visibleSources?(): Promise<ReadonlySet<string>>;
 }
 
 export interface Change {
@@ -23,4 +25,15 @@ export interface Change {
   /** What has happened, for the user. */
   readonly message: string;
   readonly effects: Effects;
+}
+
+/** Lists queries for a refusal. Those that the user may not see are only counted. */
+export async function queryList(
+  queries: readonly PersistentQuery[],
+  environment: StatementEnvironment,
+): Promise<string> {
+  const visible = await environment.visibleSources?.();
+  const ids = queries.filter((query) => visible === undefined || isVisible(query, visible)).map(({ id }) => id);
+  const hiddenCount = queries.length - ids.length;
+  return [...ids, ...(hiddenCount > 0 ? [`${hiddenCount} that you have no permission to see`] : [])].join(", ");
 }

@@ -9,7 +9,7 @@ import type { Formats } from "../formats/index.ts";
 import { type PersistentPlan, planPersistent } from "../plan/persistent-plan.ts";
 import type { StatementOf } from "../syntax/statements.ts";
 import type { Query } from "../syntax/tree.ts";
-import type { Change, StatementEnvironment } from "./change.ts";
+import { type Change, queryList, type StatementEnvironment } from "./change.ts";
 import { defaultFormat, finishedFormats, formatWith, namedFormat } from "./chosen-formats.ts";
 import { commandId, queryIdOf, timestampOf } from "./declare.ts";
 import { sinkOptions, WithOptions } from "./options.ts";
@@ -59,7 +59,7 @@ export async function derive(statement: StatementOf<"createAs">, environment: St
   };
   checkWritable(sink);
   const queryId =
-    (replaced && replacedQueryId(sink, replaced, plan, environment)) ??
+    (replaced && (await replacedQueryId(sink, replaced, plan, environment))) ??
     queryIdOf(type === "STREAM" ? "CSAS" : "CTAS", name, queryNumber);
   const createTopic = await topicToCreate(sink, options, await likeTopic(plan, query, environment), draft);
   return {
@@ -101,22 +101,19 @@ function sinkFormats(
 }
 
 /** Checks a replacement. Returns the id of the query whose offsets and state the new one takes over, if there is one. */
-function replacedQueryId(
+async function replacedQueryId(
   sink: Source,
   old: Source,
   plan: PersistentPlan,
   environment: StatementEnvironment,
-): string | undefined {
+): Promise<string | undefined> {
   const { catalog, functions } = environment;
   checkReplaces(sink, old);
-  const writers = catalog.writersOf(sink.name);
   const maker = catalog.makerOf(sink.name);
-  if (writers.some((writer) => writer !== maker))
+  const others = catalog.writersOf(sink.name).filter((writer) => writer !== maker);
+  if (others.length > 0)
     throw refusal(
-      `Other queries insert into ${sink.name}: ${writers
-        .filter((each) => each !== maker)
-        .map(({ id }) => id)
-        .join(", ")}. Terminate them first.`,
+      `Other queries insert into ${sink.name}: ${await queryList(others, environment)}. Terminate them first.`,
     );
   if (maker !== undefined) checkQueryReplaces(sink.name, plan, persistentPlanOf(maker, functions), environment);
   return maker?.id;

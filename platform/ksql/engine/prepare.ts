@@ -5,7 +5,7 @@ import { type PersistentQuery, sourceNamed } from "../catalog/catalog.ts";
 import { resolveType } from "../catalog/types.ts";
 import type { Statement, StatementOf } from "../syntax/statements.ts";
 import { plainTypes } from "../syntax/types.ts";
-import type { Change, StatementEnvironment } from "./change.ts";
+import { type Change, queryList, type StatementEnvironment } from "./change.ts";
 import { alter, commandId, declare, typeTitle } from "./declare.ts";
 import { derive, insertSelect } from "./derive.ts";
 import { checkWritable, subjectsOf } from "./topics.ts";
@@ -35,12 +35,11 @@ export async function prepareChange(statement: ChangeStatement, environment: Sta
   return prepare(statement as never, environment);
 }
 
-const idsOf = (queries: readonly PersistentQuery[]): string[] => queries.map(({ id }) => id);
-
-function drop(
+async function drop(
   { at, deletesTopic, ifExists, name, text, type }: StatementOf<"drop">,
-  { catalog }: StatementEnvironment,
-): Change {
+  environment: StatementEnvironment,
+): Promise<Change> {
+  const { catalog } = environment;
   const id = commandId(type, name, "drop");
   if (ifExists && !catalog.sources.has(name))
     return { id, command: null, message: `${name} does not exist.`, effects: {} };
@@ -52,7 +51,7 @@ function drop(
   );
   if (users.length > 0)
     throw refusal(
-      `These queries use ${name}: ${idsOf(users).join(", ")}. Drop what they make, or terminate them, first.`,
+      `These queries use ${name}: ${await queryList(users, environment)}. Drop what they make, or terminate them, first.`,
       at,
     );
   const command = { statement: text, dropSource: name, terminate: maker && [maker.id] };
@@ -60,6 +59,7 @@ function drop(
   if (!deletesTopic) return { id, command, message, effects: {} };
   checkWritable(source);
   const other = [...catalog.sources.values()].find((each) => each !== source && each.topic === source.topic);
+  // Whoever sees a source sees all sources of its topic.
   if (other !== undefined)
     throw refusal(`${other.name} has the topic ${source.topic} too. Drop it first, or omit DELETE TOPIC.`, at);
   return { id, command, message, effects: { deleteTopic: source.topic, deleteSubjects: subjectsOf(source) } };
@@ -110,8 +110,8 @@ function control(
   const named = queryId === null ? null : catalog.queries.get(queryId.toUpperCase());
   if (named === undefined) throw refusal(`There is no query ${queryId}. SHOW QUERIES lists them.`, at);
   if (named !== null && !mayChange(named))
-    throw refusal(`${named.id} keeps the SOURCE TABLE ${named.sources[0]}. Drop the table to end it.`, at);
-  const ids = idsOf(named === null ? [...catalog.queries.values()].filter(mayChange) : [named]);
+    throw refusal(`${named.id} keeps a SOURCE TABLE. Drop the table to end it.`, at);
+  const ids = (named === null ? [...catalog.queries.values()].filter(mayChange) : [named]).map(({ id }) => id);
   const message = named === null ? `${ids.length} queries ${done[kind]}.` : `Query ${done[kind]}.`;
   return {
     id: `${kind}/${named?.id ?? "ALL"}/execute`,

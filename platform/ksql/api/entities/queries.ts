@@ -82,9 +82,9 @@ export async function explainStatement(statement: Statement, session: Session, c
   }
   const { defaults, properties } = session;
   const isQuery = statement.kind === "createAs" || statement.kind === "insertSelect";
-  const command = isQuery
-    ? (await prepareChange(statement, { ...environment, catalog, draft, defaults, properties, queryNumber: 0 })).command
-    : null;
+  const visibleSources = () => call.access.visibleSources(catalog);
+  const ofChange = { ...environment, catalog, draft, defaults, properties, queryNumber: 0, visibleSources };
+  const command = isQuery ? (await prepareChange(statement, ofChange)).command : null;
   if (command?.query === undefined)
     throw refusal("This statement starts no query, so there is nothing to explain.", statement.at);
   return persistentDescription(catalog.with(command).queries.get(command.query.id)!, null, call);

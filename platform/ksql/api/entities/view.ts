@@ -1,5 +1,5 @@
 // The part of the catalog that a user may see, and what the servers know of its queries.
-import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
+import { type Catalog, isVisible, type PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { QueryFacts, QueryState } from "../base/backend.ts";
 import type { Call } from "../base/request.ts";
@@ -16,9 +16,7 @@ export async function viewOf({ access, backend }: Call): Promise<View> {
   return {
     catalog,
     sources: [...catalog.sources.values()].filter(({ name }) => visible.has(name)),
-    queries: [...catalog.queries.values()].filter(({ inputs }) =>
-      [...inputs.sources.keys()].every((name) => visible.has(name)),
-    ),
+    queries: [...catalog.queries.values()].filter((query) => isVisible(query, visible)),
   };
 }
 
