@@ -79,7 +79,7 @@ export function changingRows(world: World, { copyId, totalsId }: Scene): Stateme
       },
     ],
     [
-      "CREATE STREAM try (note STRING) WITH (KAFKA_TOPIC = 'payroll-new', FORMAT = 'JSON', PARTITIONS = 1)",
+      "CREATE STREAM try (note STRING) WITH (KAFKA_TOPIC = 'payroll-made', FORMAT = 'JSON', PARTITIONS = 1)",
       administrators,
       after("administrator", "DROP STREAM try DELETE TOPIC"),
     ],
