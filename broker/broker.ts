@@ -81,6 +81,7 @@ export class Broker {
     const partitions = new PartitionManager({
       nodeId: config.nodeId,
       logManager: options.logManager,
+      disk: options.disk,
       clock,
       timers,
       logger,
@@ -96,7 +97,7 @@ export class Broker {
       replication: replicationOf(options, partitions),
       tieredStorage: null,
       delayedDelivery: new DelayedDelivery({ ...options, partitions }),
-      fetchSessions: new FetchSessionCache(config.fetchSessionCountMax, clock, options.random),
+      fetchSessions: new FetchSessionCache(config.fetchSessionCountMax, options),
       responseBuffers: new ResponseBuffers(),
       readPace: new ReadPace(timers),
       requestWheel: new TimerWheel(timers, clock, { tickMs: requestWheelTickMs, slotCount: 1024 }),

@@ -6,6 +6,7 @@ export * from "./base/request-context.ts";
 export * from "./base/security-interfaces.ts";
 export * from "./broker.ts";
 export * from "./broker-config.ts";
+export { ownOrigin } from "./controller/requests/controller-requests.ts";
 export * from "./fetch/fetch-session.ts";
 export * from "./partition/index.ts";
 export * from "./parts.ts";

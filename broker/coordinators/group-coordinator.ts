@@ -24,7 +24,7 @@ import { GroupTopicsOfImage } from "./group-topics-source.ts";
  * A broker without contact to the controllers does not know whether another broker has replaced it as a group's coordinator. It assumes that none has, as long
  * as a follower has recently fetched from it: if there were a new leader, the followers would fetch from that one. "Recently" means within this fraction of
  * broker.session.timeout.ms: by default, within six seconds. It must be more than five seconds, because the leader records the fetches of an idle follower only
- * every five seconds (`follower-watch`).
+ * every five seconds (`session-watch`).
  */
 const followedPart = 2 / 3;
 

@@ -2,7 +2,7 @@
 // continues one.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { ErrorCode, type FetchRequest, type FetchRequestFetchTopic } from "@blumfeld/core/protocol";
-import { FetchItem, fetchItemKey } from "./fetch-item.ts";
+import { FetchItem } from "./fetch-item.ts";
 import {
   type FetchSession,
   type FetchSessionCache,
@@ -11,6 +11,7 @@ import {
   sessionEpochInitial,
   sessionIdNone,
 } from "./fetch-session.ts";
+import { SessionItems } from "./session-items.ts";
 
 /** The first version of Fetch that names topics by id. */
 export const fetchTopicIdVersion = 13;
@@ -18,6 +19,7 @@ export const fetchTopicIdVersion = 13;
 export interface FetchContext {
   /** "full": the answer has every partition and starts a session. "sessionless": every partition, no session. "incremental": only partitions with changes. */
   readonly kind: "sessionless" | "full" | "incremental";
+  /** The partitions of a fetch that is not incremental. Those of an incremental one come from its session's watch. */
   readonly items: readonly FetchItem[];
   /** The session that the fetch continues; null unless the fetch is incremental. */
   readonly session: FetchSession | null;
@@ -55,20 +57,7 @@ export function fetchContextOf(
       epochExpected: 0,
     };
   if ("errorCode" in found) return found;
-  const epochExpected = nextSessionEpoch(sessionEpoch);
-  const { watch } = found;
-  const namesNothing = request.topics.length === 0 && request.forgottenTopicsData.length === 0;
-  if (watch !== null && namesNothing && watch.mayGoOn(found.lastUsedMs))
-    return { kind: "incremental", items: watch.items, session: found, epochExpected };
-  watch?.end();
-  found.watch = null;
-  const items = [...found.items.values()];
-  for (const item of items) {
-    item.reset();
-    // The topic's id may have been unknown when the client added the topic to the session, so the name is looked up again.
-    if (item.topic === "") item.topic = nameOf(item.topicId) ?? "";
-  }
-  return { kind: "incremental", items, session: found, epochExpected };
+  return { kind: "incremental", items: [], session: found, epochExpected: nextSessionEpoch(sessionEpoch) };
 }
 
 function itemsOf(topics: readonly FetchRequestFetchTopic[], usesTopicIds: boolean, nameOf: NameOf): FetchItem[] {
@@ -85,22 +74,34 @@ function itemsOf(topics: readonly FetchRequestFetchTopic[], usesTopicIds: boolea
   return items;
 }
 
-function changeSession(session: FetchSession, request: FetchRequest, usesTopicIds: boolean, nameOf: NameOf): void {
-  for (const topic of request.topics) {
-    const topicId = usesTopicIds ? topic.topicId : uuidZero;
-    for (const partition of topic.partitions) {
-      const key = fetchItemKey(topic.topic, topicId, partition.partition);
-      let item = session.items.get(key);
+function changeSession(
+  { items, watch }: FetchSession,
+  request: FetchRequest,
+  usesTopicIds: boolean,
+  nameOf: NameOf,
+): void {
+  for (const { partitions, topic, topicId: id } of request.topics) {
+    const topicId = usesTopicIds ? id : uuidZero;
+    let known = items.ofTopic({ topic, topicId });
+    for (const partition of partitions) {
+      let item = known?.get(partition.partition);
       if (item === undefined) {
-        item = new FetchItem(usesTopicIds ? (nameOf(topicId) ?? "") : topic.topic, topicId, partition.partition);
-        session.items.set(key, item);
+        item = new FetchItem(usesTopicIds ? (nameOf(topicId) ?? "") : topic, topicId, partition.partition);
+        items.set(item);
+        known = items.ofTopic(item);
       }
       item.ask(partition);
+      watch.mark(item);
     }
   }
-  for (const topic of request.forgottenTopicsData) {
-    const topicId = usesTopicIds ? topic.topicId : uuidZero;
-    for (const index of topic.partitions) session.items.delete(fetchItemKey(topic.topic, topicId, index));
+  for (const { partitions, topic, topicId } of request.forgottenTopicsData) {
+    const known = items.ofTopic({ topic, topicId: usesTopicIds ? topicId : uuidZero });
+    for (const index of partitions) {
+      const item = known?.get(index);
+      if (item === undefined) continue;
+      items.delete(item);
+      watch.forget(item);
+    }
   }
 }
 
@@ -116,39 +117,31 @@ export interface FetchWording {
  */
 export function wordFetchAnswer(
   context: FetchContext,
+  items: readonly FetchItem[],
   sessions: FetchSessionCache,
   isFollower: boolean,
   version: number,
 ): FetchWording {
-  if (context.kind === "sessionless")
-    return { errorCode: ErrorCode.NONE, sessionId: sessionIdNone, items: context.items };
+  if (context.kind === "sessionless") return { errorCode: ErrorCode.NONE, sessionId: sessionIdNone, items };
   if (context.kind === "full") return beginSession(context, sessions, isFollower, version);
-  const session = context.session!;
-  if (session.epoch !== context.epochExpected) {
-    // The client has sent its next request without waiting for the response to this one, and the next request has already continued the session. This request
-    // gets an error.
-    return { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: sessionIdNone, items: [] };
-  }
-  const changed: FetchItem[] = [];
-  for (const item of context.items) {
-    if (!item.takeChanges()) continue;
-    changed.push(item);
-    if (item.recordsBytes > 0) {
-      const { key } = item;
-      if (session.items.delete(key)) session.items.set(key, item);
-    }
-  }
-  return { errorCode: ErrorCode.NONE, sessionId: session.id, items: changed };
+  if (isOvertaken(context)) return wordEmptyAnswer(context);
+  const changed = items.filter((item) => item.takeChanges());
+  return { errorCode: ErrorCode.NONE, sessionId: context.session!.id, items: changed };
+}
+
+/** Whether the client has continued the session with another request, without waiting for the response to this one. */
+export function isOvertaken({ epochExpected, session }: FetchContext): boolean {
+  return session !== null && session.epoch !== epochExpected;
 }
 
 /**
- * Makes a response without partitions, for a throttled client or an idle follower. The response starts no fetch session. What has changed in the partitions is
+ * Makes a response without partitions, for a throttled client. The response starts no fetch session. What has changed in the partitions is
  * sent with a later response.
  */
-export function wordEmptyAnswer({ epochExpected, session }: FetchContext): FetchWording {
-  if (session === null) return { errorCode: ErrorCode.NONE, sessionId: sessionIdNone, items: [] };
-  if (session.epoch === epochExpected) return { errorCode: ErrorCode.NONE, sessionId: session.id, items: [] };
-  return { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: sessionIdNone, items: [] };
+export function wordEmptyAnswer(context: FetchContext): FetchWording {
+  if (isOvertaken(context))
+    return { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: sessionIdNone, items: [] };
+  return { errorCode: ErrorCode.NONE, sessionId: context.session?.id ?? sessionIdNone, items: [] };
 }
 
 function beginSession(
@@ -157,11 +150,8 @@ function beginSession(
   isFollower: boolean,
   version: number,
 ): FetchWording {
-  const items = new Map<string, FetchItem>();
-  for (const item of context.items) {
-    item.takeChanges();
-    items.set(item.key, item);
-  }
+  for (const item of context.items) item.takeChanges();
+  const items = new SessionItems(context.items);
   const session = items.size === 0 ? null : sessions.create(items, isFollower, version >= fetchTopicIdVersion);
   return { errorCode: ErrorCode.NONE, sessionId: session?.id ?? sessionIdNone, items: context.items };
 }

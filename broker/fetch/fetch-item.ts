@@ -1,5 +1,5 @@
 // One partition of a fetch: what the client asks for, what was found, and, in a session, what the client was last told.
-import { type FileBytes, type Uuid, uuidZero } from "@blumfeld/core/base";
+import type { FileBytes, Uuid } from "@blumfeld/core/base";
 import type { LogSlice } from "@blumfeld/core/log";
 import {
   ErrorCode,
@@ -54,11 +54,6 @@ export class FetchItem {
     this.topic = topic;
     this.topicId = topicId;
     this.index = index;
-  }
-
-  /** The key of this partition in the session's `items`. */
-  get key(): string {
-    return fetchItemKey(this.topic, this.topicId, this.index);
   }
 
   ask(request: FetchRequestFetchPartition): void {
@@ -149,7 +144,3 @@ export class FetchItem {
 }
 
 const noRecords = Buffer.alloc(0);
-
-export function fetchItemKey(topic: string, topicId: Uuid, index: number): string {
-  return topicId === uuidZero ? `${topic}-${index}` : `${topicId}${index}`;
-}

@@ -1,7 +1,7 @@
 // Plans a fetch: finds the byte range that each partition will return, without reading the records. A waiting fetch may be planned again.
 import { DiskError } from "@blumfeld/core/base";
-import type { MetadataImage } from "@blumfeld/core/controller";
-import { type ReadOptions, readErrorCode } from "@blumfeld/core/log";
+import type { MetadataImage, TopicImage } from "@blumfeld/core/controller";
+import { type PartitionLog, type ReadOptions, readErrorCode } from "@blumfeld/core/log";
 import { type Offset, offsetOf } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import type { Partition } from "../partition/partition.ts";
@@ -32,6 +32,8 @@ export interface FetchPlanner {
   readonly partitions: PartitionManager;
   readonly image: MetadataImage;
   readonly usesTopicIds: boolean;
+  /** A follower's permission does not depend on the topic. */
+  readonly isFollower: boolean;
   /** Whether the client may read the topic. For consecutive partitions of the same topic this is called only once. */
   readonly mayRead: (topic: string) => boolean;
 }
@@ -42,20 +44,27 @@ export interface FetchPlanner {
 export function resolveItems(items: readonly FetchItem[], planner: FetchPlanner): boolean {
   let topic: string | null = null;
   let mayRead = false;
+  let image: TopicImage | undefined;
   let isRefused = false;
   for (const item of items) {
+    item.reset();
+    // The topic's id may have been unknown when the client added the topic to its session.
+    if (planner.usesTopicIds && item.topic === "") item.topic = planner.image.topics.byId.get(item.topicId)?.name ?? "";
     if (planner.usesTopicIds && item.topic === "") {
-      refuseEarly(item, ErrorCode.UNKNOWN_TOPIC_ID);
+      const isForbidden = planner.isFollower && !planner.mayRead("");
+      refuseEarly(item, isForbidden ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.UNKNOWN_TOPIC_ID);
       isRefused = true;
       continue;
     }
     if (item.topic !== topic) {
       topic = item.topic;
       mayRead = planner.mayRead(topic);
+      image = planner.image.topics.get(topic);
     }
     if (!mayRead) refuseEarly(item, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    else if (planner.image.topics.partition(item.topic, item.index) === undefined)
-      refuseEarly(item, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    else if (image?.partitions[item.index] === undefined) refuseEarly(item, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    // A session remembers the name of a topic that may have been deleted and created again.
+    else if (planner.usesTopicIds && image.id !== item.topicId) refuseEarly(item, ErrorCode.INCONSISTENT_TOPIC_ID);
     else {
       item.partition = planner.partitions.get(item.topic, item.index);
       continue;
@@ -65,7 +74,7 @@ export function resolveItems(items: readonly FetchItem[], planner: FetchPlanner)
   return isRefused;
 }
 
-export function refuseEarly(item: FetchItem, errorCode: number): void {
+function refuseEarly(item: FetchItem, errorCode: number): void {
   item.refuse(errorCode);
   item.isRefusedEarly = true;
 }
@@ -120,6 +129,12 @@ export function refreshPlan(items: readonly FetchItem[]): void {
   }
 }
 
+/** The offset up to which this fetch may read the log. */
+export function readableEndOffset(log: PartitionLog, { isReadCommitted, replicaId }: FetchBounds): Offset {
+  if (replicaId >= 0) return log.writtenEndOffset;
+  return isReadCommitted ? log.lastStableOffset : log.highWatermark;
+}
+
 function planItem(
   item: FetchItem,
   bounds: FetchBounds,
@@ -138,9 +153,7 @@ function planItem(
     return;
   }
   const { currentLeaderEpoch } = item;
-  const problem = bounds.onlyFromLeader
-    ? partition.leaderProblem(currentLeaderEpoch)
-    : partition.replicaProblem(currentLeaderEpoch);
+  const problem = partition.fetchProblem(currentLeaderEpoch, bounds.onlyFromLeader);
   if (problem !== ErrorCode.NONE) {
     item.refuse(problem);
     return;
@@ -178,8 +191,7 @@ function readItem(
     if (item.preferredReadReplica >= 0) return;
   }
   if (item.lastFetchedEpoch >= 0 && hasDiverged(item, partition)) return;
-  const upTo =
-    bounds.replicaId >= 0 ? log.writtenEndOffset : bounds.isReadCommitted ? log.lastStableOffset : log.highWatermark;
+  const upTo = readableEndOffset(log, bounds);
   if (item.fetchOffset < log.logStartOffset || item.fetchOffset > log.logEndOffset) {
     item.refuse(ErrorCode.OFFSET_OUT_OF_RANGE);
     item.abortedTransactions = null;
@@ -187,7 +199,7 @@ function readItem(
   }
   if (item.fetchOffset >= upTo || (bytesMax <= 0 && !minOneBatch)) return;
   if (bounds.replicaId >= 0 && guide.isThrottled(partition)) return;
-  const options = { bytesMax: Math.max(0, bytesMax), upTo: upTo as Offset, minOneBatch };
+  const options = { bytesMax: Math.max(0, bytesMax), upTo, minOneBatch };
   const outcome = log.read(offsetOf(item.fetchOffset), options);
   if (outcome.kind === "slice") {
     // If the response has no room left for a whole batch, the batch is left out, because clients cannot use a part of it.

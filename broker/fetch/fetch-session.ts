@@ -4,10 +4,10 @@
 // - The least recently used session may be replaced if nobody has used it for more than two minutes.
 // - Otherwise a session may be replaced if it is more than two minutes old and not larger than the new one.
 // - A follower's session may replace any consumer's session. A consumer's session never replaces a follower's that is in use.
-import type { Clock, Random } from "@blumfeld/core/base";
+import type { Clock, Random, Timers } from "@blumfeld/core/base";
 import { ErrorCode } from "@blumfeld/core/protocol";
-import type { FetchItem } from "./fetch-item.ts";
-import type { FollowerWatch } from "./follower-watch.ts";
+import type { SessionItems } from "./session-items.ts";
+import { SessionWatch } from "./session-watch.ts";
 
 export const sessionEvictionMs = 120_000;
 export const sessionIdNone = 0;
@@ -27,17 +27,20 @@ export class FetchSession {
   lastUsedMs: number;
   /** The session epoch that the client's next request must have. */
   epoch: number;
-  /** The partitions in the order in which they are served. A partition that returned records moves to the end, so that no partition is neglected. */
-  readonly items: Map<string, FetchItem>;
+  readonly items: SessionItems;
   /** The number of partitions when the session was last used. The cache compares these numbers to choose a session to evict. */
   cachedSize: number;
-  /**
-   * Only for a follower's session: while no partition of the session changes, the follower's fetches wait here, so that the leader need not look at each
-   * partition.
-   */
-  watch: FollowerWatch | null = null;
+  readonly watch: SessionWatch;
 
-  constructor(id: number, isPrivileged: boolean, usesTopicIds: boolean, nowMs: number, items: Map<string, FetchItem>) {
+  constructor(
+    id: number,
+    isPrivileged: boolean,
+    usesTopicIds: boolean,
+    nowMs: number,
+    items: SessionItems,
+    timers: Timers,
+  ) {
+    this.watch = new SessionWatch(items, timers);
     this.id = id;
     this.isPrivileged = isPrivileged;
     this.usesTopicIds = usesTopicIds;
@@ -60,10 +63,12 @@ export class FetchSessionCache {
   evictionCount = 0;
   private readonly clock: Clock;
   private readonly random: Random;
+  private readonly timers: Timers;
   /** The fetch sessions by their ids. The least recently used one comes first. */
   private readonly sessions = new Map<number, FetchSession>();
 
-  constructor(sessionCountMax: number, clock: Clock, random: Random) {
+  constructor(sessionCountMax: number, { clock, random, timers }: { clock: Clock; random: Random; timers: Timers }) {
+    this.timers = timers;
     this.sessionCountMax = sessionCountMax;
     this.clock = clock;
     this.random = random;
@@ -85,10 +90,10 @@ export class FetchSessionCache {
   }
 
   /** Creates a session. Null if the cache is full and no session may be evicted. */
-  create(items: Map<string, FetchItem>, isPrivileged: boolean, usesTopicIds: boolean): FetchSession | null {
+  create(items: SessionItems, isPrivileged: boolean, usesTopicIds: boolean): FetchSession | null {
     const nowMs = this.clock.monotonicMs();
     if (this.sessions.size >= this.sessionCountMax && !this.evict(isPrivileged, items.size, nowMs)) return null;
-    const session = new FetchSession(this.newId(), isPrivileged, usesTopicIds, nowMs, items);
+    const session = new FetchSession(this.newId(), isPrivileged, usesTopicIds, nowMs, items, this.timers);
     this.sessions.set(session.id, session);
     return session;
   }
@@ -120,7 +125,7 @@ export class FetchSessionCache {
   }
 
   remove(id: number): void {
-    this.sessions.get(id)?.watch?.end();
+    this.sessions.get(id)?.watch.end();
     this.sessions.delete(id);
   }
 

@@ -1,17 +1,18 @@
 // Tests fetches over real sockets: sessions, waiting, limits, isolation levels and reads from disk. Also checks that the session cache evicts sessions by
 // Kafka's rules.
 import { randomBytes } from "node:crypto";
-import { type Disk, DiskError, type DiskFile, seededRandom } from "@blumfeld/core/base";
+import { type Disk, DiskError, type DiskFile, seededRandom, uuidZero } from "@blumfeld/core/base";
 import { controlKey, endTxnMarkerValue, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type FetchRequestInit, type FetchResponse } from "@blumfeld/core/protocol";
 import { MemoryDisk } from "@blumfeld/host/disk";
-import { smallReadBytesMax, turnReadBytesMax } from "@blumfeld/host/process";
+import { smallReadBytesMax, systemTimers, turnReadBytesMax } from "@blumfeld/host/process";
 import { readBatches } from "@blumfeld/testing/support/wire/batches.ts";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { BrokerFixture, type FixtureClient, type FixtureOptions } from "../test-support/broker-fixture.ts";
 import { FetchItem } from "./fetch-item.ts";
 import { FetchSessionCache, nextSessionEpoch, sessionEvictionMs } from "./fetch-session.ts";
 import { ResponseBuffers } from "./response-buffers.ts";
+import { SessionItems } from "./session-items.ts";
 
 const version = 11;
 
@@ -113,6 +114,64 @@ describe("fetch", () => {
     };
     expect(await sizesWith(bytes.length * 2 + 40)).toEqual([bytes.length, bytes.length, 0]);
     expect(await sizesWith(1)).toEqual([bytes.length, 0, 0]);
+  });
+
+  it.each([1, 2, 3])("tells a session all that a fetch without a session finds (seed %i)", async (seed) => {
+    const client = await start();
+    const other = await fixture!.client();
+    const random = seededRandom(seed);
+    const positions: Record<number, number> = { 0: 0, 1: 0, 2: 0 };
+    const { sessionId } = await client.ask(ApiKey.Fetch, version, fetchOf(positions, { sessionEpoch: 0 }));
+    const recordsIn = ({ responses }: FetchResponse) =>
+      responses
+        .flatMap(({ partitions }) => partitions.filter(({ records }) => (records?.length ?? 0) > 0))
+        .sort((one, next) => one.partitionIndex - next.partitionIndex);
+    let named: Record<number, number> = {};
+    for (let sessionEpoch = 1; sessionEpoch <= 60; sessionEpoch++) {
+      const index = random.below(4);
+      const isForgotten = index > 0 && index in positions && random.below(6) === 0;
+      const forgottenTopicsData = isForgotten ? [{ topic: "t", partitions: [index] }] : [];
+      if (isForgotten) for (const known of [positions, named]) delete known[index];
+      else if (random.below(6) === 0) named[index] = positions[index] = 0;
+      for (let count = random.below(3); count > 0; count--) await produce(other, random.below(4), batch("before"));
+      const isWaiting = recordsIn(await other.ask(ApiKey.Fetch, version, fetchOf(positions))).length === 0;
+      const rest = { sessionId, sessionEpoch, forgottenTopicsData, maxWaitMs: 3_600_000 };
+      client.send(ApiKey.Fetch, version, fetchOf(named, rest));
+      if (isWaiting) {
+        await expect.poll(() => fixture!.broker.parts.requestWheel.size, { interval: 1, timeout: 20_000 }).toBe(1);
+        const indexes = Object.keys(positions).map(Number);
+        await produce(other, indexes[random.below(indexes.length)]!, batch("during"));
+      }
+      const found = recordsIn(await client.receive(ApiKey.Fetch, version));
+      expect(found).toEqual(recordsIn(await other.ask(ApiKey.Fetch, version, fetchOf(positions))));
+      named = Object.fromEntries(found.map((one) => [one.partitionIndex, Number(one.highWatermark)]));
+      Object.assign(positions, named);
+    }
+  });
+
+  it("tells a session at once that it may not read its idle partitions", async () => {
+    const client = await start();
+    const { sessionId } = await client.ask(ApiKey.Fetch, version, fetchOf({ 0: 0, 1: 0 }, { sessionEpoch: 0 }));
+    await client.ask(ApiKey.Fetch, version, fetchOf({}, { sessionId, sessionEpoch: 1 }));
+    const denial = vi.spyOn(fixture!.broker.parts.authorizer, "authorize").mockReturnValue(false);
+    const answer = client.ask(ApiKey.Fetch, version, fetchOf({}, { sessionId, sessionEpoch: 2 }));
+    const { responses } = await answer.finally(() => denial.mockRestore());
+    expect(responses[0]!.partitions.map((one) => one.errorCode)).toEqual([29, 29]);
+  });
+
+  it("gives a session no records of a topic that was created again with another id", async () => {
+    const client = await start();
+    const topicId = fixture!.topicId("t");
+    const topics = [{ topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }];
+    const { sessionId } = await client.ask(ApiKey.Fetch, 13, fetchOf({}, { topics, sessionEpoch: 0 }));
+    await client.ask(ApiKey.Fetch, 13, fetchOf({}, { sessionId, sessionEpoch: 1 }));
+    fixture!.apply([{ type: "RemoveTopicRecord", version: 0, value: { topicId } }]);
+    fixture!.createTopic({ name: "t" });
+    await produce(client, 0, batch("of the new topic"));
+    const { responses } = await client.ask(ApiKey.Fetch, 13, fetchOf({}, { sessionId, sessionEpoch: 2 }));
+    expect(responses[0]!.partitions).toMatchObject([
+      { errorCode: ErrorCode.INCONSISTENT_TOPIC_ID, highWatermark: -1n },
+    ]);
   });
 
   it("keeps no bytes in a session between fetches", async () => {
@@ -348,17 +407,12 @@ function coldDisk(): ColdDisk {
 }
 
 describe("fetch session cache", () => {
-  const items = (count: number): Map<string, FetchItem> =>
-    new Map(
-      Array.from({ length: count }, (_, index) => {
-        const item = new FetchItem("t", "AAAAAAAAAAAAAAAAAAAAAA" as never, index);
-        return [item.key, item];
-      }),
-    );
+  const items = (count: number): SessionItems =>
+    new SessionItems(Array.from({ length: count }, (_, index) => new FetchItem("t", uuidZero, index)));
 
   function cacheOf(slots: number) {
     const clock = { nowMs: 0, wallMs: () => clock.nowMs, monotonicMs: () => clock.nowMs };
-    return { clock, cache: new FetchSessionCache(slots, clock, seededRandom(1)) };
+    return { clock, cache: new FetchSessionCache(slots, { clock, random: seededRandom(1), timers: systemTimers }) };
   }
 
   it("gives no slot to a newcomer while all others are young and used", () => {

@@ -44,4 +44,37 @@ describe("produce", () => {
       { errorCode: ErrorCode.INVALID_TXN_STATE, baseOffset: -1n },
     ]);
   });
+
+  it.each(["a transaction", "a schema"])("checks each batch that waits for %s by its own records", async (reason) => {
+    const transactional = reason === "a transaction";
+    const schemaValidation = transactional ? null : { key: null, value: null };
+    fixture = await BrokerFixture.start({
+      topics: [{ name: "t", partitionCount: 3, config: { schemaValidation } }],
+      broker: {
+        transactionVerifier: { verify: async () => ErrorCode.NONE },
+        schemaValidator: {
+          knows: () => true,
+          acceptsAtOnce: () => false,
+          check: (batch) => ({ batch: Buffer.from(batch), refusal: Promise.resolve(null), release: () => {} }),
+        },
+      },
+    });
+    const gzip = codecByName("gzip")!;
+    const batchOf = (value: string, compress = gzip.compress): Buffer => {
+      const builder = new RecordBatchBuilder();
+      builder.append(Date.now(), null, value.repeat(100));
+      const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, transactional };
+      return builder.build({ ...producer, compressor: { id: gzip.id, compress } });
+    };
+    // The second batch has invalid records of the same size as the valid ones of the third.
+    const batches = [batchOf("a"), batchOf("bb", (bytes) => gzip.compress(Buffer.alloc(bytes.length))), batchOf("cc")];
+    const answer = await (await fixture.client()).ask(ApiKey.Produce, 9, {
+      transactionalId: transactional ? "transfer" : null,
+      acks: -1,
+      timeoutMs: 5000,
+      topicData: [{ name: "t", partitionData: batches.map((records, index) => ({ index, records })) }],
+    });
+    const errorCodes = answer.responses[0]!.partitionResponses.map(({ errorCode }) => errorCode);
+    expect(errorCodes).toEqual([ErrorCode.NONE, ErrorCode.INVALID_RECORD, ErrorCode.NONE]);
+  });
 });

@@ -239,7 +239,8 @@ class Produce extends WheelTimer {
     const place = this.shared.order.join(connection, partition);
     part.place = place;
     const keptBytes = decompressed === "later" ? 0 : (decompressed?.length ?? 0);
-    const kept = this.shared.keptBytes + keptBytes <= keptBytesMax ? decompressed : "later";
+    const isKept = decompressed !== "later" && this.shared.keptBytes + keptBytes <= keptBytesMax;
+    const kept = isKept ? this.shared.decompressor.keep(decompressed) : "later";
     if (kept !== "later") this.shared.keptBytes += keptBytes;
     const outcome = place.first.then(() => check.refusal);
     this.resolveLater(part, partition, outcome, ErrorCode.UNKNOWN_SERVER_ERROR, (refusal) => {
@@ -404,9 +405,10 @@ class Produce extends WheelTimer {
     }
     // The records are copied, because the frame's memory is reused before the coordinator responds.
     const kept = Buffer.from(records);
+    const keptDecompressed = this.shared.decompressor.keep(decompressed);
     this.resolveLater(part, partition, verdict, ErrorCode.COORDINATOR_NOT_AVAILABLE, (errorCode) => {
       if (errorCode !== ErrorCode.NONE) part.refuse(errorCode);
-      else this.append(part, partition, kept, "verified", decompressed);
+      else this.append(part, partition, kept, "verified", keptDecompressed);
     });
   }
 

@@ -5,18 +5,19 @@
 //   11  rack, preferred read replica (KIP-392)      12  diverging epoch (KIP-595)      13  topic ids (KIP-516)
 //   15  replica state (KIP-903)                     16  current leader and its endpoint in the answer (KIP-951)
 //
-// A waiting fetch is one object in the lists of its partitions, without any records. It ends when an append brings enough records, at its deadline, or with its
-// connection. A follower's fetch tells the leader how far the follower is. The leader records that before the fetch waits, which may move the high watermark. A
-// fetch waits for records in remote storage (KIP-405) as it does for new ones.
+// A waiting fetch holds no records. It ends when an append brings enough records, at its deadline, or with its
+// connection. It waits for records in remote storage (KIP-405) as it does for new ones. A fetch in a session looks only
+// at the partitions that the session's watch names. A follower's fetch tells the leader how far the follower is. The
+// leader records that before the fetch waits, which may move the high watermark.
 import { type ApiKey, ErrorCode, type FetchRequest, type FetchResponseInit } from "@blumfeld/core/protocol";
 import { WheelTimer } from "@blumfeld/host/process";
 import { answerLater, type Handler, type RequestContext } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import {
   type FetchContext,
-  type FetchWording,
   fetchContextOf,
   fetchTopicIdVersion,
+  isOvertaken,
   wordEmptyAnswer,
   wordFetchAnswer,
 } from "../fetch/fetch-context.ts";
@@ -29,11 +30,10 @@ import {
   noGuide,
   planFetch,
   refreshPlan,
-  refuseEarly,
   resolveItems,
 } from "../fetch/fetch-plan.ts";
 import { readItems } from "../fetch/fetch-read.ts";
-import { FollowerWatch } from "../fetch/follower-watch.ts";
+import type { SessionWatch } from "../fetch/session-watch.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { WaitingFetch } from "../partition/waiting.ts";
 import type { BrokerParts } from "../parts.ts";
@@ -78,11 +78,11 @@ class Fetch extends WheelTimer implements WaitingFetch {
   private readonly isLarge: boolean;
   /** The partitions at which this fetch waits for new records. */
   private parkedAt: Partition[] = [];
-  /**
-   * A follower's fetch in a fetch session waits in this one object, for all its partitions together. Null for all other fetches, which wait at each partition
-   * separately.
-   */
-  private watch: FollowerWatch | null;
+  /** An incremental fetch waits here, for all its partitions together. Other fetches wait at each partition. */
+  private readonly watch: SessionWatch | null;
+  /** The partitions that this fetch looks at. */
+  private items: readonly FetchItem[];
+  private readonly rackId: string;
   private forgetClose: (() => void) | null = null;
   private isAnswered = false;
   /** How many bytes of records the response would have, as last calculated by `plan`. */
@@ -113,24 +113,19 @@ class Fetch extends WheelTimer implements WaitingFetch {
     this.bytesMin = Math.min(request.minBytes, bytesMax);
     this.waitMs = Math.min(request.maxWaitMs, fetchWaitMsMax);
     this.watch = fetchContext.session?.watch ?? null;
+    this.items = fetchContext.items;
+    this.rackId = request.rackId;
     this.isLarge = request.topics.reduce((count, { partitions }) => count + partitions.length, 0) > namedPerTurnMax;
   }
 
   begin(): ReturnType<Handler<typeof ApiKey.Fetch>> {
-    const { items } = this.fetchContext;
-    const isForbidden = this.refuseFollower();
-    if (this.watch !== null && !isForbidden) {
-      this.wait();
-      return answerLater;
-    }
-    this.watch?.onMoved();
-    const isRefused = isForbidden || this.resolve();
+    const isRefused = this.resolve();
     const plan = this.plan();
     // The follower's progress is noted before the response is made, so that the response has the high watermark that this fetch has moved.
     if (this.isFollower && !isRefused) this.noteProgress();
     if (plan.isAwaited) this.awaitRemote();
-    const isEnough =
-      plan.bytes >= this.bytesMin || plan.isUrgent || isRefused || items.length === 0 || this.waitMs <= 0;
+    const isEmpty = this.watch === null && this.items.length === 0;
+    const isEnough = plan.bytes >= this.bytesMin || plan.isUrgent || isRefused || isEmpty || this.waitMs <= 0;
     if (!isEnough || this.isLarge) {
       if (isEnough) this.waitMs = 0;
       this.park();
@@ -143,7 +138,7 @@ class Fetch extends WheelTimer implements WaitingFetch {
   }
 
   private plan(): FetchPlan {
-    const plan = planFetch(this.fetchContext.items, this.boundsNow(), this.guide);
+    const plan = planFetch(this.items, this.boundsNow(), this.guide);
     this.plannedBytes = plan.bytes;
     return plan;
   }
@@ -157,7 +152,7 @@ class Fetch extends WheelTimer implements WaitingFetch {
   /** Records how far the follower is. By fetching at an offset, it shows that it has all records below that offset. */
   private noteProgress(): void {
     const { brokerEpoch, bounds } = this;
-    for (const item of this.fetchContext.items) {
+    for (const item of this.items) {
       const { divergingEpoch, errorCode, fetchOffset, followerLogStartOffset, partition } = item;
       if (partition === null || errorCode !== ErrorCode.NONE || divergingEpoch !== null) continue;
       const problem = partition.onFollowerFetch({
@@ -171,31 +166,43 @@ class Fetch extends WheelTimer implements WaitingFetch {
     }
   }
 
-  /**
-   * Refuses a fetch that names a follower as its sender if the client does not have the permission ClusterAction, because a follower's fetch can move the high
-   * watermark (CVE-2018-1288). Returns whether the fetch was refused.
-   */
-  private refuseFollower(): boolean {
-    if (this.bounds.replicaId < 0) return false;
+  /** Returns a function that tells whether the client may read a topic. */
+  private permissions(): (topic: string) => boolean {
+    const { context } = this;
     const { authorizer } = this.parts;
-    if (authorizer.authorize(this.context, AclOperation.ClusterAction, ResourceType.Cluster, clusterResourceName)) {
-      this.context.exempt();
-      return false;
+    if (this.isFollower) {
+      // A follower's fetch can move the high watermark (CVE-2018-1288), so it needs the permission ClusterAction.
+      const { ClusterAction } = AclOperation;
+      const isAllowed = authorizer.authorize(context, ClusterAction, ResourceType.Cluster, clusterResourceName);
+      if (isAllowed) context.exempt();
+      return () => isAllowed;
     }
-    for (const item of this.fetchContext.items) refuseEarly(item, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    return true;
+    const known = new Map<string, boolean>();
+    return (topic) => {
+      const isAllowed = known.get(topic) ?? authorizer.authorize(context, AclOperation.Read, ResourceType.Topic, topic);
+      known.set(topic, isAllowed);
+      return isAllowed;
+    };
   }
 
+  /** Finds the partitions that this fetch must look at. Returns true if any of them is refused. */
   private resolve(): boolean {
-    const { parts, context } = this;
-    const isFollower = this.bounds.replicaId >= 0;
-    return resolveItems(this.fetchContext.items, {
-      partitions: parts.partitions,
-      image: parts.metadata.image,
-      usesTopicIds: context.apiVersion >= fetchTopicIdVersion,
-      mayRead: (topic) =>
-        isFollower || parts.authorizer.authorize(context, AclOperation.Read, ResourceType.Topic, topic),
-    });
+    const { parts, context, watch } = this;
+    const { image } = parts.metadata;
+    const mayRead = this.permissions();
+    if (watch !== null) {
+      const { isReadCommitted, replicaId } = this.bounds;
+      watch.begin({
+        reader: { replicaId, brokerEpoch: this.brokerEpoch, rackId: this.rackId, isReadCommitted },
+        nowMs: this.fetchContext.session!.lastUsedMs,
+        lagMsMax: parts.cluster.settings.get("replica.lag.time.max.ms"),
+        mayRead,
+      });
+      this.items = watch.dueItems();
+    }
+    const usesTopicIds = context.apiVersion >= fetchTopicIdVersion;
+    const { isFollower } = this;
+    return resolveItems(this.items, { partitions: parts.partitions, image, usesTopicIds, isFollower, mayRead });
   }
 
   /**
@@ -210,37 +217,24 @@ class Fetch extends WheelTimer implements WaitingFetch {
   // --- waiting -----------------------------------------------------------------------------------
 
   private park(): void {
-    const { items, session } = this.fetchContext;
-    if (this.isFollower && session !== null) {
-      const lagMsMax = this.parts.cluster.settings.get("replica.lag.time.max.ms");
-      const { replicaId } = this.bounds;
-      this.watch = new FollowerWatch(items, this, { replicaId, lagMsMax, nowMs: session.lastUsedMs });
-      session.watch = this.watch;
-    } else {
-      for (const { partition } of items) {
+    if (this.watch !== null) this.watch.wait(this);
+    else {
+      for (const { partition } of this.items) {
         if (partition === null) continue;
         partition.park(this);
         this.parkedAt.push(partition);
       }
     }
-    this.wait();
-  }
-
-  private wait(): void {
-    if (this.watch !== null) this.watch.waiter = this;
     const calls = this.isFollower ? this.parts.replication?.followerCalls : undefined;
     const waitMs = calls?.begin(this.bounds.replicaId, this, this.waitMs) ?? this.waitMs;
     this.parts.requestWheel.set(this, waitMs);
-    this.forgetClose = this.context.connection.whenClosed(() => {
-      this.leave();
-      this.watch?.end();
-    });
+    this.forgetClose = this.context.connection.whenClosed(() => this.leave());
   }
 
   private leave(): void {
     for (const partition of this.parkedAt) partition.unpark(this);
     this.parkedAt = [];
-    if (this.watch !== null) this.watch.waiter = null;
+    this.watch?.leave(this);
     if (this.isFollower) this.parts.replication?.followerCalls.end(this.bounds.replicaId, this);
     this.parts.requestWheel.cancel(this);
     this.forgetClose?.();
@@ -250,16 +244,23 @@ class Fetch extends WheelTimer implements WaitingFetch {
 
   onReadable(): void {
     if (this.isAnswered) return;
+    this.takeDueItems();
     const plan = this.plan();
     if (plan.bytes >= this.bytesMin || plan.isUrgent) this.answer(plan.bytes);
   }
 
   override onDeadline(): void {
     if (this.isAnswered) return;
+    this.takeDueItems();
     if (!this.isFollower || this.plannedBytes > 0) return this.answer(this.plan().bytes);
     // The follower's wait is over, and there are no new records for it. Only the watermarks may have changed, so they are looked up again for the response.
-    if (this.watch?.isStill !== true) refreshPlan(this.fetchContext.items);
+    refreshPlan(this.items);
     this.answer(0);
+  }
+
+  /** Adds the partitions of the session that have changed during the wait. They belong to its latest request. */
+  private takeDueItems(): void {
+    if (this.watch !== null) this.items = isOvertaken(this.fetchContext) ? [] : this.watch.dueItems();
   }
 
   private answer(bytes: number): void {
@@ -295,7 +296,7 @@ class Fetch extends WheelTimer implements WaitingFetch {
     const bytesMax = quotas.fetchBytesMax(context);
     if (bytes > bytesMax) {
       // This fetch would return more than the quota allows in a whole measuring window, so waiting would not help. The response gets fewer records instead.
-      const fewer = planFetch(this.fetchContext.items, { ...this.boundsNow(), bytesMax }, this.guide).bytes;
+      const fewer = planFetch(this.items, { ...this.boundsNow(), bytesMax }, this.guide).bytes;
       this.throttleTimeMs = quotas.onFetch(context, fewer);
       // A single batch may exceed the quota: it is sent, and the client is throttled afterwards.
       if (this.throttleTimeMs === 0 || fewer > bytesMax) return fewer;
@@ -307,13 +308,12 @@ class Fetch extends WheelTimer implements WaitingFetch {
 
   private read(bytes: number): Promise<void> | null {
     if (bytes === 0) return null;
-    const { items } = this.fetchContext;
     const readBytes = bytes - this.lend();
     if (readBytes === 0) return null;
     const { responseBuffers } = this.parts;
     const buffer = responseBuffers.take(readBytes);
     this.context.onSent(() => responseBuffers.give(buffer));
-    return readItems(items, buffer, this.parts);
+    return readItems(this.items, buffer, this.parts);
   }
 
   /**
@@ -321,7 +321,7 @@ class Fetch extends WheelTimer implements WaitingFetch {
    * read into memory.
    */
   private lend(): number {
-    const lent = lendItems(this.fetchContext.items, this.context.connection, this.parts.logger);
+    const lent = lendItems(this.items, this.context.connection, this.parts.logger);
     if (lent.length === 0) return 0;
     this.context.onSent(() => {
       for (const records of lent) records.release();
@@ -332,10 +332,9 @@ class Fetch extends WheelTimer implements WaitingFetch {
   private response(): FetchResponseInit {
     const { parts, context, fetchContext } = this;
     const version = context.apiVersion;
-    const wording =
-      this.isThrottled || this.watch?.isStill === true
-        ? wordEmptyAnswer(fetchContext)
-        : wordFetchAnswer(fetchContext, parts.fetchSessions, this.bounds.replicaId >= 0, version);
+    const wording = this.isThrottled
+      ? wordEmptyAnswer(fetchContext)
+      : wordFetchAnswer(fetchContext, this.items, parts.fetchSessions, this.isFollower, version);
     const hints = version >= leaderHintVersion ? new LeaderHints(parts.metadata.image, context) : null;
     const responses: {
       topic: string;
@@ -356,7 +355,8 @@ class Fetch extends WheelTimer implements WaitingFetch {
       }
     }
     if (this.isFollower) parts.replication?.onFollowerAnswer(this.bounds.replicaId, wording.items);
-    this.release(wording);
+    if (wording.errorCode === ErrorCode.NONE) this.watch?.settle(this.items, this.bounds);
+    for (const item of this.items) item.release();
     return {
       throttleTimeMs: this.throttleTimeMs,
       errorCode: wording.errorCode,
@@ -365,15 +365,5 @@ class Fetch extends WheelTimer implements WaitingFetch {
       // Only consumers need the addresses of new leaders: a follower knows the other brokers' addresses from the metadata.
       nodeEndpoints: this.isFollower ? [] : (hints?.endpoints ?? []),
     };
-  }
-
-  /**
-   * Drops the references to the partitions and records that were found for this fetch. An exception is a follower's fetch that found no changes: its session
-   * stays registered with the partitions, so that the next fetch need not check each of them.
-   */
-  private release({ errorCode, items }: FetchWording): void {
-    const { watch } = this;
-    if (watch === null) for (const item of this.fetchContext.items) item.release();
-    else if (errorCode !== ErrorCode.NONE || items.length > 0 || !watch.settle()) watch.end();
   }
 }

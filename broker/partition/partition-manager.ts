@@ -1,6 +1,6 @@
 // The partitions of this broker. Applies metadata: opens and deletes logs, takes on and gives up leadership, passes on topic settings. Makes no decisions about
 // metadata. Where a log cannot be opened because a disk fails, requests get KAFKA_STORAGE_ERROR.
-import { type Clock, DiskError, type Logger, type Timers, type Uuid } from "@blumfeld/core/base";
+import { type Clock, type Disk, DiskError, type Logger, type Timers, type Uuid } from "@blumfeld/core/base";
 import type { MetadataDelta, MetadataImage, TopicImage } from "@blumfeld/core/controller";
 import type { LogManager, PartitionLog } from "@blumfeld/core/log";
 import { partitionIndexOf, type TopicPartition } from "@blumfeld/core/model";
@@ -32,6 +32,7 @@ export interface PartitionManagerParts {
   readonly nodeId: number;
   readonly logManager: LogManager;
   readonly clock: Clock;
+  readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -69,6 +70,7 @@ export class PartitionManager implements PartitionContext {
     this.removals = new LogRemovals(parts);
     this.writeTurn = new WriteTurn({
       clock: parts.clock,
+      disk: parts.disk,
       timers: parts.timers,
       logger: parts.logger,
       onHighWatermark: (partition) => this.onHighWatermark(partition),

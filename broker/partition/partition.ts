@@ -44,6 +44,13 @@ export interface FollowerProgress {
   readonly logStartOffset: number;
 }
 
+/**
+ * All partitions share these lists while nothing waits, and nothing is ever added to them. A request for hundreds of
+ * partitions spends most of its time on reading memory that is not in the CPU's cache, so each object counts.
+ */
+const noAppends: WaitingAppend[] = [];
+const noDeletions: readonly WaitingDeletion[] = [];
+
 export class Partition {
   readonly topic: string;
   readonly topicId: Uuid;
@@ -76,12 +83,12 @@ export class Partition {
   isCommitting = false;
   readonly traffic: TopicTraffic;
   private readonly host: PartitionContext;
-  private readonly waitingWrites: WaitingAppend[] = [];
+  private waitingWrites: WaitingAppend[] = noAppends;
   /** The appends that wait for their commit, sorted by offset. */
-  private waitingCommits: WaitingAppend[] = [];
-  private readonly waitingFetches = new Set<WaitingFetch>();
-  private readonly waitingFollowers = new Set<WaitingFetch>();
-  private waitingDeletions: WaitingDeletion[] = [];
+  private waitingCommits: WaitingAppend[] = noAppends;
+  private waitingFetches: Set<WaitingFetch> | null = null;
+  private waitingFollowers: Set<WaitingFetch> | null = null;
+  private waitingDeletions: readonly WaitingDeletion[] = noDeletions;
   /** True if the high watermark or the last stable offset has moved, and waiting fetches have not been woken yet. */
   private hasMoved = false;
   private isRetired = false;
@@ -129,8 +136,9 @@ export class Partition {
     return this.log === null ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NONE;
   }
 
-  /** Returns 0 if a consumer that may read from any replica can read from this one (KIP-392), otherwise the error code. */
-  replicaProblem(currentLeaderEpoch: number): number {
+  /** Returns 0 if this replica can serve a fetch, otherwise the error code. Some consumers may read from any replica (KIP-392). */
+  fetchProblem(currentLeaderEpoch: number, onlyFromLeader: boolean): number {
+    if (onlyFromLeader) return this.leaderProblem(currentLeaderEpoch);
     const epochProblem = this.epochProblem(currentLeaderEpoch);
     if (epochProblem !== ErrorCode.NONE) return epochProblem;
     if (this.isRetired) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -188,7 +196,8 @@ export class Partition {
    * committed up to there. Call this in the order of the appends.
    */
   wait(append: WaitingAppend): void {
-    (append.needsCommit ? this.waitingCommits : this.waitingWrites).push(append);
+    if (append.needsCommit) this.waitingCommits = withAppend(this.waitingCommits, append);
+    else this.waitingWrites = withAppend(this.waitingWrites, append);
     // A request is usually answered after its records are written. But if the producer repeats a batch that is already written, there is nothing to write.
     // `markDirty` makes sure that such a request is answered too, at the end of this round of the event loop.
     this.host.markDirty(this);
@@ -239,12 +248,13 @@ export class Partition {
     const { log } = this;
     if (log === null) return;
     if (this.waitingWrites.length > 0) {
-      const done = takeUpTo(this.waitingWrites, log.writtenEndOffset);
+      const done = this.waitingWrites;
+      this.waitingWrites = cutAfter(done, log.writtenEndOffset);
       for (const append of done) append.onAppendDone(ErrorCode.NONE);
     }
-    if (this.waitingCommits.length > 0) {
-      const done = takeUpTo(this.waitingCommits, log.highWatermark);
-      if (done.length === 0) return;
+    if (this.waitingCommits.length > 0 && this.waitingCommits[0]!.requiredOffset <= log.highWatermark) {
+      const done = this.waitingCommits;
+      this.waitingCommits = cutAfter(done, log.highWatermark);
       const inSyncCount = this.leaderReplicas?.maximalIsr.length ?? this.isr.length;
       const isShort = inSyncCount < this.minInsyncReplicas;
       const errorCode = isShort ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode.NONE;
@@ -257,7 +267,8 @@ export class Partition {
    * longer tell what was committed. After a failed write, they are the appends whose records the log has lost.
    */
   failAppends(errorCode: number, aboveOffset = -1): void {
-    const waiting = [...this.waitingWrites.splice(0), ...this.waitingCommits.splice(0)];
+    const waiting = [...this.waitingWrites, ...this.waitingCommits];
+    this.waitingWrites = this.waitingCommits = noAppends;
     for (const append of waiting) {
       if (append.requiredOffset > aboveOffset) append.onAppendDone(errorCode);
       else this.wait(append);
@@ -281,11 +292,12 @@ export class Partition {
   }
 
   park(fetch: WaitingFetch): void {
-    (fetch.isFollower === true ? this.waitingFollowers : this.waitingFetches).add(fetch);
+    if (fetch.isFollower === true) this.waitingFollowers = (this.waitingFollowers ?? new Set()).add(fetch);
+    else this.waitingFetches = (this.waitingFetches ?? new Set()).add(fetch);
   }
 
   unpark(fetch: WaitingFetch): void {
-    (fetch.isFollower === true ? this.waitingFollowers : this.waitingFetches).delete(fetch);
+    (fetch.isFollower === true ? this.waitingFollowers : this.waitingFetches)?.delete(fetch);
   }
 
   /** Wakes all waiting fetches except those of followers. Followers' fetches are only notified that an offset has moved. */
@@ -295,13 +307,13 @@ export class Partition {
   }
 
   private noteMoved(): void {
-    for (const fetch of this.waitingFollowers) fetch.onMoved?.();
+    if (this.waitingFollowers !== null) for (const fetch of this.waitingFollowers) fetch.onMoved?.();
   }
 
   /** Wakes the waiting fetches of followers if the log has grown. */
   wakeFollowers(): void {
     if (this.isUnwritten) this.callFollowers();
-    if (this.waitingFollowers.size === 0 || this.log === null) return;
+    if (this.waitingFollowers === null || this.log === null) return;
     if (this.log.writtenEndOffset === this.reportedEndOffset) return;
     this.reportedEndOffset = this.log.writtenEndOffset;
     wake(this.waitingFollowers);
@@ -372,7 +384,7 @@ export class Partition {
 
   /** For DeleteRecords: calls `onDeleted` once the log of every live replica starts at the required offset or later. */
   waitForDeletion(deletion: WaitingDeletion): void {
-    this.waitingDeletions.push(deletion);
+    this.waitingDeletions = [...this.waitingDeletions, deletion];
   }
 
   forgetDeletion(deletion: WaitingDeletion): void {
@@ -390,7 +402,9 @@ export class Partition {
   }
 
   private failDeletions(errorCode: number): void {
-    for (const deletion of this.waitingDeletions.splice(0)) deletion.onDeleted(errorCode);
+    const waiting = this.waitingDeletions;
+    this.waitingDeletions = noDeletions;
+    for (const deletion of waiting) deletion.onDeleted(errorCode);
   }
 
   // --- following -------------------------------------------------------------------------------
@@ -502,14 +516,20 @@ export class Partition {
 }
 
 /** Iterates over a copy of the set: a woken fetch may find too little to read, and then adds itself to the same set again. */
-function wake(waiting: ReadonlySet<WaitingFetch>): void {
-  if (waiting.size === 0) return;
+function wake(waiting: ReadonlySet<WaitingFetch> | null): void {
+  if (waiting === null || waiting.size === 0) return;
   for (const fetch of [...waiting]) fetch.onReadable();
 }
 
-/** Removes appends from the start of `waiting`, as long as their required offset is not above `offset`, and returns them. */
-function takeUpTo(waiting: WaitingAppend[], offset: number): WaitingAppend[] {
+function withAppend(waiting: WaitingAppend[], append: WaitingAppend): WaitingAppend[] {
+  if (waiting === noAppends) return [append];
+  waiting.push(append);
+  return waiting;
+}
+
+/** Leaves the first appends in `waiting`, as long as their required offset is not above `offset`. Returns the rest. */
+function cutAfter(waiting: WaitingAppend[], offset: number): WaitingAppend[] {
   let count = 0;
   while (count < waiting.length && waiting[count]!.requiredOffset <= offset) count++;
-  return waiting.splice(0, count);
+  return count === waiting.length ? noAppends : waiting.splice(count);
 }

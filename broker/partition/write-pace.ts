@@ -1,55 +1,115 @@
-// Decides whether a log directory is written on the event loop or on the thread pool. A write to the page cache takes microseconds, less than handing it to the
-// thread pool. But if the device is stalled, the same write takes seconds, and on the event loop it would block every connection.
-import { assertRising } from "@blumfeld/core/base";
+// Decides whether a log directory is written on the event loop or on the thread pool. A write to the page cache takes
+// microseconds, less than handing it to the thread pool. But while the disk cannot keep up, the system makes writers
+// sleep, and on the event loop that would block every connection.
+import { assertRising, type Clock, type Disk } from "@blumfeld/core/base";
 
-/** A write that blocks the event loop, and so every connection, for longer than this counts as slow. */
+/** Shorter waits are ignored, because the system reports a thread's CPU time only in steps of a few milliseconds. */
+export const blockedWriteMs = 5;
+/** A directory is slow if its writes waited for longer than this within `paceWindowMs`, all together. */
 export const slowWriteMs = 20;
-/** After this many slow writes among the last `paceWindowWrites`, the log directory is written on the thread pool and no longer on the event loop. */
-export const slowWriteCountMax = 3;
-export const paceWindowWrites = 64;
-/** After a single write that took this long, the log directory is written on the thread pool. */
-export const stalledWriteMs = 200;
-/** After this many quick writes in a row, the log directory is written on the event loop again, and no longer through the thread pool. */
-export const quickWriteCountMin = 32;
-assertRising({ slowWriteMs, stalledWriteMs });
-assertRising({ slowWriteCountMax, quickWriteCountMin, paceWindowWrites });
+export const paceWindowMs = 1_000;
+/** A slow directory is written on the event loop again when it has not been slow for this long. */
+export const calmMs = 5_000;
+/**
+ * How old the reading of the thread's CPU time may be at the beginning of a write: for `calmMs` after a long write, and
+ * otherwise. A reading costs a system call, and an old one makes a wait look shorter than it was.
+ */
+const readingAgeMsMax = { watchful: 2, calm: 100 };
+/** How often the disk is asked whether it is congested, while there are writes. */
+export const congestionCheckMs = 250;
+/** Node's default. */
+const poolThreadCount = 4;
+assertRising({ blockedWriteMs, slowWriteMs, congestionCheckMs, paceWindowMs, calmMs });
+
+/** The beginning of a write, by both clocks. */
+export interface WriteStart {
+  readonly atMs: number;
+  readonly runnableMs: number;
+}
+
+export interface WritePaceParts {
+  readonly clock: Clock;
+  readonly disk: Pick<Disk, "isCongested">;
+  /** Called when writes on the event loop have waited too long, and when the directory is fast again after that. */
+  readonly onChange: (isSlow: boolean, waitedMs: number) => void;
+}
 
 export class WritePace {
-  /** Whether the directory's disk is slow. The directory is then written through the thread pool, with a copy of the bytes. */
+  /** Whether the directory's disk is slow. It is then written through the thread pool, with a copy of the bytes. */
   isSlow = false;
-  private slowCount = 0;
-  private quickCount = 0;
-  private windowWrites = 0;
-  private readonly onChange: (isSlow: boolean, writeMs: number) => void;
+  private readonly clock: Clock;
+  private readonly parts: WritePaceParts;
+  /** Whether `onChange` has last been told that the directory is slow. Congestion alone is normal, and not told. */
+  private isReported = false;
+  private checkAtMs = Number.NEGATIVE_INFINITY;
+  private windowEndMs = Number.NEGATIVE_INFINITY;
+  private windowWaitedMs = 0;
+  private calmAtMs = 0;
+  private readAtMs = Number.NEGATIVE_INFINITY;
+  private runnableMs = 0;
+  private watchfulUntilMs = 0;
+  private laterCount = 0;
 
-  constructor(onChange: (isSlow: boolean, writeMs: number) => void = () => {}) {
-    this.onChange = onChange;
+  constructor(parts: WritePaceParts) {
+    this.parts = parts;
+    this.clock = parts.clock;
   }
 
-  note(writeMs: number): void {
-    if (this.isSlow) {
-      this.quickCount = writeMs > slowWriteMs ? 0 : this.quickCount + 1;
-      if (this.quickCount >= quickWriteCountMin) this.change(false, writeMs);
-      return;
+  begin(): WriteStart {
+    const atMs = this.clock.monotonicMs();
+    if (atMs - this.readAtMs > (atMs < this.watchfulUntilMs ? readingAgeMsMax.watchful : readingAgeMsMax.calm)) {
+      this.readAtMs = atMs;
+      this.runnableMs = this.clock.runnableMs?.() ?? 0;
     }
-    if (writeMs > slowWriteMs) {
-      this.slowCount++;
-      if (this.slowCount >= slowWriteCountMax || writeMs > stalledWriteMs) {
-        this.change(true, writeMs);
-        return;
-      }
-    }
-    if (++this.windowWrites >= paceWindowWrites) {
-      this.windowWrites = 0;
-      this.slowCount = 0;
-    }
+    if (atMs >= this.checkAtMs) this.checkCongestion(atMs);
+    return { atMs, runnableMs: this.runnableMs };
   }
 
-  private change(isSlow: boolean, writeMs: number): void {
-    this.isSlow = isSlow;
-    this.slowCount = 0;
-    this.quickCount = 0;
-    this.windowWrites = 0;
-    this.onChange(isSlow, writeMs);
+  /** Times a write on the thread pool, unless it has to queue for a thread: its time would not be the disk's. */
+  async timeLater(write: () => Promise<void>): Promise<void> {
+    const start = this.begin();
+    const isQueued = this.laterCount++ >= poolThreadCount;
+    try {
+      await write();
+    } finally {
+      this.laterCount--;
+    }
+    if (isQueued) this.note(0);
+    else this.end(start);
+  }
+
+  /** Makes the directory slow before the first write has had to wait, if the disk can tell. */
+  private checkCongestion(nowMs: number): void {
+    this.checkAtMs = nowMs + congestionCheckMs;
+    if (this.parts.disk.isCongested?.() !== true) return;
+    this.calmAtMs = nowMs + calmMs;
+    this.isSlow = true;
+  }
+
+  /** Time in which the event loop ran, or waited for a CPU, is not the disk's fault, and does not count. */
+  end({ atMs, runnableMs }: WriteStart): void {
+    const tookMs = this.clock.monotonicMs() - atMs;
+    if (tookMs > blockedWriteMs) {
+      this.watchfulUntilMs = atMs + tookMs + calmMs;
+      this.note(tookMs - ((this.clock.runnableMs?.() ?? 0) - runnableMs));
+    } else if (this.isSlow) this.note(0);
+  }
+
+  /** Records that a write has waited for the disk for this long. */
+  note(waitedMs: number): void {
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs >= this.windowEndMs) {
+      this.windowEndMs = nowMs + paceWindowMs;
+      this.windowWaitedMs = 0;
+    }
+    // Writes on the thread pool overlap, so their times are not added up.
+    if (this.isSlow) this.windowWaitedMs = 0;
+    if (waitedMs > blockedWriteMs) this.windowWaitedMs += waitedMs;
+    if (this.windowWaitedMs > slowWriteMs) this.calmAtMs = nowMs + calmMs;
+    const wasSlow = this.isSlow;
+    this.isSlow = nowMs < this.calmAtMs;
+    if (this.isSlow === wasSlow || this.isSlow === this.isReported) return;
+    this.isReported = this.isSlow;
+    this.parts.onChange(this.isSlow, this.windowWaitedMs);
   }
 }

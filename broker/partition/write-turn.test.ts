@@ -1,12 +1,12 @@
 // Tests how the records that were appended in one round of the event loop are written at its end (see `write-turn.ts`), with disks that fail and disks that are
 // slow, through the broker's own sockets.
-import { type Disk, DiskError, type DiskFile } from "@blumfeld/core/base";
+import { type Clock, type Disk, DiskError, type DiskFile } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { MemoryDisk } from "@blumfeld/host/disk";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
-import { quickWriteCountMin, slowWriteCountMax, slowWriteMs, stalledWriteMs, WritePace } from "./write-pace.ts";
+import { calmMs, slowWriteMs, WritePace } from "./write-pace.ts";
 
 function batch(value: string): Buffer {
   const builder = new RecordBatchBuilder();
@@ -51,9 +51,12 @@ function weatherDisk(weather: Weather): Disk {
   });
 }
 
+let nowMs = 0;
+/** Moves only by `stall`, so that a busy machine makes no write slow. */
+const clock: Clock = { wallMs: () => Date.now(), monotonicMs: () => nowMs };
+
 function stall(ms: number): void {
-  const until = performance.now() + ms;
-  while (performance.now() < until);
+  nowMs += ms;
 }
 
 describe("write turn", () => {
@@ -63,8 +66,8 @@ describe("write turn", () => {
     fixture = null;
   });
 
-  async function start(weather: Weather): Promise<FixtureClient> {
-    fixture = await BrokerFixture.start({ topics: [{ name: "t" }], disk: weatherDisk(weather) });
+  async function start(weather: Weather, more: { clock?: Clock } = {}): Promise<FixtureClient> {
+    fixture = await BrokerFixture.start({ topics: [{ name: "t" }], disk: weatherDisk(weather), ...more });
     return fixture.client();
   }
 
@@ -113,9 +116,9 @@ describe("write turn", () => {
         }
       },
     };
-    const client = await start(weather);
-    writesLeft = slowWriteCountMax;
-    for (let index = 0; index < slowWriteCountMax; index++) await produce(client, `slow ${index}`);
+    const client = await start(weather, { clock });
+    writesLeft = 1;
+    await produce(client, "slow");
     expect(forms.every((form) => form === "now")).toBe(true);
     expect(fixture!.logger.lines.some((line) => line.includes("through the thread pool"))).toBe(true);
     forms.length = 0;
@@ -130,8 +133,9 @@ describe("write turn", () => {
     const both = await Promise.all([produce(client, "a".repeat(3_000)), produce(other, "b".repeat(3_000))]);
     expect(both.map((one) => one.errorCode)).toEqual([0, 0]);
     weather.laterMs = 0;
-    // The disk counts as fast again after `quickWriteCountMin` quick writes in a row. On a busy machine some writes are slow, so more may be needed.
-    while (!fixture!.logger.lines.some((line) => line.includes("fast again"))) await produce(client, "quick");
+    stall(calmMs);
+    await produce(client, "quick");
+    expect(fixture!.logger.lines.some((line) => line.includes("fast again"))).toBe(true);
     forms.length = 0;
     await produce(client, "on the loop");
     expect(forms).toEqual(["now"]);
@@ -144,11 +148,12 @@ describe("write turn", () => {
     const forms: string[] = [];
     const beforeWrite: Weather["beforeWrite"] = (form) => {
       forms.push(form);
-      if (forms.length === 1) stall(stalledWriteMs + 5);
+      if (forms.length === 1) stall(slowWriteMs + 5);
     };
     fixture = await BrokerFixture.start({
       topics: [{ name: "t" }, { name: "u" }],
       disk: weatherDisk({ beforeWrite, laterMs: 0 }),
+      clock,
     });
     const client = await fixture.client();
     const produceBoth = () =>
@@ -210,18 +215,63 @@ describe("write turn", () => {
 });
 
 describe("write pace", () => {
-  it("takes one stalled write, or several slow ones close together, for slow", () => {
-    const stalled = new WritePace();
-    stalled.note(500);
-    expect(stalled.isSlow).toBe(true);
-    const slow = new WritePace();
-    for (let index = 0; index < 200; index++) slow.note(index % 64 === 0 ? slowWriteMs + 1 : 1);
-    expect(slow.isSlow).toBe(false);
-    for (let index = 0; index < slowWriteCountMax; index++) slow.note(slowWriteMs + 1);
-    expect(slow.isSlow).toBe(true);
-    for (let index = 0; index < quickWriteCountMin - 1; index++) slow.note(1);
-    expect(slow.isSlow).toBe(true);
-    slow.note(1);
-    expect(slow.isSlow).toBe(false);
+  /** A write: after how long a pause it begins, how long it takes, and for how much of that the thread ran. */
+  type Write = readonly [pauseMs: number, tookMs: number, ranMs?: number];
+  const times = (count: number, write: Write): Write[] => Array.from({ length: count }, () => write);
+
+  it.each<[string, Write[], boolean]>([
+    ["one long wait", [[0, 500]], true],
+    [
+      "short waits close together, among many quick writes",
+      times(3, [0, 10]).flatMap((one) => [one, ...times(500, [0, 0.01])]),
+      true,
+    ],
+    ["short waits far apart", times(20, [1_000, 10]), false],
+    ["many quick writes", times(1_000, [0, 1]), false],
+    ["long writes on a busy CPU", times(20, [0, 100, 99]), false],
+    ["a wait, and quick writes for a short time", [[0, 500], ...times(400, [10, 1])], true],
+    ["a wait, and quick writes for long", [[0, 500], ...times(600, [10, 1])], false],
+    ["waits that go on", [...times(10, [2_000, 50]), [2_000, 1]], true],
+  ])("%s", (_name, writes, isSlow) => {
+    let runnableMs = 0;
+    const pace = new WritePace({ clock: { ...clock, runnableMs: () => runnableMs }, disk: {}, onChange() {} });
+    for (const [pauseMs, tookMs, ranMs = 0] of writes) {
+      stall(pauseMs);
+      const start = pace.begin();
+      stall(tookMs);
+      runnableMs += ranMs;
+      pace.end(start);
+    }
+    expect(pace.isSlow).toBe(isSlow);
+  });
+
+  it("does not blame the disk for the queue of the thread pool", async () => {
+    const pace = new WritePace({ clock, disk: {}, onChange() {} });
+    pace.note(500);
+    for (let round = 0; round < 20; round++) {
+      const ends: (() => void)[] = [];
+      const writes = Array.from({ length: 300 }, () => pace.timeLater(() => new Promise((end) => ends.push(end))));
+      for (const [index, end] of ends.entries()) {
+        stall(1);
+        end();
+        await writes[index];
+      }
+    }
+    expect(pace.isSlow).toBe(false);
+  });
+
+  it("takes a congested disk for slow before a write has waited, and logs nothing", () => {
+    const onChange = vi.fn();
+    let isCongested = true;
+    const pace = new WritePace({ clock, disk: { isCongested: () => isCongested }, onChange });
+    const isSlowAfter = (pauseMs: number): boolean => {
+      stall(pauseMs);
+      pace.end(pace.begin());
+      return pace.isSlow;
+    };
+    expect([isSlowAfter(0), isSlowAfter(2 * calmMs)]).toEqual([true, true]);
+    isCongested = false;
+    expect([isSlowAfter(calmMs - 1), isSlowAfter(1)]).toEqual([true, false]);
+    expect(onChange).not.toHaveBeenCalled();
   });
 });

@@ -1,7 +1,7 @@
 // The write turn: what happens at the end of each round of the event loop. It writes the new records of each log with one write, moves high watermarks, answers
 // produce requests, and then wakes waiting fetches. No record is acknowledged before it is written. If a log directory is slow, it is written on the thread
 // pool, and only requests for that directory wait.
-import { type Clock, DiskError, type Logger, type Timers } from "@blumfeld/core/base";
+import { type Clock, type Disk, DiskError, type Logger, type Timers } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { LimitedLog } from "../base/limited-log.ts";
@@ -10,6 +10,7 @@ import { WritePace } from "./write-pace.ts";
 
 export interface WriteTurnParts {
   readonly clock: Clock;
+  readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
   /** Called after a partition's high watermark has moved, and before its appends are answered. */
@@ -34,14 +35,15 @@ export class WriteTurn {
   paceOf(directory: string): WritePace {
     let pace = this.paces.get(directory);
     if (pace === undefined) {
-      pace = new WritePace((isSlow, writeMs) => {
+      const onChange = (isSlow: boolean, writeMs: number): void => {
         this.parts.logger.warn(
           { directory, writeMs: Math.round(writeMs) },
           isSlow
             ? "writes to this directory are slow: the broker writes through the thread pool"
             : "writes to this directory are fast again",
         );
-      });
+      };
+      pace = new WritePace({ clock: this.parts.clock, disk: this.parts.disk, onChange });
       this.paces.set(directory, pace);
     }
     return pace;
@@ -91,15 +93,14 @@ export class WriteTurn {
       void this.writeLater(partition, pace);
       return false;
     }
-    const { clock } = this.parts;
-    const before = clock.monotonicMs();
+    const start = pace.begin();
     try {
       log.writePending();
     } catch (error) {
       this.fail(partition, error);
       return false;
     }
-    pace.note(clock.monotonicMs() - before);
+    pace.end(start);
     if (!log.awaitsCommit) return true;
     // If a flush is running already, `commitLater` flushes again after it, and that flush includes this write.
     if (!partition.isCommitting) void this.commitLater(partition);
@@ -130,13 +131,10 @@ export class WriteTurn {
   }
 
   private async writeLater(partition: Partition, pace: WritePace): Promise<void> {
-    const { clock } = this.parts;
     partition.isWriting = true;
     await this.inFlight(partition, async () => {
       for (let log = partition.log; log !== null && (log.hasPending || log.awaitsCommit); log = partition.log) {
-        const before = clock.monotonicMs();
-        await log.writePendingLater();
-        pace.note(clock.monotonicMs() - before);
+        await pace.timeLater(() => log.writePendingLater());
         if (log.awaitsCommit) await this.commit(log);
         this.finish([partition]);
       }

@@ -61,6 +61,7 @@ test.each(cases)("a share fetch ends with the error that occurs when $what", asy
   const partition = {
     log,
     leaderProblem: () => ErrorCode.NONE,
+    fetchProblem: () => ErrorCode.NONE,
     park: (fetch: unknown) => parked.add(fetch),
     unpark: (fetch: unknown) => parked.delete(fetch),
   };

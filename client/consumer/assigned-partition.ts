@@ -59,6 +59,8 @@ export class AssignedPartition {
    * their delay is not over.
    */
   isHeld = false;
+  /** Whether the program no longer subscribes to the topic. The partition stays until the group has rebalanced. */
+  isUnsubscribed = false;
   /** Whether the partition is no longer assigned. Answers for it are then dropped. */
   isRevoked = false;
   generation = 0;

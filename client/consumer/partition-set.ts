@@ -113,7 +113,7 @@ export class PartitionSet {
   take<Item>(take: Take<Item>): Item | null {
     this.throwError();
     for (const partition of this.#ready) {
-      if (partition.isPaused || partition.isHeld || partition.isChecking) continue;
+      if (partition.isPaused || partition.isHeld || partition.isChecking || partition.isUnsubscribed) continue;
       const before = partition.bufferedBytes;
       try {
         const item = take(partition, this.#options);

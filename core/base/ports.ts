@@ -7,6 +7,11 @@ export interface Clock {
   wallMs(): number;
   /** Milliseconds from an arbitrary start. Never goes back; for timeouts and durations. */
   monotonicMs(): number;
+  /**
+   * Like `monotonicMs`, but stands still while the calling thread sleeps or is blocked. The difference between the two
+   * tells a slow disk from a busy CPU.
+   */
+  runnableMs?(): number;
 }
 
 export interface TimerHandle {
@@ -93,6 +98,8 @@ export interface Disk {
   writeFileAtomic(path: string, bytes: Uint8Array): void;
   /** Opens a file. "read": the file must exist. "append": read and write, created if missing. "create": read and write, must not exist (EEXIST). */
   open(path: string, mode: "read" | "append" | "create"): DiskFile;
+  /** Whether the system is about to make writers wait for the devices. Costs about 0.1 ms. Not every disk can tell. */
+  isCongested?(): boolean;
   /** The free space of the file system that contains `path`. */
   freeBytes(path: string): number;
   /** The size of the file system that contains `path`. */

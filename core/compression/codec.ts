@@ -32,6 +32,8 @@ export class DecompressionProblem {
 export interface DecompressionOptions {
   /** The most bytes that the decompressed data may have. Decompression allocates at most about twice as much, whatever size the input declares. */
   readonly outputBytesMax: number;
+  /** Memory that `decompress` may overwrite, and of which it may return a view. It must not overlap the input. */
+  readonly reusedOutput?: Buffer;
 }
 
 /** Kafka's lowest, highest and default level of a codec, for the settings `compression.gzip.level`, `compression.lz4.level` and `compression.zstd.level`. */

@@ -3,10 +3,14 @@
 import * as zlib from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { gzipStream } from "./gzip-stream.ts";
 import { type Codec, codecById, codecByName, codecs, DecompressionProblem, isCodecName } from "./index.ts";
+import { lz4Stream } from "./lz4-stream.ts";
+import { decodeStream } from "./stream-decoder.ts";
 import { xxhash32 } from "./xxhash32.ts";
 import { zstdOn } from "./zstd.ts";
 import { zstdNodeLibrary, zstdPackageLibrary } from "./zstd-library.ts";
+import { zstdMachineStream, zstdStream } from "./zstd-stream.ts";
 
 const mebibyte = 1024 * 1024;
 const gzip = codecByName("gzip")!;
@@ -15,16 +19,22 @@ const lz4 = codecByName("lz4")!;
 const node = zstdNodeLibrary();
 const zstds: [string, Codec][] = [["zstd (package)", zstdOn(zstdPackageLibrary)]];
 if (node !== null) zstds.push(["zstd (node)", zstdOn(() => node)]);
+if (zstdStream() !== null) zstds.push(["zstd (stream)", codecByName("zstd")!]);
 const packing: [string, Codec][] = [["gzip", gzip], ["snappy", snappy], ["lz4", lz4], ...zstds];
 
+const reusedOutput = Buffer.alloc(20_000);
+
+/** Decompresses in every way, and checks that all agree. `decompressLater` never uses a stream decoder. */
 async function both(codec: Codec, bytes: Buffer, outputBytesMax: number): Promise<Buffer | string> {
   const now = codec.decompress(bytes, { outputBytesMax });
   const later = await codec.decompressLater(bytes, { outputBytesMax });
+  const reused = codec.decompress(bytes, { outputBytesMax, reusedOutput });
   if (now instanceof DecompressionProblem) {
+    expect((reused as DecompressionProblem).code).toBe(now.code);
     expect((later as DecompressionProblem).code).toBe(now.code);
     return now.code;
   }
-  expect(now.equals(later as Buffer)).toBe(true);
+  expect([now.equals(later as Buffer), now.equals(reused as Buffer)]).toEqual([true, true]);
   return now;
 }
 
@@ -94,19 +104,22 @@ describe.each(packing)("%s", (_name, codec) => {
     }
   });
 
-  test("a damaged input gives a problem or bytes within the bound, and never throws", () => {
+  test("a damaged input gives a problem or bytes within the bound, the same in every way", async () => {
     const compressed = codec.compress(Buffer.from("damage ".repeat(300)));
-    fc.assert(
-      fc.property(
+    await fc.assert(
+      fc.asyncProperty(
         fc.array(fc.tuple(fc.nat(compressed.length - 1), fc.nat(255)), { minLength: 1, maxLength: 5 }),
-        (flips) => {
+        async (flips) => {
           const damaged = Buffer.from(compressed);
           for (const [at, byte] of flips) damaged[at] = byte;
           const output = codec.decompress(damaged, { outputBytesMax: 5000 });
-          if (!(output instanceof DecompressionProblem)) expect(output.length).toBeLessThanOrEqual(5000);
+          const later = await codec.decompressLater(damaged, { outputBytesMax: 5000 });
+          // An input can be both corrupt and too large.
+          if (output instanceof DecompressionProblem) expect(later).toBeInstanceOf(DecompressionProblem);
+          else expect([output.length <= 5000, output.equals(later as Buffer)]).toEqual([true, true]);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: 300, seed: 1 },
     );
   });
 
@@ -127,6 +140,39 @@ describe.each(packing)("%s", (_name, codec) => {
     const whole = Buffer.concat([one, other]);
     expectBytes(await both(codec, joined, whole.length), whole);
     expect(await both(codec, joined, whole.length - 1)).toBe("too-large");
+  });
+});
+
+/** The stream decoders that this machine has. Every version of libzstd reads valid frames. */
+const streams = [
+  { codec: gzip, decoder: gzipStream() },
+  { codec: lz4, decoder: lz4Stream() },
+  { codec: codecByName("zstd")!, decoder: zstdStream() ?? zstdMachineStream(0)() },
+].filter(({ codec, decoder }) => decoder !== null || (codec === gzip && process.platform === "linux"));
+
+describe.each(streams)("the stream decoder of $codec.name", ({ codec, decoder }) => {
+  const decode = (bytes: Buffer, outputBytesMax: number, reusedOutput?: Buffer) =>
+    decodeStream(decoder, bytes, reusedOutput === undefined ? { outputBytesMax } : { outputBytesMax, reusedOutput });
+
+  test("reads valid input without the plain path, also after an input that it did not finish", () => {
+    fc.assert(
+      fc.property(payload, fc.integer({ min: 500, max: 100_000 }), (bytes, bufferBytes) => {
+        const compressed = codec.compress(bytes);
+        expect(decode(compressed.subarray(0, -1), bytes.length)).toBeNull();
+        expectBytes(decode(compressed, bytes.length, Buffer.alloc(bufferBytes, "old"))!, bytes);
+        if (bytes.length > 0) expect(decode(compressed, bytes.length - 1)).toBe("too-large");
+        expectBytes(decode(compressed, bytes.length)!, bytes);
+      }),
+      { numRuns: 20 },
+    );
+  });
+
+  test("returns a view only of the caller's buffer, which no other call changes", () => {
+    const buffer = Buffer.alloc(100);
+    const [lent, owned] = [buffer, undefined, undefined].map(
+      (output, index) => decode(codec.compress(Buffer.from(`batch ${index}`)), 100, output) as Buffer,
+    );
+    expect([lent!.buffer === buffer.buffer, String(lent), String(owned)]).toEqual([true, "batch 0", "batch 1"]);
   });
 });
 
@@ -237,6 +283,22 @@ describe("lz4", () => {
     const body = Buffer.concat([storedBlock("before"), word, copy]);
     expectBytes(await both(lz4, lz4Frame({ flags: 0x40, body }), 100), Buffer.from("beforebeforeafter"));
   });
+
+  test.each([4, 19, 200].flatMap((match) => [12, 200].map((tail) => [match, tail])))(
+    "a match of %i bytes before %i literals cannot have the offset 0, or reach the previous output",
+    async (match, tail) => {
+      const frameWith = (offset: number): Buffer => {
+        const first = match < 19 ? [0x10 + match - 4, 0x61, offset, 0] : [0x1f, 0x61, offset, 0, match - 19];
+        const last = tail < 15 ? [tail << 4] : [0xf0, tail - 15];
+        const block = Buffer.concat([Buffer.from([...first, ...last]), Buffer.alloc(tail, "z")]);
+        return lz4Frame({ flags: 0x40, body: Buffer.concat([Buffer.from([block.length, 0, 0, 0]), block]) });
+      };
+      for (const offset of [0, 2, 100]) {
+        expectBytes(await both(lz4, frameWith(1), 1000), Buffer.from("a".repeat(1 + match) + "z".repeat(tail)));
+        expect(await both(lz4, frameWith(offset), 1000)).toBe("corrupt");
+      }
+    },
+  );
 
   test("bytes after the frame are corrupt", async () => {
     const bytes = Buffer.concat([lz4.compress(Buffer.from("x")), Buffer.from("garbage!")]);

@@ -1,7 +1,10 @@
 // The gzip codec. It uses node:zlib, which enforces the output limit while it decompresses. Concatenated gzip members are read as one.
+// gzip-stream.ts reads a single member faster.
 import * as zlib from "node:zlib";
-import { kibibyte, mebibyte } from "../base/index.ts";
+import { asBuffer, kibibyte, mebibyte } from "../base/index.ts";
 import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
+import { gzipStream } from "./gzip-stream.ts";
+import { decodeStream } from "./stream-decoder.ts";
 
 function optionsFor(bytes: Uint8Array, options: DecompressionOptions): zlib.ZlibOptions {
   return {
@@ -11,17 +14,18 @@ function optionsFor(bytes: Uint8Array, options: DecompressionOptions): zlib.Zlib
   };
 }
 
+function tooLarge(options: DecompressionOptions): DecompressionProblem {
+  return new DecompressionProblem("too-large", "gzip", `more than ${options.outputBytesMax} bytes`);
+}
+
 function problemFrom(error: unknown, options: DecompressionOptions): DecompressionProblem {
   const code = (error as { code?: unknown }).code;
-  if (code === "ERR_BUFFER_TOO_LARGE") {
-    return new DecompressionProblem("too-large", "gzip", `more than ${options.outputBytesMax} bytes`);
-  }
+  if (code === "ERR_BUFFER_TOO_LARGE") return tooLarge(options);
   return new DecompressionProblem("corrupt", "gzip", String(code ?? error));
 }
 
 function checked(output: Buffer, options: DecompressionOptions): Buffer | DecompressionProblem {
-  if (output.length <= options.outputBytesMax) return output;
-  return new DecompressionProblem("too-large", "gzip", `more than ${options.outputBytesMax} bytes`);
+  return output.length <= options.outputBytesMax ? output : tooLarge(options);
 }
 
 const emptyProblem = new DecompressionProblem("corrupt", "gzip", "no bytes");
@@ -37,6 +41,8 @@ export const gzip: Codec = {
 
   decompress(bytes, options) {
     if (bytes.length === 0) return emptyProblem;
+    const output = decodeStream(gzipStream(), asBuffer(bytes), options);
+    if (output !== null) return output === "too-large" ? tooLarge(options) : output;
     try {
       return checked(zlib.gunzipSync(bytes, optionsFor(bytes, options)), options);
     } catch (error) {

@@ -82,14 +82,17 @@ function readFrame(bytes: Buffer, start: number): Lz4Frame | string {
  * message.
  */
 function headerChecksumFix(bytes: Buffer, start: number, checksumAt: number): Lz4Frame["checksumFix"] | string {
-  const right = (xxhash32(bytes.subarray(start + 4, checksumAt)) >>> 8) & 0xff;
+  const right = (xxhash32(bytes, start + 4, checksumAt) >>> 8) & 0xff;
   const found = bytes[checksumAt]!;
   if (found === right) return null;
-  const withMagic = (xxhash32(bytes.subarray(start, checksumAt)) >>> 8) & 0xff;
+  const withMagic = (xxhash32(bytes, start, checksumAt) >>> 8) & 0xff;
   return found === withMagic ? { position: checksumAt, value: right } : "a wrong frame header checksum";
 }
 
-/** The exact decompressed size of a frame, computed from its sequences; -1 if a block is malformed. Takes time proportional to the frame's size. */
+/**
+ * The exact decompressed size of a frame, computed from its sequences; -1 if a block is malformed or has an offset 0.
+ * Takes time proportional to the frame's size.
+ */
 export function lz4FrameOutputBytes(bytes: Buffer, frame: Lz4Frame): number {
   let total = 0;
   for (const block of frame.blocks) {
@@ -117,6 +120,7 @@ function blockOutputBytes(bytes: Buffer, start: number, end: number): number {
     at += literals;
     output += literals;
     if (at === end) return output;
+    if (at + 2 > end || (bytes[at]! | bytes[at + 1]!) === 0) return -1;
     at += 2;
     let match = (token & 0x0f) + 4;
     if ((token & 0x0f) === 15) {
@@ -127,7 +131,6 @@ function blockOutputBytes(bytes: Buffer, start: number, end: number): number {
         match += more;
       } while (more === 255);
     }
-    if (at > end) return -1;
     output += match;
   }
   return output;

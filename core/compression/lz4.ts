@@ -1,10 +1,13 @@
-// The lz4 codec: LZ4 frames, written and read by the native library. The library has only its fast mode, so a level is accepted and ignored; every LZ4
-// implementation can read the result. The library does not limit its output. The size is therefore checked before decompression: first with a fast upper bound
-// and, if that exceeds the limit, exactly, sequence by sequence.
+// The lz4 codec: LZ4 frames, written and read by the native package, and read faster by lz4-stream.ts. The package has
+// only its fast mode, so a level is accepted and ignored; every LZ4 implementation can read the result. The package
+// does not limit its output. The size is therefore checked before decompression: first with a fast upper bound and, if
+// that exceeds the limit, exactly, sequence by sequence.
 import { asBuffer } from "../base/index.ts";
 import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
 import { type Lz4Frame, lz4FrameOutputBytes, lz4Frames } from "./lz4-frame.ts";
+import { lz4Stream, mayHaveOffsetZero } from "./lz4-stream.ts";
 import { CodecUnavailable, lazyNative } from "./native.ts";
+import { decodeStream } from "./stream-decoder.ts";
 
 interface Lz4Library {
   compressFrameSync(input: Buffer): Buffer;
@@ -18,7 +21,7 @@ const library = lazyNative<Lz4Library>("lz4-napi");
 /**
  * Checks the input and returns its LZ4 frames for the native library. Returns a problem if the input is invalid or if its total output would exceed the limit.
  */
-function plan(bytes: Buffer, options: DecompressionOptions): Buffer[] | DecompressionProblem {
+function plan(bytes: Buffer, options: DecompressionOptions): Lz4Frame[] | DecompressionProblem {
   const frames = lz4Frames(bytes);
   if (typeof frames === "string") return new DecompressionProblem("corrupt", "lz4", frames);
   let outputBytesMax = 0;
@@ -35,15 +38,22 @@ function plan(bytes: Buffer, options: DecompressionOptions): Buffer[] | Decompre
       return new DecompressionProblem("too-large", "lz4", detail);
     }
   }
-  return frames.map((frame) => frameBytes(bytes, frame));
+  return frames;
 }
 
 function frameBytes(bytes: Buffer, frame: Lz4Frame): Buffer {
-  const view = bytes.subarray(frame.start, frame.end);
+  const view = frame.end - frame.start === bytes.length ? bytes : bytes.subarray(frame.start, frame.end);
   if (frame.checksumFix === null) return view;
   const copy = Buffer.from(view);
   copy[frame.checksumFix.position - frame.start] = frame.checksumFix.value;
   return copy;
+}
+
+/** Returns null if liblz4 is missing or the frame is invalid. */
+function decodeByStream(bytes: Buffer, frame: Lz4Frame, options: DecompressionOptions): Buffer | null {
+  const output = decodeStream(lz4Stream(), frameBytes(bytes, frame), options);
+  if (output === null || output === "too-large") return null;
+  return mayHaveOffsetZero(output) && lz4FrameOutputBytes(bytes, frame) < 0 ? null : output;
 }
 
 function problemFrom(error: unknown): DecompressionProblem {
@@ -61,11 +71,14 @@ export const lz4: Codec = {
   },
 
   decompress(bytes, options) {
-    const frames = plan(asBuffer(bytes), options);
+    const input = asBuffer(bytes);
+    const frames = plan(input, options);
     if (frames instanceof DecompressionProblem) return frames;
+    const whole = frames.length === 1 ? decodeByStream(input, frames[0]!, options) : null;
+    if (whole !== null) return whole;
     try {
       const { decompressFrameSync } = library();
-      const outputs = frames.map((frame) => decompressFrameSync(frame));
+      const outputs = frames.map((frame) => decompressFrameSync(frameBytes(input, frame)));
       return outputs.length === 1 ? outputs[0]! : Buffer.concat(outputs);
     } catch (error) {
       return problemFrom(error);
@@ -77,12 +90,13 @@ export const lz4: Codec = {
   },
 
   async decompressLater(bytes, options) {
-    const frames = plan(asBuffer(bytes), options);
+    const input = asBuffer(bytes);
+    const frames = plan(input, options);
     if (frames instanceof DecompressionProblem) return frames;
     try {
       const { decompressFrame } = library();
       const outputs: Buffer[] = [];
-      for (const frame of frames) outputs.push(await decompressFrame(frame));
+      for (const frame of frames) outputs.push(await decompressFrame(frameBytes(input, frame)));
       return outputs.length === 1 ? outputs[0]! : Buffer.concat(outputs);
     } catch (error) {
       return problemFrom(error);

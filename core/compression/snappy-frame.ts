@@ -64,7 +64,9 @@ export function snappyStreamHeader(): Buffer {
 }
 
 function startsStream(bytes: Buffer, at: number): boolean {
-  return bytes.length - at >= streamMagic.length && streamMagic.equals(bytes.subarray(at, at + streamMagic.length));
+  if (bytes.length - at < streamMagic.length) return false;
+  for (let index = 0; index < streamMagic.length; index++) if (bytes[at + index] !== streamMagic[index]) return false;
+  return true;
 }
 
 /** The decompressed size at the start of a raw block; -1 if it is not a uint32 or is impossible for a block of this size. */

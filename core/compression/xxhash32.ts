@@ -14,17 +14,17 @@ function round(lane: number, input: number): number {
   return Math.imul(rotateLeft((lane + Math.imul(input, prime2)) | 0, 13), prime1);
 }
 
-/** Returns the hash as an unsigned number. */
-export function xxhash32(bytes: Buffer): number {
-  const { length } = bytes;
-  let at = 0;
+/** Returns the hash of the bytes from `start` to `end` as an unsigned number. */
+export function xxhash32(bytes: Buffer, start = 0, end: number = bytes.length): number {
+  const length = end - start;
+  let at = start;
   let hash: number;
   if (length >= 16) {
     let lane1 = (prime1 + prime2) | 0;
     let lane2 = prime2 | 0;
     let lane3 = 0;
     let lane4 = -prime1 | 0;
-    for (; at + 16 <= length; at += 16) {
+    for (; at + 16 <= end; at += 16) {
       lane1 = round(lane1, bytes.readInt32LE(at));
       lane2 = round(lane2, bytes.readInt32LE(at + 4));
       lane3 = round(lane3, bytes.readInt32LE(at + 8));
@@ -35,10 +35,10 @@ export function xxhash32(bytes: Buffer): number {
     hash = prime5;
   }
   hash = (hash + length) | 0;
-  for (; at + 4 <= length; at += 4) {
+  for (; at + 4 <= end; at += 4) {
     hash = Math.imul(rotateLeft((hash + Math.imul(bytes.readInt32LE(at), prime3)) | 0, 17), prime4);
   }
-  for (; at < length; at++) {
+  for (; at < end; at++) {
     hash = Math.imul(rotateLeft((hash + Math.imul(bytes[at]!, prime5)) | 0, 11), prime1);
   }
   hash = Math.imul(hash ^ (hash >>> 15), prime2);

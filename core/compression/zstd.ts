@@ -1,10 +1,12 @@
 // The zstd codec. It works with two libraries: node:zlib and a native package. This code parses the frames itself and decompresses them one by one, so that
-// frames without a declared size, concatenated frames and incomplete frames have the same result with both.
+// frames without a declared size, concatenated frames and incomplete frames have the same result with both. zstd-stream.ts reads a single frame faster.
 import { asBuffer } from "../base/index.ts";
 import { type Codec, type DecompressionOptions, DecompressionProblem } from "./codec.ts";
 import { CodecUnavailable } from "./native.ts";
+import { decodeStream, type StreamDecoder } from "./stream-decoder.ts";
 import { type ZstdFrame, zstdFrames, zstdWindowBytesMax } from "./zstd-frame.ts";
 import { type ZstdLibrary, zstdLibrary } from "./zstd-library.ts";
+import { zstdStream, zstdStreamWindowBytesMax } from "./zstd-stream.ts";
 
 const levelDefault = 3;
 
@@ -34,12 +36,17 @@ function problemFrom(error: unknown): DecompressionProblem {
   return corrupt(error instanceof Error ? error.message : "not a zstd frame");
 }
 
+function isOneUsualFrame(bytes: Buffer, frames: readonly ZstdFrame[]): boolean {
+  const { start, end, windowBytes } = frames[0]!;
+  return end - start === bytes.length && windowBytes <= zstdStreamWindowBytesMax;
+}
+
 function joined(outputs: readonly Buffer[]): Buffer {
   return outputs.length === 1 ? outputs[0]! : Buffer.concat(outputs);
 }
 
-/** Creates the zstd codec on top of the given library, so that the tests can try each library. */
-export function zstdOn(library: () => ZstdLibrary): Codec {
+/** Creates the zstd codec on top of the given libraries, so that the tests can try each of them. */
+export function zstdOn(library: () => ZstdLibrary, stream: () => StreamDecoder | null = () => null): Codec {
   return {
     id: 4,
     name: "zstd",
@@ -51,6 +58,10 @@ export function zstdOn(library: () => ZstdLibrary): Codec {
       const input = asBuffer(bytes);
       const frames = plan(input, options);
       if (frames instanceof DecompressionProblem) return frames;
+      const whole = isOneUsualFrame(input, frames) ? decodeStream(stream(), input, options) : null;
+      if (whole !== null && whole !== "too-large") return whole;
+      // A frame that exceeds its own declared size is damaged, and the plain path says how.
+      if (whole === "too-large" && frames[0]!.contentBytes < 0) return tooLarge(options);
       try {
         const outputs: Buffer[] = [];
         let left = options.outputBytesMax;
@@ -89,4 +100,4 @@ export function zstdOn(library: () => ZstdLibrary): Codec {
   };
 }
 
-export const zstd: Codec = zstdOn(zstdLibrary);
+export const zstd: Codec = zstdOn(zstdLibrary, zstdStream);

@@ -81,6 +81,8 @@ export class LogState {
   isFolderNew = false;
   /** True if files were created or removed since the folder was last synced. */
   isFolderDirty = false;
+  /** Rises with each such change. A sync on the thread pool covers only the changes before it began. */
+  folderChangeCount = 0;
   /** True once a file of this log could not be written or read, or once the log directory has failed. Nothing is appended to the log any more. */
   isOffline = false;
   /** True after a full device was logged, until a write succeeds. In the meantime the same error is not logged again. */
@@ -113,6 +115,11 @@ export class LogState {
     return Math.max(this.logStartOffset, this.segments[0]!.baseOffset) as Offset;
   }
 
+  private noteFolderChange(): void {
+    this.isFolderDirty = true;
+    this.folderChangeCount++;
+  }
+
   drawJitter(): void {
     const bound = Math.min(this.config.segmentJitterMs, segmentMsMax(this.config));
     this.rollJitterMs = bound <= 0 ? 0 : this.environment.random.uint32() % bound;
@@ -121,7 +128,7 @@ export class LogState {
   addSegment(baseOffset: Offset): Segment {
     const segment = new Segment(this.environment, this.folder, baseOffset, null);
     this.segments.push(segment);
-    this.isFolderDirty = true;
+    this.noteFolderChange();
     this.drawJitter();
     return segment;
   }
@@ -178,7 +185,7 @@ export class LogState {
       const snapshot = this.snapshots.indexOf(segment.baseOffset);
       if (snapshot >= 0) paths.push(this.renameSnapshotDeleted(this.snapshots.splice(snapshot, 1)[0]!));
     }
-    this.isFolderDirty = true;
+    this.noteFolderChange();
     this.removeLater(paths, segments);
   }
 
@@ -199,7 +206,7 @@ export class LogState {
       segment.indexes.forget();
       for (const path of paths) this.environment.disk.removeFile(path);
     }
-    this.isFolderDirty = true;
+    this.noteFolderChange();
   }
 
   /** Writes a snapshot of the producers, unless there is one at this offset or later. */
@@ -212,7 +219,7 @@ export class LogState {
     if (!this.snapshots.includes(offset)) this.snapshots.push(offset);
     this.snapshots.sort((one, other) => one - other);
     this.snapshotFloor = offset;
-    this.isFolderDirty = true;
+    this.noteFolderChange();
   }
 
   removeSnapshot(offset: number): void {
@@ -369,7 +376,7 @@ export class LogState {
     const writeCount = ++this.epochsWriteCount;
     const isCurrent = (): boolean => this.epochsWriteCount === writeCount && this.reshapeCount === reshapeCount;
     if (!(await replaceFileLater(this.environment.disk, epochsPath, encodeLeaderEpochs(entries), isCurrent))) return;
-    this.isFolderDirty = true;
+    this.noteFolderChange();
     this.noteSavedEpochs(entries);
   }
 

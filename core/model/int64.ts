@@ -18,7 +18,8 @@ export function readInt64(buffer: Buffer, position: number): number {
     (buffer[position + 5]! << 16) |
     (buffer[position + 6]! << 8) |
     buffer[position + 7]!;
-  return high * two32 + (low >>> 0);
+  // V8 stores the result of a multiplication as a double, in an object of its own, even if it is a small integer.
+  return high === 0 && low >= 0 ? low : high * two32 + (low >>> 0);
 }
 
 /** The int64 at `position`; null if a number cannot hold it exactly. */

@@ -1,7 +1,7 @@
 // Replicates the metadata log on followers and observers: fetches from the leader, appends, syncs, and fetches again. Truncates records that the
 // leader does not have, and downloads a snapshot if the leader's log starts after this log's end. A node that knows no leader sends its fetches to
 // other nodes to find it.
-import { backoffMs, DiskError, uuidMetadataTopic } from "../base/index.ts";
+import { backoffMs, DiskError, type TimerHandle, uuidMetadataTopic } from "../base/index.ts";
 import { isFull } from "../log/index.ts";
 import {
   batchBaseOffset,
@@ -13,7 +13,7 @@ import {
   clusterMetadataTopic,
   RecordBatchView,
 } from "../model/index.ts";
-import { ApiKey, ErrorCode, type FetchResponse } from "../protocol/index.ts";
+import { ApiKey, ErrorCode, type FetchRequestInit, type FetchResponse } from "../protocol/index.ts";
 import { endOfEpoch } from "./base/replicated-log.ts";
 import { decodeMetadataBatch } from "./base/snapshot-reader.ts";
 import type { QuorumCore } from "./quorum-core.ts";
@@ -28,6 +28,7 @@ export const fetchWaitMsMax = 500;
 const retryGrowthMax = 32;
 
 type Partition = FetchResponse["responses"][number]["partitions"][number];
+type LogEnd = QuorumCore["logEnd"];
 type FetchKey = typeof ApiKey.Fetch;
 
 export class LogFetcher {
@@ -36,6 +37,9 @@ export class LogFetcher {
   private turn = 0;
   private failures = 0;
   private download: SnapshotDownload | null = null;
+  /** The position in the last fetch, up to which the log is on the disk. Null if the log may have lost records since. */
+  private reported: LogEnd | null = null;
+  private touchTimer: TimerHandle | null = null;
 
   constructor(core: QuorumCore) {
     this.core = core;
@@ -43,9 +47,7 @@ export class LogFetcher {
 
   /** Starts fetching again after this node's role has changed or its leader has stopped answering. Responses to earlier fetches are ignored. */
   kick(): void {
-    this.turn++;
-    this.download?.abandon();
-    this.download = null;
+    this.stop();
     this.askNext();
   }
 
@@ -56,6 +58,8 @@ export class LogFetcher {
 
   stop(): void {
     this.turn++;
+    this.reported = null;
+    this.touchTimer?.cancel();
     this.download?.abandon();
     this.download = null;
   }
@@ -67,6 +71,7 @@ export class LogFetcher {
 
   private askNext(): void {
     const turn = ++this.turn;
+    this.touchTimer?.cancel();
     if (!this.isCurrent(turn)) return;
     const target = this.target();
     if (target === null) {
@@ -80,42 +85,77 @@ export class LogFetcher {
       void core.syncer.sync().then(() => {
         if (this.isCurrent(turn)) core.run(() => this.askNext());
       });
+      this.keepInTouch(turn);
       return;
     }
-    const { endOffset, epoch } = core.logEnd;
+    this.reported = core.logEnd;
     core.ask<FetchKey>(
       target,
       ApiKey.Fetch,
-      {
-        clusterId: core.clusterId,
-        replicaState: { replicaId: core.nodeId, replicaEpoch: -1 },
-        // How long the leader may wait for new records before it answers. The answer must arrive before this node's fetch timeout.
-        maxWaitMs: Math.min(fetchWaitMsMax, Math.floor(core.settings.fetchTimeoutMs / 2)),
-        minBytes: 0,
-        maxBytes: core.settings.fetchBytesMax,
-        topics: [
-          {
-            topic: clusterMetadataTopic,
-            topicId: uuidMetadataTopic,
-            partitions: [
-              {
-                partition: 0,
-                currentLeaderEpoch: core.epoch,
-                fetchOffset: endOffset,
-                lastFetchedEpoch: epoch,
-                partitionMaxBytes: 0,
-                replicaDirectoryId: core.options.directoryId,
-                // The high watermark that this node knows; -1 if it knows none, as after a start.
-                highWatermark: core.highWatermark === 0 ? -1 : core.highWatermark,
-              },
-            ],
-          },
-        ],
-        forgottenTopicsData: [],
-      },
+      this.requestAt(this.reported, core.settings.fetchBytesMax),
       (response) => this.onResponse(turn, response),
       () => this.retryAfter(turn),
     );
+  }
+
+  /**
+   * Repeats the last fetch while a sync takes long, and ignores the records in the response. Otherwise a busy disk would
+   * make this node and its leader take each other for dead, and the election would need the same disks.
+   */
+  private keepInTouch(turn: number): void {
+    const { core, reported } = this;
+    const { epoch, role } = core;
+    if (reported === null || !(role instanceof Follower)) return;
+    const again = (): void => {
+      if (this.isCurrent(turn)) this.keepInTouch(turn);
+    };
+    const onResponse = ({ errorCode, responses }: FetchResponse): void => {
+      const partition = responses[0]?.partitions[0];
+      const isFine = errorCode === ErrorCode.NONE && partition?.errorCode === ErrorCode.NONE;
+      if (isFine && this.isCurrent(turn) && partition.currentLeader.leaderEpoch === epoch) role.onFetched();
+      again();
+    };
+    this.touchTimer = core.options.timers.after(this.waitMsMax, () => {
+      if (!this.isCurrent(turn)) return;
+      core.run(() =>
+        core.ask<FetchKey>(role.leaderPlace, ApiKey.Fetch, this.requestAt(reported, 1), onResponse, again),
+      );
+    });
+  }
+
+  /** How long the leader may wait for new records before it answers. The answer must arrive before this node's fetch timeout. */
+  private get waitMsMax(): number {
+    return Math.min(fetchWaitMsMax, Math.floor(this.core.settings.fetchTimeoutMs / 2));
+  }
+
+  private requestAt({ endOffset, epoch }: LogEnd, maxBytes: number): FetchRequestInit {
+    const { core } = this;
+    return {
+      clusterId: core.clusterId,
+      replicaState: { replicaId: core.nodeId, replicaEpoch: -1 },
+      maxWaitMs: this.waitMsMax,
+      minBytes: 0,
+      maxBytes,
+      topics: [
+        {
+          topic: clusterMetadataTopic,
+          topicId: uuidMetadataTopic,
+          partitions: [
+            {
+              partition: 0,
+              currentLeaderEpoch: core.epoch,
+              fetchOffset: endOffset,
+              lastFetchedEpoch: epoch,
+              partitionMaxBytes: 0,
+              replicaDirectoryId: core.options.directoryId,
+              // The high watermark that this node knows; -1 if it knows none, as after a start.
+              highWatermark: core.highWatermark === 0 ? -1 : core.highWatermark,
+            },
+          ],
+        },
+      ],
+      forgottenTopicsData: [],
+    };
   }
 
   /** The node to fetch from: the leader or, if there is none or it does not answer, a random node that may know the leader. */
@@ -175,8 +215,10 @@ export class LogFetcher {
   private onAnswer(turn: number, partition: Partition): void {
     const { divergingEpoch, snapshotId } = partition;
     if (divergingEpoch.epoch >= 0 && divergingEpoch.endOffset >= 0n) {
+      this.reported = null;
       this.truncate(turn, divergingEpoch.epoch, Number(divergingEpoch.endOffset));
     } else if (snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n) {
+      this.reported = null;
       this.beginDownload(turn, { endOffset: Number(snapshotId.endOffset), epoch: snapshotId.epoch });
     } else {
       this.append(turn, partition);

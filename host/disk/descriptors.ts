@@ -10,6 +10,8 @@ export interface DescriptorHolder {
   wasUsed: boolean;
   /** The number of thread pool operations using the descriptor now. */
   operationCount: number;
+  /** The holder's index in the list of `Descriptors`, which sets it. */
+  slot: number;
 }
 
 /**
@@ -23,9 +25,9 @@ export class Descriptors {
   lentCount = 0;
   private readonly holders: DescriptorHolder[] = [];
   private hand = 0;
-  private readonly countMax: number;
+  private readonly countMax: () => number;
 
-  constructor(countMax: number) {
+  constructor(countMax: () => number) {
     this.countMax = countMax;
   }
 
@@ -38,28 +40,28 @@ export class Descriptors {
    * copy.
    */
   get mayLend(): boolean {
-    return this.lentCount < this.countMax * lentShareMax;
+    return this.lentCount < this.countMax() * lentShareMax;
   }
 
   /** Adds a newly opened descriptor, and closes others if there are too many. */
   add(holder: DescriptorHolder): void {
     holder.wasUsed = true;
-    this.holders.push(holder);
-    if (this.holders.length > this.countMax) this.evict(holder);
+    holder.slot = this.holders.push(holder) - 1;
+    this.evict(holder);
   }
 
   /** Closes the file descriptor that `holder` has open. */
   close(holder: DescriptorHolder): void {
-    const index = this.holders.indexOf(holder);
-    if (index >= 0) this.closeAt(index);
+    if (this.holders[holder.slot] === holder) this.closeAt(holder.slot);
   }
 
   /**
    * Closes descriptors until their number is within the limit. Descriptors that an operation is using stay open, even if there are more of them than the limit
    * allows.
    */
-  private evict(newest: DescriptorHolder): void {
-    for (let step = 0; step < 2 * this.holders.length && this.holders.length > this.countMax; step++) {
+  evict(newest?: DescriptorHolder): void {
+    const countMax = this.countMax();
+    for (let step = 0; step < 2 * this.holders.length && this.holders.length > countMax; step++) {
       if (this.hand >= this.holders.length) this.hand = 0;
       const holder = this.holders[this.hand]!;
       if (holder === newest || holder.operationCount > 0) {
@@ -77,6 +79,7 @@ export class Descriptors {
     const holder = this.holders[index]!;
     const last = this.holders.pop()!;
     if (last !== holder) this.holders[index] = last;
+    last.slot = index;
     const { descriptor } = holder;
     holder.descriptor = -1;
     closeSync(descriptor);

@@ -16,6 +16,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { DescriptorBudget } from "../process/descriptor-budget.ts";
+import { isNearThrottling } from "./dirty-pages.ts";
 import { FileDisk } from "./index.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 
@@ -38,6 +40,42 @@ describe("a file disk", () => {
     root = makeRoot();
   });
   afterEach(() => removeRoot(root));
+
+  test.each([
+    { limit: 20_000, socketCount: 100, fileCountMax: 14_900 },
+    { limit: 20_000, socketCount: 19_000, fileCountMax: 512 },
+    { limit: 256, socketCount: 100, fileCountMax: 128 },
+    { limit: Number.POSITIVE_INFINITY, socketCount: 100, fileCountMax: 65_536 },
+    { limit: null, socketCount: 300, fileCountMax: 512 },
+  ])("with a limit of $limit and $socketCount sockets, $fileCountMax files may be open", (each) => {
+    const budget = new DescriptorBudget(() => each.limit);
+    for (let count = 0; count < each.socketCount; count++) budget.socketOpened();
+    expect(budget.fileCountMax).toBe(each.fileCountMax);
+  });
+
+  test("sees from Linux's counters when writers are about to be throttled", () => {
+    const vmstat = (dirty: number): string =>
+      `nr_free_pages 7\nnr_dirty ${dirty}\nnr_writeback 100\nnr_dirtied 9999\nnr_dirty_threshold 2000\nnr_dirty_background_threshold 1000\n`;
+    expect([vmstat(1_000), vmstat(1_300), "nr_free_pages 7\nnr_dirty 5\n"].map(isNearThrottling)).toEqual([
+      false,
+      true,
+      false,
+    ]);
+  });
+
+  test("closes files to make room for sockets, and takes the room back when they are closed", () => {
+    const budget = new DescriptorBudget(() => 40);
+    const disk = new FileDisk({ budget });
+    const files = Array.from({ length: 35 }, (_unused, index) => disk.open(`${root}/${index}`, "create"));
+    expect(disk.descriptorCount).toBe(30);
+    for (let count = 0; count < 7; count++) budget.socketOpened();
+    expect(disk.descriptorCount).toBe(23);
+    for (let count = 0; count < 7; count++) budget.socketClosed();
+    for (const file of files) file.write([Buffer.from("x")], 0);
+    expect(disk.descriptorCount).toBe(30);
+    for (const file of files) file.close();
+    expect(disk.descriptorCount).toBe(0);
+  });
 
   test("holds no more descriptors than it may, and every handle goes on working", async () => {
     const disk = new FileDisk({ descriptorCountMax: 4 });

@@ -11,7 +11,6 @@ import {
   readdirSync,
   readFileSync,
   readSync,
-  renameSync,
   statfsSync,
   statSync,
   writeSync,
@@ -26,7 +25,9 @@ import {
   type DiskLock,
   type FileStatus,
 } from "@blumfeld/core/base";
+import { type DescriptorBudget, processBudget } from "../process/descriptor-budget.ts";
 import { Descriptors } from "./descriptors.ts";
+import { isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
 import { syncDirectory, syncDirectoryLater } from "./sync-directory.ts";
@@ -45,14 +46,17 @@ const readdirLater = promisify(readdir);
 export interface FileDiskOptions {
   /** The most descriptors open at a time. Exceeded only while more operations than this are running. */
   readonly descriptorCountMax?: number;
+  /** Gives the limit instead of `descriptorCountMax`, and changes it as sockets are opened and closed. */
+  readonly budget?: DescriptorBudget;
 }
 
 export class FileDisk implements Disk {
   private readonly descriptors: Descriptors;
   private readonly unlinker = new Unlinker();
 
-  constructor(options: FileDiskOptions = {}) {
-    this.descriptors = new Descriptors(options.descriptorCountMax ?? descriptorCountMaxDefault);
+  constructor({ budget, descriptorCountMax = descriptorCountMaxDefault }: FileDiskOptions = {}) {
+    this.descriptors = new Descriptors(() => budget?.fileCountMax ?? descriptorCountMax);
+    if (budget !== undefined) budget.onShrunk = () => this.descriptors.evict();
   }
 
   /** The number of open descriptors, for metrics and tests. */
@@ -111,7 +115,7 @@ export class FileDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    attempt(from, "rename", () => renameSync(from, to));
+    attempt(from, "rename", () => this.unlinker.rename(from, to));
   }
 
   syncDirectory(path: string): void {
@@ -148,13 +152,17 @@ export class FileDisk implements Disk {
       } finally {
         closeSync(descriptor);
       }
-      renameSync(temporary, path);
+      this.unlinker.rename(temporary, path);
     });
     this.syncDirectory(dirname(path));
   }
 
   open(path: string, mode: OpenMode): DiskFile {
     return new SystemFile(path, mode, this.descriptors);
+  }
+
+  isCongested(): boolean {
+    return isPageCacheCongested();
   }
 
   freeBytes(path: string): number {
@@ -178,6 +186,17 @@ export class FileDisk implements Disk {
   lockHolder(path: string): string | null {
     return lockHolder(path);
   }
+}
+
+let shared: FileDisk | undefined;
+
+/**
+ * The disk that all brokers of this process share. It keeps as many files open as the process's limit allows beside its
+ * sockets, so that a write to one of thousands of partitions need not open its file again.
+ */
+export function brokerDisk(): FileDisk {
+  shared ??= new FileDisk({ budget: processBudget });
+  return shared;
 }
 
 function attempt<T>(path: string, operation: string, work: () => T): T {

@@ -1,6 +1,6 @@
 // Two implementations of the Disk interface (core/base/ports.ts): files of the operating system, and files in memory with the same behaviour.
 export { awaitLock } from "./await-lock.ts";
-export { descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
+export { brokerDisk, descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
 export { MemoryDisk, type MemoryDiskOptions } from "./memory-disk.ts";
 export { realPath } from "./real-path.ts";
 export { syncDirectoryLater } from "./sync-directory.ts";

@@ -1,6 +1,6 @@
 // One open descriptor of a file, and the bytes that connections are sending from it. The descriptor stays open until the last of its users is done, whatever
 // happens to the file in the meantime: it may be closed by its owner, replaced or removed.
-import { openSync, read, readSync } from "node:fs";
+import { constants, openSync, read, readSync } from "node:fs";
 import { DiskError, type FileBytes } from "@blumfeld/core/base";
 import type { DescriptorHolder, Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
@@ -9,6 +9,7 @@ export class OpenFile implements DescriptorHolder {
   descriptor: number;
   wasUsed = false;
   operationCount = 0;
+  slot = -1;
   private readonly descriptors: Descriptors;
   private isClosing = false;
   private lentCount = 0;
@@ -22,7 +23,7 @@ export class OpenFile implements DescriptorHolder {
   /** Throws the system's error if the file cannot be opened. */
   constructor(path: string, flags: number, descriptors: Descriptors) {
     this.descriptors = descriptors;
-    this.descriptor = openSync(path, flags, 0o644);
+    this.descriptor = openWithoutAccessTime(path, flags);
     descriptors.add(this);
   }
 
@@ -115,5 +116,18 @@ export class OpenFile implements DescriptorHolder {
         this.end();
       },
     };
+  }
+}
+
+/**
+ * By default, Linux updates a file's access time at the first read after each write. That is a change in the file
+ * system's journal, so a read from the page cache would wait for a busy disk. Only a file's owner may turn it off.
+ */
+function openWithoutAccessTime(path: string, flags: number): number {
+  try {
+    return openSync(path, flags | (constants.O_NOATIME ?? 0), 0o644);
+  } catch (error) {
+    if ((error as { code?: string }).code !== "EPERM") throw error;
+    return openSync(path, flags, 0o644);
   }
 }

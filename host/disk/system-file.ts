@@ -75,8 +75,10 @@ export class SystemFile implements DiskFile {
       let rest = chunks;
       let at = position;
       while (rest.length > 0) {
-        const part = rest.length > chunkCountMax ? rest.slice(0, chunkCountMax) : rest;
-        const count = writevSync(descriptor, part, at);
+        const count =
+          rest.length === 1
+            ? writeSync(descriptor, rest[0]!, 0, rest[0]!.length, at)
+            : writevSync(descriptor, rest.slice(0, chunkCountMax), at);
         rest = chunksAfter(rest, count);
         if (count === 0 && rest.length > 0) throw new DiskError("EIO", this.path, "write");
         at += count;

@@ -1,7 +1,7 @@
 // Deletes files without blocking the event loop. `removeTree` runs entirely on the thread pool. `Unlinker` is for callers that need the name to be gone at
 // once: it removes the name immediately, but keeps a descriptor open. The system frees a large file's blocks and cached pages when the last descriptor is
 // closed, which takes some 100 ms per gigabyte. So that happens on the thread pool, one file at a time, to leave room for reads and syncs.
-import { close, closeSync, openSync, statSync, unlinkSync } from "node:fs";
+import { close, closeSync, lstatSync, openSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { lstat, readdir, rmdir, unlink } from "node:fs/promises";
 
 /**
@@ -18,13 +18,26 @@ export class Unlinker {
 
   /** Removes the file's name at once; a large file's space is freed later. Throws the system's error if the name cannot be removed. */
   file(path: string): void {
-    if (this.waiting.length >= releaseCountMax || statSync(path).size < releaseLaterBytesMin) {
-      unlinkSync(path);
-      return;
-    }
-    const descriptor = openSync(path, "r");
+    if (statSync(path).size < releaseLaterBytesMin) unlinkSync(path);
+    else this.releaseLater(path, () => unlinkSync(path));
+  }
+
+  /**
+   * Renames at once. The space of a file that is replaced is freed later, however small it is: checkpoints are replaced
+   * every few seconds, and freeing a single block can wait for a busy device.
+   */
+  rename(from: string, to: string): void {
+    // Windows cannot replace a file that is open.
+    const isReplaced = process.platform !== "win32" && lstatSync(to, { throwIfNoEntry: false })?.isFile() === true;
+    if (isReplaced) this.releaseLater(to, () => renameSync(from, to));
+    else renameSync(from, to);
+  }
+
+  private releaseLater(path: string, removeName: () => void): void {
+    const descriptor = this.waiting.length < releaseCountMax ? openToHold(path) : null;
+    if (descriptor === null) return removeName();
     try {
-      unlinkSync(path);
+      removeName();
     } catch (error) {
       closeSync(descriptor);
       throw error;
@@ -43,6 +56,15 @@ export class Unlinker {
       this.isReleasing = false;
       this.releaseNext();
     });
+  }
+}
+
+/** Null if the file cannot be opened. Removing its name may still work, and reports the error if it does not. */
+function openToHold(path: string): number | null {
+  try {
+    return openSync(path, "r");
+  } catch {
+    return null;
   }
 }
 

@@ -1,6 +1,6 @@
 // Tests the timer wheel against a simple model, the callbacks at the end of a turn of the event loop, and the random numbers, which must not repeat.
 import { type Clock, seededRandom, type Timers } from "@blumfeld/core/base";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { systemRandom } from "./system-random.ts";
 import { systemTimers } from "./system-timers.ts";
 import { TimerWheel, WheelTimer } from "./timer-wheel.ts";
@@ -83,6 +83,18 @@ describe("timer wheel", () => {
       }
       expect(wheel.size).toBe(expected.size);
     }
+  });
+
+  it("sleeps until the next deadline, and wakes earlier for a nearer one", () => {
+    const time = handTime();
+    const after = vi.spyOn(time.timers, "after");
+    const wheel = new TimerWheel(time.timers, time.clock, { tickMs: 10 });
+    const [far, near] = [new Alarm(time.now), new Alarm(time.now)];
+    wheel.set(far, 500);
+    wheel.set(near, 100);
+    for (let step = 0; step < 60; step++) time.advance(10);
+    expect([far.rings, near.rings]).toEqual([[500], [100]]);
+    expect(after.mock.calls.map(([delayMs]) => delayMs)).toEqual([500, 100, 400]);
   });
 
   it("does not tick while nothing waits, and catches up after a stall", () => {

@@ -1,5 +1,5 @@
 // A timer wheel: many deadlines share one timer. Setting or cancelling a deadline only changes a linked list. A deadline fires at the next tick after it, never
-// before it. Without deadlines there is no timer.
+// before it. The timer skips the ticks without deadlines.
 import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
 
 /**
@@ -37,6 +37,9 @@ export class TimerWheel {
   private handledTick = 0;
   private count = 0;
   private handle: TimerHandle | null = null;
+  /** The tick for which `handle` is set. */
+  private armedTick = 0;
+  private isClosed = false;
 
   constructor(timers: Timers, clock: Clock, options: TimerWheelOptions) {
     this.timers = timers;
@@ -69,7 +72,7 @@ export class TimerWheel {
     head.wheelPrevious!.wheelNext = timer;
     head.wheelPrevious = timer;
     this.count++;
-    this.arm();
+    this.arm(tick);
   }
 
   /** Cancels the timer's deadline. Does nothing if none is set. */
@@ -81,24 +84,45 @@ export class TimerWheel {
     timer.wheelPrevious = null;
     timer.wheelTick = -1;
     this.count--;
+    // A deadline that was set after `close` must not leave a timer behind, which would keep the process alive.
+    if (this.isClosed && this.count === 0) this.disarm();
   }
 
   /** Cancels all deadlines. */
   close(): void {
-    this.handle?.cancel();
-    this.handle = null;
+    this.isClosed = true;
+    this.disarm();
     for (const head of this.slots) {
       while (head.wheelNext !== head) this.cancel(head.wheelNext!);
     }
   }
 
-  private arm(): void {
-    if (this.handle !== null) return;
-    this.handle = this.timers.after(this.tickMs, () => {
-      this.handle = null;
-      this.advance();
-      if (this.count > 0) this.arm();
-    });
+  private disarm(): void {
+    this.handle?.cancel();
+    this.handle = null;
+  }
+
+  /** Makes the timer fire at `tick` or earlier. */
+  private arm(tick: number): void {
+    if (this.handle !== null && this.armedTick <= tick) return;
+    this.handle?.cancel();
+    this.armedTick = tick;
+    // At least 1 ms, because rounding may leave a tick a tiny time ahead, and a simulated clock would never get there.
+    const delayMs = Math.max(1, this.startMs + tick * this.tickMs - this.clock.monotonicMs());
+    this.handle = this.timers.after(delayMs, this.onTimer);
+  }
+
+  private readonly onTimer = (): void => {
+    this.handle = null;
+    this.advance();
+    if (this.count > 0) this.arm(this.nextOccupiedTick());
+  };
+
+  private nextOccupiedTick(): number {
+    for (let tick = this.handledTick + 1; ; tick++) {
+      const head = this.slots[tick % this.slots.length]!;
+      if (head.wheelNext !== head) return tick;
+    }
   }
 
   private advance(): void {

@@ -1,7 +1,7 @@
 // Connections that the system has accepted, before anything is read from them. The sockets that Node.js makes for them
 // allocate new memory for every read, and have no `onread` option to avoid that. So this file makes the sockets itself,
 // from Node's private handles: see docs/decisions/0033-v8-flags-and-private-handles.md. In a Node.js version without
-// these handles, its ordinary sockets are used.
+// these handles, its ordinary sockets are used. The same holds for accepted TLS sockets.
 import net, { type OnReadOpts, type Socket } from "node:net";
 
 export interface Accepted {
@@ -66,7 +66,25 @@ function acceptedSocket(socket: Socket): Accepted {
 }
 
 /**
- * For sockets that can only read into their own buffers, such as TLS sockets. Copies the bytes that they receive into the given memory, and then calls
+ * Makes an accepted TLS socket decrypt into the given memory. Node.js has the option `onread` only for the TLS sockets
+ * that connect, so this sets the private properties that the option sets there.
+ */
+export function decryptInto(socket: Socket, onread: OnReadOpts): Socket {
+  const symbols = Object.getOwnPropertySymbols(socket);
+  const [current, next, callback] = ["kBuffer", "kBufferGen", "kBufferCb"].map((name) =>
+    symbols.find((symbol) => symbol.description === name),
+  );
+  const handle = (socket as unknown as { _handle?: { useUserBuffer?(region: Uint8Array): void } | null })._handle;
+  if (!current || !next || !callback || handle?.useUserBuffer === undefined || socket.readableLength > 0)
+    return readInto(socket, onread);
+  const region = (onread.buffer as () => Uint8Array)();
+  Object.assign(socket, { [current]: region, [next]: onread.buffer, [callback]: onread.callback });
+  handle.useUserBuffer(region);
+  return socket;
+}
+
+/**
+ * For sockets that can only read into their own buffers. Copies the bytes that they receive into the given memory, and then calls
  * `callback`, as if the socket had read into that memory itself.
  */
 export function readInto(socket: Socket, { buffer, callback }: OnReadOpts): Socket {

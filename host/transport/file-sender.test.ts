@@ -64,6 +64,21 @@ test.each([
   expect(corks).toEqual([true, false]);
 });
 
+test("the parts of files in one response are sent in one turn of the event loop", async () => {
+  vi.spyOn(systemClock, "monotonicMs").mockReturnValue(0);
+  vi.spyOn(system, "systemSend").mockReturnValue({ file: (...values) => values[3], ahead: null, setCork: () => {} });
+  const file = { length: 70_000, descriptor: 8, position: 0, isCached: true } as FileBytes;
+  let sentCount = 0;
+  const sender = new FileSender({ _handle: { fd: 7 } } as unknown as Socket, new FileTurns(), {
+    onFileProgress: () => {},
+    onFileSent: () => void (++sentCount < 10 && sender.send(file)),
+    onFileFailed: () => {},
+  });
+  sender.send(file);
+  await new Promise(setImmediate);
+  expect(sentCount).toBe(10);
+});
+
 test("a part of a file arrives the same with sendfile as by reading and writing", async () => {
   const content = randomBytes(3_000_000);
   const path = join(mkdtempSync(join(tmpdir(), "blumfeld-sendfile-")), "segment");

@@ -48,14 +48,14 @@ export class FileTurns {
   private readonly run = (): void => {
     const endMs = systemClock.monotonicMs() + fileTurnMsMax;
     let left = fileTurnBytesMax;
+    // A sender that joins meanwhile, as for the next partition of the same response, also sends in this turn.
     const senders = this.waiting;
-    this.waiting = [];
     let at = 0;
     do left -= senders[at++]!.sendSome(left);
     while (at < senders.length && left > 0 && systemClock.monotonicMs() < endMs);
     // This turn's time or bytes are used up. In the next turn, the senders that could not send anything come first, and those that have sent something come
     // last.
-    if (at < senders.length) this.waiting = [...senders.slice(at), ...this.waiting];
+    this.waiting = senders.slice(at);
     this.isScheduled = false;
     this.schedule();
   };

@@ -1,11 +1,11 @@
 // The unsent bytes of a connection, in a queue whose entries are called runs. A run is either a part of a file, or all bytes in memory that were queued between
-// two such parts. The socket gets one run at a time. Bytes in memory are sent with a single write, and small chunks are joined for it. The chunks must not
-// change until `sent` is called.
+// two such parts. The socket gets one run at a time. The chunks must not change until `sent` is called.
 import type { Socket } from "node:net";
 import type { FileBytes, SentBytes } from "@blumfeld/core/base";
+import { writeChunks } from "./chunk-writer.ts";
 import { descriptorOf, FileSender, type FileSenderOwner, type FileTurns } from "./file-sender.ts";
 import { systemSend } from "./system-send.ts";
-import { joinedChunkBytesMax, writevChunksMax } from "./tcp-limits.ts";
+import { aheadBytesMax } from "./tcp-limits.ts";
 
 export interface SendQueueOwner {
   readonly socket: Socket;
@@ -156,7 +156,7 @@ export class SendQueue implements FileSenderOwner {
   private sendAhead({ bytes, callbacks, content }: Run): boolean {
     // If these chunks have callbacks, they are sent in the ordinary way. Here the callbacks would have to be called in the middle of sending, and may
     // themselves queue more.
-    if (bytes > joinedChunkBytesMax || callbacks.length > 0) return false;
+    if (bytes > aheadBytesMax || callbacks.length > 0) return false;
     const socket = descriptorOf(this.owner.socket);
     const send = socket < 0 ? null : (systemSend()?.ahead ?? null);
     if (send === null) return false;
@@ -169,16 +169,7 @@ export class SendQueue implements FileSenderOwner {
   }
 
   private write(chunks: Uint8Array[]): void {
-    if (chunks.length <= 1) {
-      this.owner.socket.write(chunks[0] ?? noBytes, this.onWrite);
-      return;
-    }
-    const joined = joinSmall(chunks);
-    const last = joined.length - 1;
-    this.owner.socket.cork();
-    for (let index = 0; index < last; index++) this.owner.socket.write(joined[index]!);
-    this.owner.socket.write(joined[last]!, this.onWrite);
-    this.owner.socket.uncork();
+    writeChunks(this.owner.socket, chunks.length > 0 ? chunks : [noBytes], this.onWrite);
   }
 
   private onWriteDone(error?: Error | null): void {
@@ -250,25 +241,3 @@ export class SendQueue implements FileSenderOwner {
 
 const noBytes = Buffer.alloc(0);
 const noCallbacks: (() => void)[] = [];
-
-/** Joins consecutive small chunks, up to the limit of one writev. */
-function joinSmall(chunks: readonly Uint8Array[]): Uint8Array[] {
-  const joined: Uint8Array[] = [];
-  for (let from = 0; from < chunks.length; ) {
-    let to = from;
-    let bytes = 0;
-    while (
-      to < chunks.length &&
-      (chunks[to]!.length <= joinedChunkBytesMax || chunks.length > writevChunksMax) &&
-      bytes < 65_536
-    )
-      bytes += chunks[to++]!.length;
-    if (to - from > 1) joined.push(Buffer.concat(chunks.slice(from, to), bytes));
-    else {
-      joined.push(chunks[from]!);
-      to = from + 1;
-    }
-    from = to;
-  }
-  return joined;
-}

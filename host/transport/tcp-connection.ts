@@ -135,7 +135,9 @@ export class TcpConnection extends WheelTimer implements Connection, SendQueueOw
   private regionBehind(own: Buffer, rest: number): Buffer {
     const size = rest >= frameSizeBytes ? Math.max(0, own.readInt32BE(this.start)) + frameSizeBytes : ownBufferBytesMin;
     const isWhole = rest >= size;
-    if (isWhole ? own.length > this.end : this.start + size <= own.length) return own.subarray(this.end);
+    // A frame at the start of its buffer stays there until the buffer is full, or each small read would move it.
+    const mayStay = isWhole || this.start === 0 || this.start + size <= own.length;
+    if (mayStay && this.end < own.length) return own.subarray(this.end);
     const growth = this.ownFrames ? ownFrameGrowth : 2;
     // The new buffer is normally `growth` times as large as the part of the frame that has arrived (`rest`). But if twice that size is enough for the whole
     // frame, the new buffer gets room for all of it. With the normal size, it could be full when most of the frame has arrived, and all of that would have to
@@ -148,16 +150,20 @@ export class TcpConnection extends WheelTimer implements Connection, SendQueueOw
     }
     const start = this.start;
     this.own = null;
-    const region = this.takeOwn(Math.max(capacity, this.busyBytes(own)), own.subarray(start, start + rest));
+    const region = this.takeOwn(Math.max(capacity, this.busyBytes(own, size)), own.subarray(start, start + rest));
     this.host.memory.retire(own);
     return region;
   }
 
-  /** The size of the next buffer for a connection whose reads keep filling `own`, so that one read takes several frames. 0 for other connections. */
-  private busyBytes(own: Buffer): number {
-    if (this.ownFrames || this.fullReads === 0 || this.lastReadBytes <= landingCopyBytesMax) return 0;
+  /**
+   * The size of the next buffer for a connection that has filled `own`: room for the whole frame of `size` bytes, and
+   * for several frames if its reads are large. 0 for other connections, and if memory is short.
+   */
+  private busyBytes(own: Buffer, size: number): number {
+    if (this.ownFrames || this.end < own.length) return 0;
     const { limits, memory } = this.host;
-    const bytes = Math.min(own.length * 2, ownBufferBytesMax);
+    const severalBytes = this.lastReadBytes > landingCopyBytesMax ? own.length * 2 : 0;
+    const bytes = Math.min(Math.max(size, severalBytes), ownBufferBytesMax);
     return memory.givenBytes + bytes <= Math.min(busyBuffersBytesMax, limits.receiveBytesMax / 4) ? bytes : 0;
   }
 

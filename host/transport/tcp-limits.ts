@@ -93,11 +93,14 @@ export const filePieceBytes = mebibyte;
 export const wakeBytes = 4 * kibibyte;
 export const wakeBytesMax = 64 * kibibyte;
 assertRising({ wakeBytes, wakeBytesMax, filePieceBytes });
-/** Chunks up to this size are joined before writing: copying them costs less than more entries in a writev. */
-export const joinedChunkBytesMax = 4 * kibibyte;
-assertRising({ joinedChunkBytesMax, sentAtOnceBytesMin, turnBlockBytes });
-/** The most buffers that one call of `writev` may write (IOV_MAX). */
-export const writevChunksMax = 1024;
+/** Up to this many bytes before a part of a file, such as a response's header, go in one TCP segment with it. */
+export const aheadBytesMax = 4 * kibibyte;
+assertRising({ aheadBytesMax, sentAtOnceBytesMin, turnBlockBytes });
+/** A TLS socket gets a chunk of at least this size in a write of its own, which costs less than copying the chunk. */
+export const encryptedAloneBytesMin = 128 * kibibyte;
+/** About how many bytes a TLS socket encrypts at a time. With less, the additional writes cost more CPU time. */
+export const encryptedPieceBytes = 512 * kibibyte;
+assertRising({ encryptedAloneBytesMin, encryptedPieceBytes });
 /** The most TLS handshakes in progress; each needs some 50 KiB. */
 export const handshakesUnderWayMax = 2_000;
 /** How many TLS handshakes from one address may be in progress before any of them has succeeded. */

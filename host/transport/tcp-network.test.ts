@@ -122,6 +122,19 @@ describe("TCP network", () => {
     expect(frames[0]!.equals(frame.subarray(4))).toBe(true);
   });
 
+  it("moves a large frame only a few times if it arrives in many small pieces", async () => {
+    const { port, frames } = await serve({});
+    const take = vi.spyOn(network!.memory, "take");
+    const frame = frameOf(7, 3_000_000);
+    const socket = (await open(port)).setNoDelay(true);
+    for (let at = 0; at < frame.length; at += 10_000) {
+      socket.write(frame.subarray(at, at + 10_000));
+      await new Promise(setImmediate);
+    }
+    await until(() => frames.length === 1);
+    expect(take.mock.calls.length).toBeLessThan(10);
+  });
+
   it("sends to a peer that has sent nothing yet, and then receives from it", async () => {
     network = new TcpNetwork();
     const frames: number[] = [];

@@ -14,10 +14,11 @@ import {
   type TlsMaterial,
   type TlsPeer,
 } from "@blumfeld/core/base";
+import { processBudget } from "../process/descriptor-budget.ts";
 import { systemClock } from "../process/system-clock.ts";
 import { systemTimers } from "../process/system-timers.ts";
 import { TimerWheel } from "../process/timer-wheel.ts";
-import { type Accepted, onAccepted, readInto } from "./accepted.ts";
+import { type Accepted, decryptInto, onAccepted } from "./accepted.ts";
 import { FileTurns } from "./file-sender.ts";
 import { listenOn, systemLookup } from "./listening.ts";
 import { ReceiveMemory } from "./receive-memory.ts";
@@ -96,7 +97,7 @@ export class TcpNetwork implements Network, ConnectionContext {
     return (accepted, address) =>
       acceptor.accept(
         accepted.toSocket(),
-        (secured) => this.open((onread) => readInto(secured, onread), peerOf(secured), accept),
+        (secured) => this.open((onread) => decryptInto(secured, onread), peerOf(secured), accept),
         (reason) => {
           options.dismissed?.(address);
           options.unsecured?.(address, reason);
@@ -134,6 +135,7 @@ export class TcpNetwork implements Network, ConnectionContext {
   ): TcpConnection {
     const connection = new TcpConnection(socket, this, ownFrames, peer);
     this.connections.add(connection);
+    processBudget.socketOpened();
     connection.begin(handlerOf(connection));
     return connection;
   }
@@ -242,6 +244,7 @@ export class TcpNetwork implements Network, ConnectionContext {
 
   ended(connection: TcpConnection): void {
     this.connections.delete(connection);
+    processBudget.socketClosed();
   }
 }
 

@@ -30,10 +30,20 @@ export function contextOptions(material: TlsMaterial, identity: TlsIdentity | nu
     ...(identity === null ? {} : { cert: identity.certificateChain, key: identity.privateKey }),
     // Like Java, trusts every certificate in the truststore, even an intermediate authority or the peer's own certificate.
     ...(material.trusted === null ? {} : { ca: [...material.trusted], allowPartialTrustChain: true }),
-    ...(material.ciphers === null ? {} : { ciphers: material.ciphers }),
+    ciphers: material.ciphers ?? ciphersDefault(),
     minVersion: material.versionMin,
     maxVersion: material.versionMax,
   };
+}
+
+/**
+ * The cipher suites of Node.js (`--tls-cipher-list`), with AES-128 first among those of TLS 1.3, as it is among those
+ * of TLS 1.2. It needs 10 rounds where AES-256 needs 14.
+ */
+function ciphersDefault(): string {
+  const preferred = "TLS_AES_128_GCM_SHA256";
+  const names = tls.DEFAULT_CIPHERS.split(":");
+  return [...names.filter((name) => name === preferred), ...names.filter((name) => name !== preferred)].join(":");
 }
 
 /** For a server: the identity whose certificate has the requested name, otherwise the first. */

@@ -1,12 +1,14 @@
 // Tests TLS connections: with the tests that every implementation of the Network interface has to pass, and with further ones for handshakes that do not end
 // and certificates that change.
+import { once } from "node:events";
 import net from "node:net";
 import { Duplex } from "node:stream";
-import { connect as connectSecurely } from "node:tls";
+import { connect as connectSecurely, createServer, type TLSSocket } from "node:tls";
 import type { Connection, ConnectionHandler, Network, TlsIdentity, TlsMaterial } from "@blumfeld/core/base";
 import { authority, materialDefaults } from "@blumfeld/testing/suites/security/certificates.ts";
 import { frameOf, networkCompliance } from "@blumfeld/testing/support/compliance/network.ts";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
+import { decryptInto, readInto } from "./accepted.ts";
 import { addressHandshakesAtFirst } from "./tcp-limits.ts";
 import { TcpNetwork } from "./tcp-network.ts";
 
@@ -28,6 +30,28 @@ function encrypted(network: Network): Network {
 networkCompliance("TLS", () => {
   const network = new TcpNetwork();
   return { network: encrypted(network), dispose: async () => network.destroyAll() };
+});
+
+it.each([
+  ["directly", decryptInto, 0],
+  ["by way of Node's own buffers", readInto, 1],
+])("an accepted TLS socket puts the same bytes into the given memory %s", async (_, into, dataListenerCount) => {
+  const { certificateChain: cert, privateKey: key } = serverMaterial.identities[0]!;
+  const sent = frameOf(1, 100_000);
+  const received: Buffer[] = [];
+  const callback = (length: number, region: Uint8Array): boolean =>
+    received.push(Buffer.from(region).subarray(0, length)) > 0;
+  const server = createServer({ cert, key }, (socket) =>
+    into(socket, { buffer: () => Buffer.alloc(5_000), callback }).resume(),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as net.AddressInfo;
+  connectSecurely({ host: "127.0.0.1", port, ca: root.certificateChain }).end(sent).resume();
+  const [socket] = (await once(server, "secureConnection")) as [TLSSocket];
+  expect(socket.listenerCount("data")).toBe(dataListenerCount);
+  await once(socket, "end");
+  expect(Buffer.concat(received).equals(sent)).toBe(true);
 });
 
 describe("TLS handshakes", () => {
@@ -129,6 +153,17 @@ describe("TLS handshakes", () => {
     const { connect, seen } = await serve(() => serverMaterial, 60_000);
     await Promise.all(Array.from({ length: 5 * addressHandshakesAtFirst }, () => connect(clientMaterial)));
     await expect.poll(() => seen.accepted.length).toBe(5 * addressHandshakesAtFirst);
+  });
+
+  it.each([
+    [null, null, "TLS_AES_128_GCM_SHA256"],
+    [null, "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256", "TLS_AES_128_GCM_SHA256"],
+    [null, "TLS_AES_256_GCM_SHA384", "TLS_AES_256_GCM_SHA384"],
+    ["TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256", null, "TLS_AES_256_GCM_SHA384"],
+  ])("with the suites %s on the server and %s on the client, chooses %s", async (server, client, chosen) => {
+    const { connect } = await serve(() => ({ ...serverMaterial, ciphers: server }));
+    for (const host of ["localhost", "127.0.0.1"])
+      expect((await connect({ ...clientMaterial, ciphers: client }, host)).tls?.cipher).toBe(chosen);
   });
 
   it("shows new certificates to new connections, while those that stand go on", async () => {

@@ -1,5 +1,5 @@
 // Makes the brokers' disks slow or full, for one broker or for all.
-import { slowWriteMs, stalledWriteMs } from "@blumfeld/broker/partition";
+import { slowWriteMs } from "@blumfeld/broker/partition";
 import type { Machine } from "./machine.ts";
 
 /** A disk fault that a test has started and can end. */
@@ -25,8 +25,7 @@ export class Disks {
       // Tell the broker now that a write to this disk was very slow. Then the broker treats the disk as slow from the next write on, and its event loop does
       // not wait for the disk.
       const directory = machine.broker?.parts.logManager.directories[0]?.path;
-      if (directory !== undefined)
-        machine.broker!.parts.partitions.writeTurn.paceOf(directory).note(stalledWriteMs + 1);
+      if (directory !== undefined) machine.broker!.parts.partitions.writeTurn.paceOf(directory).note(ms);
     });
   }
 

@@ -69,6 +69,8 @@ export class Machine implements TopicNames {
           else resolve();
         }),
     });
+    // Keeps the broker's writes on the thread pool, where they can take the cluster's time.
+    Object.assign(this.disk, { isCongested: () => this.writeMs > 0 });
   }
 
   #newProcess(): TestProcess {

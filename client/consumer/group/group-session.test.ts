@@ -110,3 +110,24 @@ test("a new topic is read as soon as a broker knows it, although the coordinator
   expect(messages.map(({ value }) => value?.toString())).toEqual(["first"]);
   await time.until(consumer.close());
 });
+
+test("after a new subscription, an earlier topic yields nothing although the coordinator still assigns it", async () => {
+  const cluster = new ModelCluster(1);
+  const topic = cluster.createTopic(here.topic, 1);
+  cluster.createTopic("other", 1);
+  const coordinator = new ModelCoordinator(topic.id);
+  cluster.fault = (request) => coordinator.answer(request);
+  cluster.append(topic.partitions[0]!, (builder) => {
+    for (const value of ["first", "second"]) builder.append(1_000, null, value);
+    return builder.build();
+  });
+  const { bootstrapServers, ports, time } = cluster;
+  const options = { groupId, groupProtocol: "consumer", autoOffsetReset: "earliest", pollRecordsMax: 1 } as const;
+  const consumer = new Consumer({ bootstrapServers, ports, ...options });
+  const read = async (name: string) => {
+    consumer.subscribe([name]);
+    return (await time.until(consumer.poll(3_000))).map(({ value }) => value?.toString());
+  };
+  expect([await read(here.topic), await read("other"), await read(here.topic)]).toEqual([["first"], [], ["second"]]);
+  await time.until(consumer.close());
+});

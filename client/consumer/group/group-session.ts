@@ -111,6 +111,7 @@ export class GroupSession {
   subscribe(subscription: Subscription, listener: RebalanceListener): void {
     this.#subscription = subscription;
     this.#listener = listener;
+    this.#markUnsubscribed();
     this.#armCommit();
     this.#stopListening();
     this.#stopListening = this.#cluster.metadata.onUpdate(() => this.#onMetadata());
@@ -342,8 +343,15 @@ export class GroupSession {
   async #take(partitions: readonly TopicPartitionInput[]): Promise<void> {
     if (partitions.length === 0) return;
     const added = this.#host.add(partitions);
+    this.#markUnsubscribed();
     await this.#listener.onAssigned?.(partitions);
     void this.startAssigned(added.filter(({ isStarting }) => isStarting));
+  }
+
+  /** The coordinator may take a while to assign by a new subscription. Until then, earlier topics yield no messages. */
+  #markUnsubscribed(): void {
+    const names = this.topicNames === null ? null : new Set(this.topicNames);
+    for (const partition of this.#host.assigned()) partition.isUnsubscribed = names?.has(partition.topic) === false;
   }
 
   async #currentTopics(): Promise<readonly string[]> {

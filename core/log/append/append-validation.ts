@@ -160,7 +160,7 @@ function mustReadRecords(bytes: Buffer, { config, nowMs }: ValidationContext): b
 /** Returns null if the records match the count and the lengths that the batch states, otherwise the refusal for the client. */
 function recordsWrong(bytes: Buffer, context: ValidationContext): AppendRefused | null {
   const isCompressed = batchCodecId(bytes, 0) !== 0;
-  const records = isCompressed ? decompressedRecords(new RecordBatchView(bytes, 0), context) : bytes;
+  const records = isCompressed ? decompressedRecords(bytes, context) : bytes;
   if (records instanceof DecompressionProblem) return decompressionRefusal(records);
   if (recordLengthsFit(records, isCompressed ? 0 : batchHeaderBytes, batchRecordCount(bytes, 0))) return null;
   return refusal(ErrorCode.INVALID_RECORD, "the number or the size of the records does not match the batch's header", {
@@ -168,9 +168,11 @@ function recordsWrong(bytes: Buffer, context: ValidationContext): AppendRefused 
   });
 }
 
-function decompressedRecords(view: RecordBatchView, context: ValidationContext): Buffer | DecompressionProblem {
-  if (view.codecId !== 0 && context.decompressed !== undefined) return context.decompressed;
-  return batchRecordsBytes(view, { outputBytesMax: decompressedRecordsBytesMax(context.config) });
+function decompressedRecords(bytes: Buffer, context: ValidationContext): Buffer | DecompressionProblem {
+  if (context.decompressed !== undefined && batchCodecId(bytes, 0) !== 0) return context.decompressed;
+  return batchRecordsBytes(new RecordBatchView(bytes, 0), {
+    outputBytesMax: decompressedRecordsBytesMax(context.config),
+  });
 }
 
 /**
@@ -211,7 +213,7 @@ function recordLengthsFit(bytes: Buffer, start: number, count: number): boolean 
 function validateWithRecords(bytes: Buffer, target: Codec, context: ValidationContext): BatchVerdict {
   const { config, nowMs, logStartOffset } = context;
   const view = new RecordBatchView(bytes, 0);
-  const records = decompressedRecords(view, context);
+  const records = decompressedRecords(bytes, context);
   if (records instanceof DecompressionProblem) return decompressionRefusal(records);
   const isAppendTime = config.messageTimestampType === "LogAppendTime";
   const verdict = validateRecords(view, records, {

@@ -58,6 +58,9 @@ export class LogFlush {
         if (isClosed()) return;
         if (isChanged()) return this.later(upTo, isClosed);
       }
+      if (this.hasMetadataToSync(target)) await this.syncMetadata(target, isClosed);
+      if (isClosed()) return;
+      if (state.truncateCount !== truncateCount) return this.later(upTo, isClosed);
       if (state.reshapeCount === reshapeCount) state.truncateSegment = null;
       this.finish(target);
     } catch (error) {
@@ -110,6 +113,33 @@ export class LogFlush {
    */
   private syncIndexes(segment: LogState["segments"][number]): void {
     if (segment !== this.state.active) segment.indexes.sync();
+  }
+
+  private hasMetadataToSync(target: Offset): boolean {
+    const { epochs, isFolderDirty, isFolderNew, recoveryPoint } = this.state;
+    return isFolderNew || isFolderDirty || (epochs.isDirty && target > recoveryPoint);
+  }
+
+  /** Does the work of `finish` on the thread pool. `finish` then blocks only for what has changed in the meantime. */
+  private async syncMetadata(target: Offset, isClosed: () => boolean): Promise<void> {
+    const { state } = this;
+    const { disk } = state.environment;
+    if (target > state.recoveryPoint) await state.writeEpochsLater();
+    if (isClosed() || !state.segments.some((segment) => segment.isOnDisk)) return;
+    if (state.isFolderNew) {
+      await disk.syncDirectoryLater(state.directory);
+      state.isFolderNew = false;
+    }
+    if (isClosed() || !state.isFolderDirty) return;
+    const { folder, folderChangeCount } = state;
+    try {
+      await disk.syncDirectoryLater(folder);
+    } catch (error) {
+      // The folder may have been renamed before the thread pool opened it. `finish` syncs it under its new name.
+      if (state.folder !== folder) return;
+      throw error;
+    }
+    if (state.folderChangeCount === folderChangeCount) state.isFolderDirty = false;
   }
 
   private finish(target: Offset): void {

@@ -29,12 +29,16 @@ interface Window {
    * null.
    */
   readonly rolled: { readonly closed: Segment; readonly snapshot: Buffer; readonly snapshotOffset: number } | null;
+  /** True once the thread pool is to write these batches. Further batches begin another window. */
+  isTaken: boolean;
+  next: Window | null;
 }
 
 export class PendingWrites {
   private readonly state: LogState;
-  private queued: Window[] = [];
-  private writing: Window[] = [];
+  /** The windows that are not written, as a linked list. */
+  private first: Window | null = null;
+  private last: Window | null = null;
   private inFlight: Promise<void> | null = null;
 
   constructor(state: LogState) {
@@ -42,7 +46,7 @@ export class PendingWrites {
   }
 
   get isEmpty(): boolean {
-    return this.queued.length === 0 && this.writing.length === 0;
+    return this.first === null;
   }
 
   /** True while a write is in progress on the thread pool. */
@@ -52,8 +56,13 @@ export class PendingWrites {
 
   /** Whether the segment was closed by a roll that is not written to the disk yet. If that write fails, the segment is the active one again. */
   isClosing(segment: Segment): boolean {
-    const closes = ({ rolled }: Window): boolean => rolled?.closed === segment;
-    return this.writing.some(closes) || this.queued.some(closes);
+    return this.windows().some(({ rolled }) => rolled?.closed === segment);
+  }
+
+  private windows(): Window[] {
+    const windows: Window[] = [];
+    for (let window = this.first; window !== null; window = window.next) windows.push(window);
+    return windows;
   }
 
   /**
@@ -61,13 +70,13 @@ export class PendingWrites {
    * window, to return to it if the write fails. Call this before an append changes any state.
    */
   begin(): void {
-    const last = this.queued[this.queued.length - 1];
-    if (last === undefined || last.segment !== this.state.active) this.open(null);
+    const { last } = this;
+    if (last === null || last.isTaken || last.segment !== this.state.active) this.open(null);
   }
 
   /** Queues the bytes for the next write. The segment's `sizeBytes` already counts them. */
   add(bytes: Buffer): void {
-    const window = this.queued[this.queued.length - 1]!;
+    const window = this.last!;
     window.chunks.push(bytes);
     window.endOffset = this.state.logEndOffset;
   }
@@ -102,17 +111,12 @@ export class PendingWrites {
       return true;
     } catch (error) {
       if (!(error instanceof DiskError && isFull(error))) throw this.fail(error);
-      this.queued = [...this.writing, ...this.queued];
-      this.writing = [];
       return false;
     }
   }
 
   private writeWindows(): void {
-    this.writing.push(...this.queued);
-    this.queued = [];
-    while (this.writing.length > 0) {
-      const window = this.writing[0]!;
+    for (let window = this.first; window !== null; window = this.first) {
       this.prepare(window);
       if (window.chunks.length > 0) window.segment.log.write(window.chunks, window.mark.sizeBytes);
       this.settle(window);
@@ -125,9 +129,8 @@ export class PendingWrites {
    */
   writeLater(): Promise<void> {
     if (this.inFlight !== null) return this.inFlight.then(() => this.writeLater());
-    if (this.queued.length === 0) return Promise.resolve();
-    this.writing = this.queued;
-    this.queued = [];
+    if (this.first === null) return Promise.resolve();
+    for (let window: Window | null = this.first; window !== null; window = window.next) window.isTaken = true;
     this.inFlight = this.writeTaken().finally(() => {
       this.inFlight = null;
     });
@@ -136,13 +139,11 @@ export class PendingWrites {
 
   private async writeTaken(): Promise<void> {
     try {
-      while (this.writing.length > 0) {
-        const window = this.writing[0]!;
+      for (let window = this.first; window?.isTaken === true; window = this.first) {
         this.prepare(window);
         if (window.chunks.length > 0) await window.segment.log.writeLater(window.chunks, window.mark.sizeBytes);
-        // A synchronous write may have written these batches in the meantime. Then `settle` has already been called for them, and `writing` no longer begins
-        // with `window`.
-        if (this.writing[0] === window) this.settle(window);
+        // A synchronous write may have written these batches in the meantime.
+        if (this.first === window) this.settle(window);
       }
     } catch (error) {
       throw this.fail(error);
@@ -151,7 +152,7 @@ export class PendingWrites {
 
   private open(rolled: Window["rolled"]): void {
     const { state } = this;
-    this.queued.push({
+    const window: Window = {
       segment: state.active,
       mark: state.active.mark(),
       startOffset: state.logEndOffset,
@@ -160,7 +161,12 @@ export class PendingWrites {
       epochs: state.epochs.entries,
       producerMark: state.producers.changeCount,
       rolled,
-    });
+      isTaken: false,
+      next: null,
+    };
+    if (this.last === null) this.first = window;
+    else this.last.next = window;
+    this.last = window;
   }
 
   /**
@@ -189,19 +195,18 @@ export class PendingWrites {
 
   private settle(window: Window): void {
     const { state } = this;
-    this.writing.shift();
-    const next = this.writing[0] ?? this.queued[0];
-    const settled = next === undefined ? state.producers.changeCount : next.producerMark;
+    const { next } = window;
+    this.first = next;
+    if (next === null) this.last = null;
+    const settled = next === null ? state.producers.changeCount : next.producerMark;
     state.producers.settle(settled);
-    for (const later of this.writing) later.producerMark -= settled;
-    for (const later of this.queued) later.producerMark -= settled;
+    for (let later = next; later !== null; later = later.next) later.producerMark -= settled;
     const { segment } = window;
     for (const chunk of window.chunks) segment.writtenBytes += chunk.length;
     segment.modifiedMs = state.environment.clock.wallMs();
     state.writtenEndOffset = window.endOffset;
     state.isFullReported = false;
-    if (window.rolled !== null)
-      state.environment.flushSoon({ flushLater: (upTo) => this.flushLater(upTo) }, segment.baseOffset);
+    if (window.rolled !== null) state.environment.flushSoon(this, segment.baseOffset);
     if (segment.indexes.unwrittenCount >= unwrittenEntriesMax && segment === state.active) this.writeIndexes(segment);
   }
 
@@ -230,9 +235,8 @@ export class PendingWrites {
 
   private undo(): void {
     const { state } = this;
-    const windows = [...this.writing, ...this.queued];
-    this.writing = [];
-    this.queued = [];
+    const windows = this.windows();
+    this.first = this.last = null;
     for (const window of windows.reverse()) {
       window.segment.restore(window.mark);
       state.epochs.restore(window.epochs);

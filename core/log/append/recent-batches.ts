@@ -3,19 +3,22 @@
 
 export const recentBatchCountMax = 64;
 
+/** The fields of a batch are side by side, so that adding one touches a single cache line. */
+const fieldAt = { baseOffset: 0, lastOffset: 1, position: 2, sizeBytes: 3 } as const;
+const fieldCount = 4;
+
 export class RecentBatches {
-  private readonly lastOffsets = new Float64Array(recentBatchCountMax);
-  private readonly baseOffsets = new Float64Array(recentBatchCountMax);
-  private readonly positions = new Float64Array(recentBatchCountMax);
-  private readonly sizes = new Float64Array(recentBatchCountMax);
+  private readonly fields = new Float64Array(recentBatchCountMax * fieldCount);
   private count = 0;
   private next = 0;
 
   add(baseOffset: number, lastOffset: number, position: number, sizeBytes: number): void {
-    this.baseOffsets[this.next] = baseOffset;
-    this.lastOffsets[this.next] = lastOffset;
-    this.positions[this.next] = position;
-    this.sizes[this.next] = sizeBytes;
+    const { fields } = this;
+    const at = this.next * fieldCount;
+    fields[at + fieldAt.baseOffset] = baseOffset;
+    fields[at + fieldAt.lastOffset] = lastOffset;
+    fields[at + fieldAt.position] = position;
+    fields[at + fieldAt.sizeBytes] = sizeBytes;
     this.next = (this.next + 1) % recentBatchCountMax;
     if (this.count < recentBatchCountMax) this.count++;
   }
@@ -32,21 +35,20 @@ export class RecentBatches {
     let found = -1;
     for (let back = 1; back <= this.count; back++) {
       const slot = (this.next - back + recentBatchCountMax) % recentBatchCountMax;
-      if (this.lastOffsets[slot]! < offset) return found;
+      if (this.fields[slot * fieldCount + fieldAt.lastOffset]! < offset) return found;
+      if (this.baseOffsetAt(slot) <= offset) return slot;
       found = slot;
     }
-    // The batch in `found` is the oldest in the ring buffer. If it begins after `offset`, an earlier batch, which is no longer in the buffer, may hold that
-    // offset.
-    return found >= 0 && this.baseOffsets[found]! <= offset ? found : -1;
+    return -1;
   }
 
   baseOffsetAt(slot: number): number {
-    return this.baseOffsets[slot]!;
+    return this.fields[slot * fieldCount + fieldAt.baseOffset]!;
   }
   positionAt(slot: number): number {
-    return this.positions[slot]!;
+    return this.fields[slot * fieldCount + fieldAt.position]!;
   }
   sizeAt(slot: number): number {
-    return this.sizes[slot]!;
+    return this.fields[slot * fieldCount + fieldAt.sizeBytes]!;
   }
 }

@@ -3,6 +3,10 @@ import type { Clock, Disk, DiskError, Logger, Random } from "../../base/index.ts
 import type { Offset } from "../../model/index.ts";
 import { IndexCache } from "./index-cache.ts";
 
+export interface Flushable {
+  flushLater(upTo?: Offset): Promise<void>;
+}
+
 export interface LogEnvironment {
   readonly disk: Disk;
   readonly clock: Clock;
@@ -19,7 +23,7 @@ export interface LogEnvironment {
    */
   removeLater(paths: readonly string[], delayMs: number, release?: () => void): void;
   /** Called after a roll, which closes a segment and begins the next: the records before `upTo` should reach the device soon. */
-  flushSoon(log: { flushLater(upTo?: Offset): Promise<void> }, upTo: Offset): void;
+  flushSoon(log: Flushable, upTo: Offset): void;
   /**
    * Called when a log's recovery point has become lower. Writes the checkpoints of the log's directory at once, for all its logs. Throws DiskError if the disk
    * fails.

@@ -28,7 +28,10 @@ export interface AppendOptions {
    * records. A marker with the same epoch repeats an earlier marker, and must not end the transaction that has begun since. Default 0.
    */
   readonly transactionVersion?: number;
-  /** The decompressed records of a compressed batch, if the caller has them already. At most `decompressedRecordsBytesMax` bytes; never changed. */
+  /**
+   * The decompressed records of a compressed batch, if the caller has them already: at most `decompressedRecordsBytesMax`
+   * bytes. The caller reuses this memory after the call, so the log copies whatever it keeps.
+   */
   readonly decompressed?: Buffer;
   /**
    * Called for a client's batch that has passed all checks and is no duplicate. Delayed delivery uses this to take out the records that consumers must not see

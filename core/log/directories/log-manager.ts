@@ -27,6 +27,7 @@ import {
 import { closeLogs, turnsBetween } from "./many-logs.ts";
 import { DirectoryOpening, type OpeningParts } from "./open-directory.ts";
 import { ReplicaMove, takeOver } from "./replica-move.ts";
+import { RollFlushes } from "./roll-flushes.ts";
 
 export class LogManager {
   /** Compacts this manager's logs. Works periodically once `startTimers` has been called. */
@@ -48,6 +49,7 @@ export class LogManager {
   private readonly underWay = new Set<Promise<void>>();
   private isClosed = false;
   private readonly firstFiles: FirstSegmentFiles;
+  private readonly rollFlushes = new RollFlushes((flush) => this.track(flush));
 
   /** Opens all directories and their logs. Rejects with LogDirectoryProblem or DiskError if a directory cannot be used. */
   static async open(options: LogManagerOptions): Promise<LogManager> {
@@ -89,7 +91,7 @@ export class LogManager {
         for (const [index, path] of paths.entries())
           this.removal.add(path, clock.wallMs() + delayMs, index === 0 ? release : undefined);
       },
-      flushSoon: (log, upTo) => this.timers.after(0, () => this.track(log.flushLater(upTo))),
+      flushSoon: (log, upTo) => this.timers.after(0, () => this.rollFlushes.add(log, upTo)),
       saveRecoveryPoints: (path) => {
         for (const [directory, logs] of this.logsByDirectory()) {
           if (directory.path !== path) continue;
@@ -269,7 +271,7 @@ export class LogManager {
   /** Flushes, on the thread pool, every log whose flush.ms has passed. */
   flushTick(): void {
     const { nowMs } = this;
-    for (const log of this.byKey.values()) if (log.isFlushDue(nowMs)) this.track(log.flushLater());
+    for (const log of this.byKey.values()) if (log.isFlushDue(nowMs)) void this.track(log.flushLater());
   }
 
   /**
@@ -336,6 +338,7 @@ export class LogManager {
     if (this.isClosed) return;
     this.isClosed = true;
     this.timers.close();
+    this.rollFlushes.clear();
     this.removal.stop();
     await this.cleaner.stop();
     await Promise.all([...this.moves.values()].map((move) => move.cancel()));
@@ -561,8 +564,8 @@ export class LogManager {
     }
   }
 
-  private track(flush: Promise<void>): void {
-    void this.held(() =>
+  private track(flush: Promise<void>): Promise<void> {
+    return this.held(() =>
       flush.catch((error: unknown) => {
         if (!(error instanceof DiskError)) throw error;
         this.options.logger.error({ path: error.path, code: error.code }, `a flush failed: ${error.message}`);

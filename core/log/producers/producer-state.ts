@@ -88,8 +88,11 @@ interface Change {
   readonly previous: ProducerEntry | undefined;
   readonly begunAt: number;
   readonly completed: CompletedTransaction | null;
+  earlier: Change | null;
 }
 
+/** Most logs have no transactions. They share this list, so that a request for many logs reads less memory. */
+const none: readonly OpenTransaction[] = [];
 const noBatches: readonly ProducerBatch[] = [];
 
 function unknownProducer(producerId: number): ProducerEntry {
@@ -106,10 +109,13 @@ function unknownProducer(producerId: number): ProducerEntry {
 export class ProducerState {
   private producers = new Map<number, ProducerEntry>();
   /** Open transactions, sorted by first offset. */
-  private undecided: OpenTransaction[] = [];
+  private undecided: readonly OpenTransaction[] = none;
   /** Transactions that have ended, but whose marker is not below the high watermark yet. Sorted by first offset. */
-  private unreplicated: OpenTransaction[] = [];
-  private changes: Change[] = [];
+  private unreplicated: readonly OpenTransaction[] = none;
+  /** The latest change that can be undone. It leads to the earlier ones. */
+  private lastChange: Change | null = null;
+  /** The number of changes that can be undone. To return to the present state later, pass this number to `undoTo`. */
+  changeCount = 0;
   /**
    * True if the producers came from a snapshot, which has only the last batch of each, and the log has not been searched for earlier ones. Until it is, a
    * duplicate of an earlier batch cannot be recognised.
@@ -132,8 +138,8 @@ export class ProducerState {
 
   /** The first offset of the earliest transaction that is open or whose marker may not be replicated yet; -1 if there is none. */
   get firstUnstableOffset(): number {
-    const undecided = this.undecided[0]?.firstOffset ?? -1;
-    const unreplicated = this.unreplicated[0]?.firstOffset ?? -1;
+    const undecided = this.undecided.length === 0 ? -1 : this.undecided[0]!.firstOffset;
+    const unreplicated = this.unreplicated.length === 0 ? -1 : this.unreplicated[0]!.firstOffset;
     if (undecided < 0) return unreplicated;
     return unreplicated < 0 ? undecided : Math.min(undecided, unreplicated);
   }
@@ -184,26 +190,24 @@ export class ProducerState {
     const previous = this.producers.get(entry.producerId);
     const wasOpen = (previous?.transactionFirstOffset ?? -1) >= 0;
     const begunAt = !wasOpen && entry.transactionFirstOffset >= 0 ? entry.transactionFirstOffset : -1;
-    this.changes.push({ producerId: entry.producerId, previous, begunAt, completed });
+    this.lastChange = { producerId: entry.producerId, previous, begunAt, completed, earlier: this.lastChange };
+    this.changeCount++;
     this.producers.set(entry.producerId, entry);
-    if (begunAt >= 0) insert(this.undecided, { producerId: entry.producerId, firstOffset: begunAt, lastOffset: -1 });
+    if (begunAt >= 0)
+      this.undecided = inserted(this.undecided, { producerId: entry.producerId, firstOffset: begunAt, lastOffset: -1 });
     return completed === null ? null : this.complete(completed);
-  }
-
-  /** The number of recorded changes to the producers' state that can still be undone. To return to the present state later, pass this number to `undoTo`. */
-  get changeCount(): number {
-    return this.changes.length;
   }
 
   /** Undoes all recorded changes after the first `changeCount`, because their batches could not be written. */
   undoTo(changeCount: number): void {
-    while (this.changes.length > changeCount) {
-      const { producerId, previous, begunAt, completed } = this.changes.pop()!;
+    for (; this.changeCount > changeCount; this.changeCount--) {
+      const { producerId, previous, begunAt, completed, earlier } = this.lastChange!;
+      this.lastChange = earlier;
       if (completed !== null) {
-        remove(this.unreplicated, completed.firstOffset);
-        insert(this.undecided, { producerId, firstOffset: completed.firstOffset, lastOffset: -1 });
+        this.unreplicated = without(this.unreplicated, completed.firstOffset);
+        this.undecided = inserted(this.undecided, { producerId, firstOffset: completed.firstOffset, lastOffset: -1 });
       }
-      if (begunAt >= 0) remove(this.undecided, begunAt);
+      if (begunAt >= 0) this.undecided = without(this.undecided, begunAt);
       if (previous === undefined) this.producers.delete(producerId);
       else this.producers.set(producerId, previous);
     }
@@ -211,8 +215,12 @@ export class ProducerState {
 
   /** Forgets the first `count` recorded changes, because their batches are written. These changes can no longer be undone. */
   settle(count: number): void {
-    if (count === this.changes.length) this.changes = [];
-    else this.changes.splice(0, count);
+    this.changeCount -= count;
+    if (this.changeCount === 0) this.lastChange = null;
+    let oldest = this.lastChange;
+    if (oldest === null) return;
+    for (let kept = 1; kept < this.changeCount; kept++) oldest = oldest.earlier!;
+    oldest.earlier = null;
   }
 
   /** Call this when the high watermark has risen. Markers below it are replicated: their transactions no longer hold back the last stable offset. */
@@ -226,7 +234,7 @@ export class ProducerState {
    * below the log start offset, it no longer does.
    */
   onLogStartOffset(logStartOffset: number): void {
-    this.unreplicated = this.unreplicated.filter((transaction) => transaction.lastOffset >= logStartOffset);
+    this.onHighWatermark(logStartOffset);
     this.endOffset = Math.max(this.endOffset, logStartOffset);
   }
 
@@ -244,16 +252,16 @@ export class ProducerState {
   /** Replaces the whole state by `entries`, from a snapshot at `endOffset`. */
   load(entries: readonly ProducerEntry[], endOffset: number): void {
     this.producers = new Map();
-    this.undecided = [];
-    this.unreplicated = [];
-    this.changes = [];
+    this.undecided = this.unreplicated = none;
+    this.lastChange = null;
+    this.changeCount = 0;
     this.mayRecall = entries.length > 0;
     this.endOffset = endOffset;
     for (const entry of entries) {
       this.producers.set(entry.producerId, entry);
       const { producerId, transactionFirstOffset } = entry;
       if (transactionFirstOffset >= 0) {
-        insert(this.undecided, { producerId, firstOffset: transactionFirstOffset, lastOffset: -1 });
+        this.undecided = inserted(this.undecided, { producerId, firstOffset: transactionFirstOffset, lastOffset: -1 });
       }
     }
   }
@@ -262,8 +270,8 @@ export class ProducerState {
     const { producerId, firstOffset, lastOffset, isAborted } = completed;
     const next = this.undecided.find((transaction) => transaction.producerId !== producerId);
     const lastStableOffset = next?.firstOffset ?? lastOffset + 1;
-    remove(this.undecided, firstOffset);
-    insert(this.unreplicated, { producerId, firstOffset, lastOffset });
+    this.undecided = without(this.undecided, firstOffset);
+    this.unreplicated = inserted(this.unreplicated, { producerId, firstOffset, lastOffset });
     return isAborted ? { producerId, firstOffset, lastOffset, lastStableOffset } : null;
   }
 }
@@ -272,15 +280,15 @@ export function isExpired(entry: ProducerEntry, nowMs: number, expirationMs: num
   return entry.transactionFirstOffset < 0 && nowMs - entry.lastTimestamp >= expirationMs;
 }
 
-function insert(transactions: OpenTransaction[], transaction: OpenTransaction): void {
+function inserted(transactions: readonly OpenTransaction[], transaction: OpenTransaction): readonly OpenTransaction[] {
   let index = transactions.length;
   while (index > 0 && transactions[index - 1]!.firstOffset > transaction.firstOffset) index--;
-  transactions.splice(index, 0, transaction);
+  return transactions.toSpliced(index, 0, transaction);
 }
 
-function remove(transactions: OpenTransaction[], firstOffset: number): void {
+function without(transactions: readonly OpenTransaction[], firstOffset: number): readonly OpenTransaction[] {
   const index = transactions.findIndex((transaction) => transaction.firstOffset === firstOffset);
-  if (index >= 0) transactions.splice(index, 1);
+  return index < 0 ? transactions : transactions.toSpliced(index, 1);
 }
 
 function refused(errorCode: ErrorCode, message: string): ProducerVerdict {
@@ -343,10 +351,19 @@ function checkData(
       coordinatorEpoch: current.coordinatorEpoch,
       lastTimestamp: timestamp,
       transactionFirstOffset: isBeginning ? firstOffset : current.transactionFirstOffset,
-      batches: [...(kept.length < producerBatchCountMax ? kept : kept.slice(1)), batch],
+      batches: withBatch(kept, batch),
     },
     completed: null,
   };
+}
+
+/** The producer's last batches after `batch` was appended. */
+function withBatch(batches: readonly ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
+  const dropped = batches.length < producerBatchCountMax ? 0 : 1;
+  const kept = new Array<ProducerBatch>(batches.length + 1 - dropped);
+  for (let index = dropped; index < batches.length; index++) kept[index - dropped] = batches[index]!;
+  kept[kept.length - 1] = batch;
+  return kept;
 }
 
 function staleEpoch(current: ProducerEntry, epoch: number): ProducerVerdict {

@@ -106,7 +106,8 @@ export class SegmentIndexes implements CachedIndex {
   }
 
   get counts(): IndexCounts {
-    return { offsets: this.offsetTable().count, times: this.timeTable().count, aborted: this.abortedTable().count };
+    const aborted = this.mayHaveAborted ? this.abortedTable().count : 0;
+    return { offsets: this.offsetTable().count, times: this.timeTable().count, aborted };
   }
 
   get offsetCount(): number {

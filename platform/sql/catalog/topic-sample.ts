@@ -1,5 +1,6 @@
 // Reads the records from which the columns of a topic without CREATE TABLE are found.
 import type { Consumer, Message } from "@blumfeld/client";
+import { SqlError } from "../errors.ts";
 
 /** How many of the newest records of each partition are read first. */
 const newestCount = 50;
@@ -9,8 +10,8 @@ const sizes = {
   quick: { recordsMax: 2000, bytesMax: 2 ** 20, share: 0.1, sliceCount: 1 },
 } as const;
 export type SampleSize = keyof typeof sizes;
-/** How long the newest records, and then all others, are waited for. */
-const [newestMsMax, olderMsMax] = [5_000, 20_000];
+/** How long the newest records, and then all others, are waited for. The sample needs all of the newest. */
+const [newestMsMax, olderMsMax] = [45_000, 20_000];
 
 /** The records of a partition from the offset `from` to before the offset `until`. */
 interface Range {
@@ -62,8 +63,11 @@ export class TopicSample {
   async newest(): Promise<Message[]> {
     const found: Message[] = [];
     const ranges = this.#ranges.map((range) => ({ ...range, from: Math.max(range.from, range.until - newestCount) }));
-    await this.#read(ranges, AbortSignal.timeout(newestMsMax), (message) => found.push(message));
-    return found;
+    if (await this.#read(ranges, AbortSignal.timeout(newestMsMax), (message) => found.push(message))) return found;
+    throw new SqlError(
+      "run",
+      `The columns of the topic ${this.#topic} are unknown, because its newest records did not arrive within ${newestMsMax / 1000} s. Check its brokers with \`blum doctor\`, or declare the columns with CREATE TABLE.`,
+    );
   }
 
   /** Reads records from all over the topic, each partition in its order. `recordBytes`: the expected size of one. */
@@ -72,15 +76,23 @@ export class TopicSample {
     const bound = Math.min(recordsMax, bytesMax / Math.max(1, recordBytes));
     const count = countOf(this.#ranges) <= bound ? bound : bound * share;
     const signal = AbortSignal.timeout(olderMsMax);
-    for (const ranges of slicesOf(this.#ranges, count, sliceCount)) await this.#read(ranges, signal, take);
+    for (const ranges of slicesOf(this.#ranges, count, sliceCount))
+      if (!(await this.#read(ranges, signal, take))) break;
   }
 
-  async #read(ranges: readonly Range[], signal: AbortSignal, take: (message: Message) => void): Promise<void> {
-    if (ranges.length === 0 || signal.aborted) return;
+  /** Returns false if the signal has aborted before the end. */
+  async #read(ranges: readonly Range[], signal: AbortSignal, take: (message: Message) => void): Promise<boolean> {
+    if (ranges.length === 0) return true;
     const topic = this.#topic;
     this.#consumer.assign([]);
     this.#consumer.assign(ranges.map(({ from, partition }) => ({ topic, partition, startAt: { offset: from } })));
     const until = ranges.map(({ partition, until: offset }) => ({ topic, partition, offset }));
-    for await (const batch of this.#consumer.batches({ signal, until })) for (const message of batch) take(message);
+    try {
+      for await (const batch of this.#consumer.batches({ signal, until })) for (const message of batch) take(message);
+      return true;
+    } catch (error) {
+      if (signal.aborted) return false;
+      throw error;
+    }
   }
 }

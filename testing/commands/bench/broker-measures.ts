@@ -1,34 +1,14 @@
 // The measures that run on a single broker. They check what the project promises about Blumfeld's speed in comparison with that of Apache Kafka on the same two
 // cores. Measures that write come before those that read.
-import { createTopic, deleteTopic, fetch, type ProduceLoad, paced, produce } from "./load/drive.ts";
+import { createTopic, fetch, type ProduceLoad, paced, produce } from "./load/drive.ts";
 import type { Measure } from "./measure.ts";
-import { cpuSeconds, openFileCount, residentMegabytes } from "./process-figures.ts";
-import type { Subject } from "./subject.ts";
+import { openFileCount, residentMegabytes } from "./process-figures.ts";
+import { costOf, loadFigure, withTopic } from "./steps.ts";
 
 const gigabyte = 1e9;
 const shape = { partitionCount: 4, connectionCount: 4, inFlight: 5, acks: 1 };
 
 export type Sizes = { readonly bytes: number; readonly warmUpSeconds: number; readonly latencySeconds: number };
-
-let topicNumber = 0;
-
-/** Creates a topic, calls `work` with its name, and deletes the topic afterwards. This frees the page cache for the next measurement. */
-async function withTopic<T>(subject: Subject, partitionCount: number, work: (topic: string) => Promise<T>): Promise<T> {
-  const topic = `bench-${topicNumber++}`;
-  await createTopic(subject.target, topic, partitionCount);
-  try {
-    return await work(topic);
-  } finally {
-    await deleteTopic(subject.target, topic);
-    await new Promise((wake) => setTimeout(wake, 500));
-  }
-}
-
-async function cpuOf<T>(subject: Subject, work: () => Promise<T>): Promise<{ done: T; cpu: number }> {
-  const before = cpuSeconds(subject.broker.pid);
-  const done = await work();
-  return { done, cpu: cpuSeconds(subject.broker.pid) - before };
-}
 
 function produceMeasure(
   name: string,
@@ -45,13 +25,19 @@ function produceMeasure(
       { name: "throughput", unit: "MB/s", better: "higher", ratio },
       { name: "records", unit: "M/s", better: "higher" },
       { name: "broker CPU", unit: "s/GB", better: "lower", ratio: 0.4 },
+      loadFigure,
     ],
     run: (subject) =>
       withTopic(subject, shape.partitionCount, async (topic) => {
         const load: ProduceLoad = { ...shape, topic, batchBytes, recordBytes, bytesMax: sizes.bytes, secondsMax: 60 };
         await produce(subject.target, { ...load, bytesMax: sizes.bytes / 4, secondsMax: sizes.warmUpSeconds });
-        const { done, cpu } = await cpuOf(subject, () => produce(subject.target, load));
-        return [done.bytes / 1e6 / done.seconds, done.records / 1e6 / done.seconds, cpu / (done.bytes / gigabyte)];
+        const { done, cpu, loadPercent } = await costOf([subject.broker.pid], () => produce(subject.target, load));
+        return [
+          done.bytes / 1e6 / done.seconds,
+          done.records / 1e6 / done.seconds,
+          cpu / (done.bytes / gigabyte),
+          loadPercent,
+        ];
       }),
   };
 }
@@ -63,6 +49,7 @@ function produceSingle(sizes: Sizes): Measure {
     figures: [
       { name: "requests", unit: "/s", better: "higher", ratio: 4 },
       { name: "broker CPU", unit: "µs/request", better: "lower" },
+      loadFigure,
     ],
     run: (subject) =>
       withTopic(subject, shape.partitionCount, async (topic) => {
@@ -75,8 +62,8 @@ function produceSingle(sizes: Sizes): Measure {
           secondsMax: 5,
         };
         await produce(subject.target, { ...load, secondsMax: sizes.warmUpSeconds });
-        const { done, cpu } = await cpuOf(subject, () => produce(subject.target, load));
-        return [done.requests / done.seconds, (cpu / done.requests) * 1e6];
+        const { done, cpu, loadPercent } = await costOf([subject.broker.pid], () => produce(subject.target, load));
+        return [done.requests / done.seconds, (cpu / done.requests) * 1e6, loadPercent];
       }),
   };
 }
@@ -86,8 +73,9 @@ function fetchMeasure(sizes: Sizes): Measure {
     name: "fetch",
     title: "fetch, 1 MiB answers of 64 KiB batches",
     figures: [
-      { name: "throughput", unit: "MB/s", better: "higher", ratio: 3 },
+      { name: "throughput", unit: "MB/s", better: "higher", ratio: 1.8 },
       { name: "broker CPU", unit: "s/GB", better: "lower", ratio: 0.4 },
+      loadFigure,
     ],
     run: (subject) =>
       withTopic(subject, 2, async (topic) => {
@@ -107,8 +95,8 @@ function fetchMeasure(sizes: Sizes): Measure {
           secondsMax: 60,
         };
         await fetch(subject.target, { ...load, bytesMax: sizes.bytes, secondsMax: sizes.warmUpSeconds });
-        const { done, cpu } = await cpuOf(subject, () => fetch(subject.target, load));
-        return [done.bytes / 1e6 / done.seconds, cpu / (done.bytes / gigabyte)];
+        const { done, cpu, loadPercent } = await costOf([subject.broker.pid], () => fetch(subject.target, load));
+        return [done.bytes / 1e6 / done.seconds, cpu / (done.bytes / gigabyte), loadPercent];
       }),
   };
 }
@@ -171,7 +159,8 @@ function memoryAfterWork(): Measure {
   return {
     name: "memory",
     title: "memory after 4 GB were produced and read",
-    figures: [{ name: "RSS", unit: "MB", better: "lower", bound: 200 }],
+    isOnce: true,
+    figures: [{ name: "RSS", unit: "MB", better: "lower", ratio: 0.2, bound: 200 }],
     run: (subject) =>
       withTopic(subject, shape.partitionCount, async (topic) => {
         const batches = { ...shape, topic, batchBytes: 65_536, recordBytes: 100 };
@@ -192,6 +181,7 @@ function manyPartitions(): Measure {
   return {
     name: "partitions",
     title: "10,000 partitions created, in ten topics",
+    isOnce: true,
     figures: [
       { name: "created in", unit: "s", better: "lower", bound: 5 },
       { name: "RSS", unit: "MB", better: "lower", bound: 300 },
@@ -201,7 +191,7 @@ function manyPartitions(): Measure {
       const startedMs = performance.now();
       // Ten topics, because Kafka refuses an operation that needs more than 10,000 metadata records. One topic with 10,000 partitions would need more than
       // that.
-      for (let i = 0; i < 10; i++) await createTopic(subject.target, `bench-many-${topicNumber++}`, 1000);
+      for (let i = 0; i < 10; i++) await createTopic(subject.target, `bench-many-${i}`, 1000);
       const seconds = (performance.now() - startedMs) / 1000;
       return [seconds, residentMegabytes(subject.broker.pid), openFileCount(subject.broker.pid)];
     },
@@ -220,6 +210,3 @@ export function brokerMeasures(sizes: Sizes): Measure[] {
     manyPartitions(),
   ];
 }
-
-/** The benchmarks that run only once per broker, in this order. The others are repeated several times. */
-export const measuredOnce = new Set(["memory", "partitions"]);

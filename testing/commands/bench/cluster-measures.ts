@@ -3,7 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
 import { BenchCluster, startLine } from "./cluster-nodes.ts";
-import { type Figure, judge, type Row } from "./measure.ts";
+import { createReplicatedTopic, leadersOnceInSync, replicaCount } from "./cluster-topics.ts";
+import type { Figure } from "./measure.ts";
 import { settlePageCache } from "./page-cache.ts";
 import { residentMegabytes } from "./process-figures.ts";
 import type { SubjectName } from "./subject.ts";
@@ -19,7 +20,6 @@ const batchBytes = 65_536;
 const recordBytes = 1_024;
 const paceBytesPerSecond = 5e6;
 const partitions = 3;
-const replicaCount = 3;
 
 export const clusterFigures: readonly Figure[] = [
   { name: "acks=all, RF 3, 64 KiB batches", unit: "MB/s", better: "higher", ratio: 4 },
@@ -29,28 +29,15 @@ export const clusterFigures: readonly Figure[] = [
   { name: "resident memory of a node, largest", unit: "MB", better: "lower", bound: 200 },
 ];
 
-export async function clusterRows(
-  subjects: readonly SubjectName[],
-  rounds: number,
-  sizes: ClusterSizes,
-  command: string | undefined,
-): Promise<Row[]> {
-  const samples = clusterFigures.map(() => new Map<SubjectName, number[]>(subjects.map((name) => [name, []])));
-  for (let round = 0; round < rounds; round++) {
-    for (const name of subjects) {
-      process.stderr.write(`cluster: ${name}, round ${round + 1} of ${rounds}\n`);
-      const values = await measureCluster(name, sizes, command);
-      for (const [index, value] of values.entries()) if (Number.isFinite(value)) samples[index]!.get(name)!.push(value);
-    }
-  }
-  return clusterFigures.map((figure, index) => judge("cluster", figure, samples[index]!));
-}
-
 /**
  * Starts a cluster, measures it, and returns a value for each of the cluster's figures. Only one cluster runs at a time, so that its three nodes have the
  * machine for themselves.
  */
-async function measureCluster(name: SubjectName, sizes: ClusterSizes, command: string | undefined): Promise<number[]> {
+export async function measureCluster(
+  name: SubjectName,
+  sizes: ClusterSizes,
+  command: string | undefined,
+): Promise<number[]> {
   const cluster = await BenchCluster.start(name, command);
   try {
     const { bootstrapServers } = cluster;
@@ -82,7 +69,7 @@ const shortTimeouts = {
 const shortPauses = { retryBackoffMsMax: 100 };
 
 async function measureTuned(kills: number, command: string | undefined): Promise<number> {
-  const cluster = await BenchCluster.start("blumfeld", command, shortTimeouts);
+  const cluster = await BenchCluster.start("blumfeld", command, { properties: shortTimeouts });
   try {
     await using admin = new Admin({ bootstrapServers: cluster.bootstrapServers });
     return await longestFailover(cluster, admin, await startLine("blumfeld", command), kills, shortPauses);
@@ -105,27 +92,7 @@ async function longestFailover(
 
 /** Creates the topic and resolves with the leader of its first partition. */
 async function createTopic(admin: Admin, name: string): Promise<number> {
-  await admin.createTopic({
-    name,
-    partitions,
-    replicationFactor: replicaCount,
-    configs: { "min.insync.replicas": "2" },
-  });
-  return leaderOnceWhole(admin, name);
-}
-
-/**
- * Waits until all partitions have a leader and three in-sync replicas, and returns the first partition's leader. A broker that does not know the topic yet
- * returns no partitions.
- */
-async function leaderOnceWhole(admin: Admin, name: string): Promise<number> {
-  for (;;) {
-    const [topic] = await admin.describeTopics([name]).catch(() => []);
-    const [first] = topic?.partitions ?? [];
-    if (first !== undefined && topic!.partitions.every(({ isr, leader }) => leader > 0 && isr.length === replicaCount))
-      return first.leader;
-    await sleep(100);
-  }
+  return (await createReplicatedTopic(admin, name, partitions))[0]!;
 }
 
 const value = Buffer.alloc(recordBytes, "b");
@@ -189,6 +156,6 @@ async function failover(
   await producer.send({ topic, partition: 0, value });
   const seconds = (performance.now() - killedMs) / 1000;
   await restarted;
-  await leaderOnceWhole(admin, topic);
+  await leadersOnceInSync(admin, topic);
   return seconds;
 }

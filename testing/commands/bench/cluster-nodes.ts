@@ -10,9 +10,10 @@ import { projectDir } from "../compat/runner/cache.ts";
 import { fetchKafkaJars, javaCommand } from "../compat/runner/kafka.ts";
 import { freePort, type Service, startService } from "../compat/runner/process.ts";
 import { waitForBroker } from "../compat/runner/properties.ts";
-import type { SubjectName } from "./subject.ts";
+import type { Target } from "./load/drive.ts";
+import { type SubjectName, stopMsMax } from "./subject.ts";
 
-const nodeIds = [1, 2, 3];
+export const nodeIds = [1, 2, 3];
 const clusterId = "YmVuY2gtaW4tdGhyZWU";
 const readyMsMax = 120_000;
 
@@ -20,27 +21,39 @@ interface BenchNode {
   readonly id: number;
   readonly port: number;
   readonly controllerPort: number;
+  readonly securePort: number;
   readonly propertiesFile: string;
   readonly logFile: string;
   service: Service;
 }
 
+export interface ClusterOptions {
+  /** They override the settings that Blumfeld and Apache Kafka nodes both get. */
+  readonly properties?: Readonly<Record<string, string | number>>;
+  /**
+   * Adds a SASL_SSL listener, over which the brokers replicate, and encrypts the controllers' listener. `properties`
+   * must configure both.
+   */
+  readonly isSecure?: boolean;
+  /** The heap of each JVM. */
+  readonly heap?: string;
+}
+
 export class BenchCluster {
-  readonly name: SubjectName;
+  private readonly stopMsMax: number;
   private readonly directory: string;
   private readonly nodes: BenchNode[];
 
-  private constructor(name: SubjectName, directory: string, nodes: BenchNode[]) {
-    this.name = name;
+  private constructor(stopMsMax: number, directory: string, nodes: BenchNode[]) {
+    this.stopMsMax = stopMsMax;
     this.directory = directory;
     this.nodes = nodes;
   }
 
-  /** Starts the three nodes. `properties` override the settings that Blumfeld and Apache Kafka nodes both get. */
   static async start(
     name: SubjectName,
     command: string | undefined,
-    properties: Readonly<Record<string, string | number>> = {},
+    options: ClusterOptions = {},
   ): Promise<BenchCluster> {
     const directory = mkdtempSync(join(tmpdir(), "blumfeld-bench-cluster-"));
     const places: Omit<BenchNode, "service">[] = [];
@@ -51,6 +64,7 @@ export class BenchCluster {
         id,
         port: await freePort(),
         controllerPort: await freePort(),
+        securePort: await freePort(),
         propertiesFile: join(home, "server.properties"),
         logFile: join(home, "node.log"),
       });
@@ -58,7 +72,7 @@ export class BenchCluster {
     const voters = places.map(({ controllerPort, id }) => `${id}@127.0.0.1:${controllerPort}`).join(",");
     for (const place of places) {
       const data = join(directory, `node-${place.id}`, "data");
-      writeFileSync(place.propertiesFile, propertiesOf(place, data, voters, properties));
+      writeFileSync(place.propertiesFile, propertiesOf(place, data, voters, options));
       formatStorage({
         disk: new FileDisk(),
         random: systemRandom,
@@ -70,9 +84,9 @@ export class BenchCluster {
         standalone: null,
       });
     }
-    const line = await startLine(name, command);
+    const line = await startLine(name, command, options.heap);
     const nodes = places.map((place) => ({ ...place, service: startNode(place, line) }));
-    const cluster = new BenchCluster(name, directory, nodes);
+    const cluster = new BenchCluster(stopMsMax(name, command), directory, nodes);
     try {
       await Promise.all(nodes.map(({ port, service }) => waitForBroker(port, readyMsMax, () => service.exitCode())));
     } catch (error) {
@@ -84,6 +98,14 @@ export class BenchCluster {
 
   get bootstrapServers(): string {
     return this.nodes.map(({ port }) => `127.0.0.1:${port}`).join(",");
+  }
+
+  get secureBootstrapServers(): string {
+    return this.nodes.map(({ securePort }) => `127.0.0.1:${securePort}`).join(",");
+  }
+
+  targetOf(id: number): Target {
+    return { host: "127.0.0.1", port: this.nodes.find((node) => node.id === id)!.port };
   }
 
   get pids(): number[] {
@@ -98,7 +120,7 @@ export class BenchCluster {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.nodes.map(({ service }) => service.stop(30_000)));
+    await Promise.all(this.nodes.map(({ service }) => service.stop(this.stopMsMax)));
     rmSync(this.directory, { recursive: true, force: true });
   }
 }
@@ -109,13 +131,13 @@ function startNode({ logFile, propertiesFile }: Omit<BenchNode, "service">, line
 }
 
 /** The command line that starts one node, with `{props}` in the place of its properties file. */
-export async function startLine(name: SubjectName, command: string | undefined): Promise<string> {
+export async function startLine(name: SubjectName, command: string | undefined, heap = "400m"): Promise<string> {
   if (name === "blumfeld") return command ?? ourCommand;
   const { classPath, logArguments } = await fetchKafkaJars();
   return [
     javaCommand(),
-    "-Xms400m",
-    "-Xmx400m",
+    `-Xms${heap}`,
+    `-Xmx${heap}`,
     ...logArguments,
     "-cp",
     `'${classPath}'`,
@@ -125,18 +147,19 @@ export async function startLine(name: SubjectName, command: string | undefined):
 }
 
 function propertiesOf(
-  { controllerPort, id, port }: Omit<BenchNode, "service">,
+  { controllerPort, id, port, securePort }: Omit<BenchNode, "service">,
   dataDirectory: string,
   voters: string,
-  others: Readonly<Record<string, string | number>>,
+  { isSecure = false, properties: others }: ClusterOptions,
 ): string {
+  const advertised = `PLAINTEXT://127.0.0.1:${port}${isSecure ? `,SASL_SSL://127.0.0.1:${securePort}` : ""}`;
   const properties: Record<string, string | number> = {
     "process.roles": "broker,controller",
     "node.id": id,
-    listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
-    "advertised.listeners": `PLAINTEXT://127.0.0.1:${port}`,
-    "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name": "PLAINTEXT",
+    listeners: `${advertised},CONTROLLER://127.0.0.1:${controllerPort}`,
+    "advertised.listeners": advertised,
+    "listener.security.protocol.map": `PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:${isSecure ? "SSL" : "PLAINTEXT"}`,
+    "inter.broker.listener.name": isSecure ? "SASL_SSL" : "PLAINTEXT",
     "controller.listener.names": "CONTROLLER",
     "controller.quorum.voters": voters,
     "log.dirs": dataDirectory,

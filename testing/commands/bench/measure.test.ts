@@ -1,5 +1,10 @@
 // Tests how benchmark results are judged: a promised figure counts as met only if the measured value reaches it.
+// Also tests the ready-made batches of the loads.
+import { readBatchRecords } from "@blumfeld/core/compression";
+import { batchProduceProblem, iterateBatches } from "@blumfeld/core/model";
 import { describe, expect, it } from "vitest";
+import { sequencer } from "./load/idempotence.ts";
+import { jsonBatches } from "./load/json-batches.ts";
 import { judge, median } from "./measure.ts";
 
 const higher = { name: "throughput", unit: "MB/s", better: "higher", ratio: 3 } as const;
@@ -66,5 +71,21 @@ describe("judge", () => {
   });
   it("says nothing where the other side was not measured", () => {
     expect(judge("m", higher, new Map([["blumfeld", [600]]])).met).toBeNull();
+  });
+});
+
+describe("ready-made batches", () => {
+  it.each(["gzip", "snappy", "lz4", "zstd"] as const)("holds different JSON records of 300 bytes in %s", (codec) => {
+    const { bytes, recordCount } = jsonBatches({ batchBytes: 2048, codec })[0]!;
+    const records = readBatchRecords([...iterateBatches(bytes)][0]!, { outputBytesMax: 2048 });
+    if (!Array.isArray(records)) throw new Error(String(records));
+    const values = records.map(({ value }) => Buffer.from(value!).toString());
+    expect(new Set(values.map((value) => JSON.parse(value).id)).size).toBe(recordCount);
+    expect(new Set(values.map((value) => value.length))).toEqual(new Set([300]));
+  });
+  it.each([0, 1, 47, 2 ** 31 - 1])("keeps the checksum valid at the sequence %i", (sequence) => {
+    const { bytes } = jsonBatches({ batchBytes: 1024, hasKeysAndHeaders: true })[0]!;
+    sequencer(bytes, { producerId: 7n, producerEpoch: 1 })(sequence);
+    expect(batchProduceProblem(bytes, 0, bytes.length)).toBeNull();
   });
 });

@@ -21,8 +21,20 @@ export type Measure = {
   readonly name: string;
   readonly title: string;
   readonly figures: readonly Figure[];
+  /** Whether the measure has one round only, however many the others have. */
+  readonly isOnce?: boolean;
+  /** Runs on each broker before the first round. */
+  warmUp?(subject: Subject): Promise<void>;
   /** Runs the benchmark once and returns a value for each figure, in order. */
   run(subject: Subject): Promise<number[]>;
+};
+
+/**
+ * A measure that starts a cluster for each round. Only one runs at a time, so that its three nodes have the machine for
+ * themselves.
+ */
+export type ClusterMeasure = Pick<Measure, "name" | "title" | "figures"> & {
+  run(name: SubjectName): Promise<number[]>;
 };
 
 export type Row = {

@@ -24,10 +24,16 @@ export function threadCpuSeconds(pid: number, name: RegExp): number {
   return seconds;
 }
 
-function secondsIn(text: string): number {
-  // The second field of /proc/PID/stat can contain spaces and brackets, so fields are counted from its last bracket. utime and stime are fields 14 and 15.
+/** User and system time of this process's children that have ended, in seconds. */
+export function childrenCpuSeconds(): number {
+  return secondsIn(readFileSync("/proc/self/stat", "utf8"), 16);
+}
+
+function secondsIn(text: string, userField = 14): number {
+  // The second field of /proc/PID/stat can contain spaces and brackets, so fields are counted from its last bracket.
+  // System time follows user time.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
+  return (Number(fields[userField - 3]) + Number(fields[userField - 2])) / ticksPerSecond;
 }
 
 /** Resident memory in MB (10^6 bytes). */

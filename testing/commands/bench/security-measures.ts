@@ -1,137 +1,40 @@
-// What security costs: encryption, logins, ACLs, and a scrape of the metrics. Encryption and logins are compared with Apache Kafka, on several listeners of one
-// broker. ACLs and scrapes are compared with a Blumfeld broker without them.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+// What security costs: logins, ACLs, and a scrape of the metrics. Logins are compared with Apache Kafka. ACLs and
+// scrapes are compared with a Blumfeld broker without them. The measures of TLS are in workload-measures.ts.
 import { type Acl, Admin } from "@blumfeld/client";
-import { scramLoginModule } from "@blumfeld/core/security";
-import { authority } from "../../suites/security/certificates.ts";
 import { ourCommand } from "../compat/runner/broker.ts";
 import { freePort } from "../compat/runner/process.ts";
-import { createTopic, deleteTopic, fetch, produce, type Target } from "./load/drive.ts";
-import { askBeside, type Login, logIn } from "./load/logins.ts";
+import { createTopic, produce, type Target } from "./load/drive.ts";
+import { askBeside, logIn } from "./load/logins.ts";
 import { type Figure, type Measure, median } from "./measure.ts";
-import { type Subject, type SubjectName, startSubject } from "./subject.ts";
+import { login, type SecureSubject } from "./secure-subject.ts";
+import { type Subject, startSubject } from "./subject.ts";
 
 export type SecuritySizes = {
-  /** How many bytes are produced over TLS in one round. */
+  /** The unit of the amounts that the measure of ACLs produces. */
   readonly bytes: number;
   readonly seconds: number;
   readonly entryCount: number;
   readonly partitionCount: number;
 };
 
-export type SecureSubject = Subject & { readonly encrypted: Target; readonly withLogins: Target };
+const shape = { partitionCount: 2, connectionCount: 2, inFlight: 5, acks: 1, recordBytes: 1000 };
 
-const login: Login = { user: "bench", password: "a password of some length" };
-const shape = { partitionCount: 2, connectionCount: 2, inFlight: 5, acks: 1, batchBytes: 65_536, recordBytes: 1000 };
-let topicNumber = 0;
-
-/** Starts brokers with a plain, an encrypted and a SCRAM listener each. Their certificates are from one authority. */
-export async function startSecureSubjects(
-  names: readonly SubjectName[],
-  command: string | undefined,
-): Promise<SecureSubject[]> {
-  const folder = mkdtempSync(join(tmpdir(), "blumfeld-bench-tls-"));
-  const issuer = await authority();
-  const broker = await issuer.issue({ name: "CN=broker", hosts: ["127.0.0.1", "localhost"] });
-  const keyStore = join(folder, "broker.pem");
-  writeFileSync(keyStore, `${broker.privateKey}${broker.certificateChain}`);
-  const subjects: SecureSubject[] = [];
-  for (const name of names) {
-    const [port, tlsPort, saslPort, controllerPort] = [
-      await freePort(),
-      await freePort(),
-      await freePort(),
-      await freePort(),
-    ];
-    const advertised = `PLAINTEXT://127.0.0.1:${port},SSL://127.0.0.1:${tlsPort},SASL_PLAINTEXT://127.0.0.1:${saslPort}`;
-    const properties = {
-      "controller.quorum.voters": `1@127.0.0.1:${controllerPort}`,
-      listeners: `${advertised},CONTROLLER://127.0.0.1:${controllerPort}`,
-      "advertised.listeners": advertised,
-      "listener.security.protocol.map":
-        "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "ssl.keystore.type": "PEM",
-      "ssl.keystore.location": keyStore,
-      "sasl.enabled.mechanisms": "SCRAM-SHA-512",
-      "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": `${scramLoginModule} required;`,
-    };
-    const subject = await startSubject(name, { properties, command, port }).catch(async (error: unknown) => {
-      for (const started of subjects) await started.stop();
-      throw error;
-    });
-    await setPassword(subject.target);
-    subjects.push(
-      Object.assign(subject, {
-        encrypted: { host: "127.0.0.1", port: tlsPort, authority: issuer.certificateChain },
-        withLogins: { host: "127.0.0.1", port: saslPort },
-      }),
-    );
-  }
-  rmSync(folder, { recursive: true, force: true });
-  return subjects;
-}
-
-async function setPassword({ host, port }: Target): Promise<void> {
-  const admin = new Admin({ bootstrapServers: `${host}:${port}` });
-  const mechanism = "SCRAM-SHA-512" as const;
-  const [set] = await admin.setUserPasswords([{ name: login.user, password: login.password, mechanism }]);
-  await admin.close();
-  if (set!.error !== null) throw set!.error;
-}
-
-export function securityMeasures(sizes: SecuritySizes): Measure[] {
-  const rate = (done: { bytes: number; seconds: number }): number => done.bytes / 1e6 / done.seconds;
-  const load = (topic: string) => ({ ...shape, topic, bytesMax: sizes.bytes, secondsMax: 60 });
-  const withTopic = async (subject: Subject, work: (topic: string) => Promise<number[]>): Promise<number[]> => {
-    const topic = `bench-tls-${topicNumber++}`;
-    await createTopic(subject.target, topic, shape.partitionCount);
-    const values = await work(topic);
-    await deleteTopic(subject.target, topic);
-    return values;
+export function logInMeasure(sizes: SecuritySizes): Measure {
+  return {
+    name: "log-ins",
+    title: "log-ins by SCRAM-SHA-512, 16 at a time",
+    figures: [
+      { name: "log-ins", unit: "/s", better: "higher", ratio: 1 },
+      { name: "others wait at most", unit: "ms", better: "lower", bound: 50 },
+    ],
+    async run(subject) {
+      const { target, withLogins } = subject as SecureSubject;
+      const round = (): Promise<number> => logIn(withLogins, login, { connectionCount: 16, seconds: sizes.seconds });
+      await round();
+      const { answers, done } = await askBeside(target, round);
+      return [done, answers.maxMs];
+    },
   };
-  return [
-    {
-      name: "tls-produce",
-      title: "produce over TLS 1.3, 64 KiB batches of 1 KB records",
-      figures: [{ name: "produced", unit: "MB/s", better: "higher", ratio: 1.5 }],
-      run: (subject) =>
-        withTopic(subject, async (topic) => {
-          const { encrypted } = subject as SecureSubject;
-          await produce(encrypted, { ...load(topic), bytesMax: sizes.bytes / 4 });
-          return [rate(await produce(encrypted, load(topic)))];
-        }),
-    },
-    {
-      name: "tls-fetch",
-      title: "fetch over TLS 1.3",
-      figures: [{ name: "fetched", unit: "MB/s", better: "higher", ratio: 1 }],
-      run: (subject) =>
-        withTopic(subject, async (topic) => {
-          const { encrypted, target } = subject as SecureSubject;
-          await produce(target, { ...load(topic), bytesMax: sizes.bytes / 2 });
-          const reads = { ...load(topic), responseBytesMax: 1024 * 1024 };
-          await fetch(encrypted, { ...reads, bytesMax: sizes.bytes / 4 });
-          return [rate(await fetch(encrypted, { ...reads, bytesMax: sizes.bytes * 2 }))];
-        }),
-    },
-    {
-      name: "log-ins",
-      title: "log-ins by SCRAM-SHA-512, 16 at a time",
-      figures: [
-        { name: "log-ins", unit: "/s", better: "higher", ratio: 1 },
-        { name: "others wait at most", unit: "ms", better: "lower", bound: 50 },
-      ],
-      async run(subject) {
-        const { target, withLogins } = subject as SecureSubject;
-        const round = (): Promise<number> => logIn(withLogins, login, { connectionCount: 16, seconds: sizes.seconds });
-        await round();
-        const { answers, done } = await askBeside(target, round);
-        return [done, answers.maxMs];
-      },
-    },
-  ];
 }
 
 export const entryFigures: readonly Figure[] = [

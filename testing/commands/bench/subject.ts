@@ -28,6 +28,14 @@ export type SubjectOptions = {
 /** The settings of every measured broker. Deleted topics are removed quickly, which frees the disk and the page cache for the next measure. */
 const benchProperties = { "log.segment.delete.delay.ms": 100, "num.partitions": 1, "log.retention.ms": -1 };
 
+/**
+ * How long a measured broker may take to stop. Its data is deleted, so it need not write thousands of partitions to the
+ * disk first. Only a broker that `--broker` started ends in order, because V8 writes a profile at the end.
+ */
+export function stopMsMax(name: SubjectName, command: string | undefined): number {
+  return name === "blumfeld" && command !== undefined ? 90_000 : 0;
+}
+
 export async function startSubject(name: SubjectName, options: SubjectOptions = {}): Promise<Subject> {
   const properties = { ...benchProperties, ...options.properties };
   const start = (more: { dataDir?: string; port?: number }): Promise<RunningBroker> => {
@@ -55,7 +63,7 @@ export async function startSubject(name: SubjectName, options: SubjectOptions = 
       return startedMs;
     },
     async stop() {
-      await broker.stop();
+      await broker.stop(stopMsMax(name, options.command));
       first.remove();
     },
   };

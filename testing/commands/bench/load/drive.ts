@@ -5,14 +5,13 @@ import {
   createTopicFrame,
   deleteTopicFrame,
   fetchFrame,
-  produceErrorAt,
-  produceFrame,
   readFetchAnswer,
   readyBatch,
-  setCorrelationId,
   setFetchOffset,
   topicErrorAt,
 } from "./frames.ts";
+import { ProduceRequests } from "./produce-requests.ts";
+import { whileProgress } from "./progress.ts";
 import { RawConnection } from "./raw-connection.ts";
 
 export type Target = {
@@ -27,30 +26,6 @@ export type Done = {
   readonly records: number;
   readonly seconds: number;
 };
-
-const stallMsMax = 60_000;
-
-/**
- * Resolves with the result of `work`. Rejects if a connection has ended, or if `progress` has returned the same number for a minute, so that a benchmark never
- * hangs.
- */
-function whileProgress<T>(work: Promise<T>, connections: readonly RawConnection[], progress: () => number): Promise<T> {
-  let last = -1;
-  let lastMs = performance.now();
-  let watch: NodeJS.Timeout | undefined;
-  return new Promise<T>((resolve, reject) => {
-    watch = setInterval(() => {
-      const ended = connections.map((each) => each.ended).find((each) => each !== null);
-      if (progress() !== last) {
-        last = progress();
-        lastMs = performance.now();
-      }
-      if (ended) reject(ended);
-      else if (performance.now() - lastMs > stallMsMax) reject(new Error(`no answer for ${stallMsMax / 1000} s`));
-    }, 250);
-    work.then(resolve, reject);
-  }).finally(() => clearInterval(watch));
-}
 
 async function once(target: Target, frame: Buffer): Promise<Buffer> {
   const connection = await RawConnection.open(target.host, target.port, target.authority);
@@ -119,55 +94,17 @@ export type ProduceLoad = {
 );
 
 /**
- * Keeps `inFlight` produce requests of one ready-made batch in flight on each connection. Each connection writes to one partition: its own index modulo the
+ * Sends one ready-made batch again and again. Each connection writes to one partition: its own index modulo the
  * partition count.
  */
-export async function produce(target: Target, load: ProduceLoad): Promise<Done> {
+export function produce(target: Target, load: ProduceLoad): Promise<Done> {
   const batch = "batch" in load ? load.batch : readyBatch(load.batchBytes, load.recordBytes);
-  const errorAt = produceErrorAt(load.topic);
-  const connections = await openAll(target, load.connectionCount);
-  let sent = 0;
-  let answered = 0;
-  let stopping = false;
-  const requestsMax = Math.ceil(load.bytesMax / batch.bytes.length);
-  const startedMs = performance.now();
-  const work = Promise.all(
-    connections.map(
-      (connection, index) =>
-        new Promise<void>((resolve, reject) => {
-          // Prepare one frame more than can be in flight. Each frame is sent again and again with a new correlation id, and this id must not be written into a
-          // frame that the socket has not sent yet.
-          const frames = Array.from({ length: load.inFlight + 1 }, () =>
-            produceFrame(load.topic, index % load.partitionCount, batch.bytes, load.acks),
-          );
-          let next = 0;
-          let underWay = 0;
-          const fill = (): void => {
-            while (underWay < load.inFlight && !stopping && sent < requestsMax) {
-              const frame = frames[next % frames.length]!;
-              setCorrelationId(frame, next++);
-              connection.send(frame);
-              underWay++;
-              sent++;
-            }
-            if (underWay === 0) resolve();
-          };
-          connection.onResponse = (head) => {
-            const error = head.readInt16BE(errorAt);
-            if (error !== 0) return reject(new Error(`produce: error ${error}`));
-            underWay--;
-            answered++;
-            if ((answered & 63) === 0 && performance.now() - startedMs > load.secondsMax * 1000) stopping = true;
-            fill();
-          };
-          fill();
-        }),
-    ),
-  );
-  await whileProgress(work, connections, () => answered);
-  const seconds = (performance.now() - startedMs) / 1000;
-  for (const connection of connections) connection.close();
-  return { bytes: answered * batch.bytes.length, requests: answered, records: answered * batch.recordCount, seconds };
+  const writers = Array.from({ length: load.connectionCount }, (_, index) => ({
+    target,
+    topic: load.topic,
+    partitions: [index % load.partitionCount],
+  }));
+  return new ProduceRequests({ ...load, writers, batches: [batch], partitionsPerRequest: 1 }).send(load);
 }
 
 export type FetchLoad = {
@@ -200,6 +137,8 @@ export async function fetch(target: Target, load: FetchLoad): Promise<Done> {
           connection.onResponse = (head) => {
             const answer = readFetchAnswer(head, load.topic);
             if (answer.error !== 0) return reject(new Error(`fetch at ${offset}: error ${answer.error}`));
+            if (answer.recordBytes < batch.bytes.length || Number(head.readBigInt64BE(answer.recordsAt)) !== offset)
+              return reject(new Error(`fetch at ${offset}: the response does not begin with the batch at that offset`));
             bytes += answer.recordBytes;
             requests++;
             if (over()) return resolve();
@@ -237,42 +176,16 @@ export async function paced(
     acks: number;
   },
 ): Promise<Latency> {
-  const batch = readyBatch(0, load.recordBytes);
-  const [connection] = await openAll(target, 1);
-  const frames = Array.from({ length: 4096 }, (_, i) =>
-    produceFrame(load.topic, i % load.partitionCount, batch.bytes, load.acks),
-  );
-  const errorAt = produceErrorAt(load.topic);
-  const total = load.ratePerSecond * load.seconds;
-  const sentAtMs = new Float64Array(total);
-  const tookMs = new Float64Array(total);
-  let sent = 0;
-  let answered = 0;
-  const startedMs = performance.now();
-  const work = new Promise<void>((resolve, reject) => {
-    connection!.onResponse = (head) => {
-      if (head.readInt16BE(errorAt) !== 0) return reject(new Error(`produce: error ${head.readInt16BE(errorAt)}`));
-      tookMs[answered] = performance.now() - sentAtMs[answered]!;
-      if (++answered === total) resolve();
-    };
-    const pace = setInterval(() => {
-      // `whileProgress` reports why the connection has ended.
-      if (connection!.ended !== null) return clearInterval(pace);
-      const due = Math.min(total, Math.floor(((performance.now() - startedMs) * load.ratePerSecond) / 1000));
-      for (; sent < due; sent++) {
-        const frame = frames[sent % frames.length]!;
-        setCorrelationId(frame, sent);
-        sentAtMs[sent] = performance.now();
-        connection!.send(frame);
-      }
-      if (sent === total) clearInterval(pace);
-    }, 1);
-  });
-  await whileProgress(work, [connection!], () => answered);
-  connection!.close();
-  const sorted = tookMs.slice(0, answered).sort();
+  const writers = [{ target, topic: load.topic, partitions: [...Array(load.partitionCount).keys()] }];
+  const batches = [readyBatch(0, load.recordBytes)];
+  const requests = new ProduceRequests({ writers, batches, partitionsPerRequest: 1, inFlight: 4096, acks: load.acks });
+  return latencyOf(await requests.pace(load.ratePerSecond, load.seconds));
+}
+
+export function latencyOf(tookMs: readonly number[]): Latency {
+  const sorted = Float64Array.from(tookMs).sort();
   const at = (fraction: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))]!;
-  return { p50Ms: at(0.5), p99Ms: at(0.99), maxMs: sorted[sorted.length - 1]!, requests: answered };
+  return { p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1), requests: sorted.length };
 }
 
 function openAll(target: Target, count: number): Promise<RawConnection[]> {

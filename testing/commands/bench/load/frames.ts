@@ -49,7 +49,7 @@ class FrameWriter {
   }
 }
 
-function request(apiKey: number, apiVersion: number): FrameWriter {
+export function request(apiKey: number, apiVersion: number): FrameWriter {
   return new FrameWriter().int16(apiKey).int16(apiVersion).int32(0).string("bench");
 }
 
@@ -57,7 +57,12 @@ export function setCorrelationId(frame: Buffer, correlationId: number): void {
   frame.writeInt32BE(correlationId, correlationAt);
 }
 
-export type Batch = { readonly bytes: Buffer; readonly recordCount: number };
+export type Batch = {
+  readonly bytes: Buffer;
+  readonly recordCount: number;
+  /** The size before compression. Default: that of `bytes`. */
+  readonly plainBytes?: number;
+};
 
 /** An uncompressed batch of equal records without keys: as many as fit into `batchBytes`, but at least one. */
 export function readyBatch(batchBytes: number, recordBytes: number): Batch {
@@ -78,10 +83,26 @@ export function readyBatchOf(batchBytes: number, value: Buffer): Batch {
 }
 
 export function produceFrame(topic: string, partition: number, batch: Buffer, acks: number): Buffer {
-  const timeoutMs = 30_000;
-  const frame = request(0, 8).string(null).int16(acks).int32(timeoutMs);
-  return frame.int32(1).string(topic).int32(1).int32(partition).bytes(batch).frame();
+  return produceFrameOf(topic, [{ partition, batch }], acks);
 }
+
+/**
+ * A request with a batch for each of several partitions. They are at the frame's end, each after its partition's index
+ * and its own size.
+ */
+export function produceFrameOf(
+  topic: string,
+  parts: readonly { readonly partition: number; readonly batch: Buffer }[],
+  acks: number,
+): Buffer {
+  const timeoutMs = 30_000;
+  const frame = request(0, 8).string(null).int16(acks).int32(timeoutMs).int32(1).string(topic).int32(parts.length);
+  for (const { partition, batch } of parts) frame.int32(partition).bytes(batch);
+  return frame.frame();
+}
+
+/** The size of a partition's part of a produce response without an error. */
+export const producedPartitionBytes = 36;
 
 /** The position of the first partition's error code in the response to `produceFrame`: after correlation id, topic count, name, partition count and index. */
 export function produceErrorAt(topic: string): number {
@@ -107,14 +128,15 @@ export function setFetchOffset(frame: Buffer, topic: string, offset: number): vo
 export function readFetchAnswer(
   head: Buffer,
   topic: string,
-): { error: number; recordBytes: number; endOffset: number } {
+): { error: number; recordBytes: number; endOffset: number; recordsAt: number } {
   const sessionError = head.readInt16BE(8);
   const at = 4 + 4 + 2 + 4 + 4 + 2 + Buffer.byteLength(topic) + 4 + 4;
   const error = sessionError || head.readInt16BE(at);
   const endOffset = Number(head.readBigInt64BE(at + 2));
   // After the error code (2 bytes) come three offsets (24), the aborted transactions (4, because these topics have none), the preferred read replica (4) and
   // the size of the records.
-  return { error, endOffset, recordBytes: head.readInt32BE(at + 2 + 24 + 4 + 4) };
+  const sizeAt = at + 2 + 24 + 4 + 4;
+  return { error, endOffset, recordBytes: head.readInt32BE(sizeAt), recordsAt: sizeAt + 4 };
 }
 
 export function createTopicFrame(

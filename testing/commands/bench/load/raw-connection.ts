@@ -24,7 +24,10 @@ function nextRegion(): Buffer {
   return regions[regionAt]!;
 }
 
-/** `onResponse` gets only this many bytes from the beginning of a response. They are enough for every header that the benchmarks parse. */
+/**
+ * By default, `onResponse` gets only this many bytes from the beginning of a response. They are enough for the fields
+ * of one partition.
+ */
 export const responseHeadBytes = 256;
 
 export type OnResponse = (head: Buffer, frameBytes: number) => void;
@@ -32,7 +35,7 @@ export type OnResponse = (head: Buffer, frameBytes: number) => void;
 export class RawConnection {
   onResponse: OnResponse = () => {};
   private readonly socket: Socket;
-  private readonly head = Buffer.alloc(responseHeadBytes);
+  private readonly head: Buffer;
   private readonly size = Buffer.alloc(4);
   private sizeFilled = 0;
   private headFilled = 0;
@@ -41,13 +44,14 @@ export class RawConnection {
   private failure: Error | null = null;
   private readonly isEncrypted: boolean;
 
-  private constructor(socket: Socket, isEncrypted: boolean) {
+  private constructor(socket: Socket, isEncrypted: boolean, headBytes: number) {
+    this.head = Buffer.alloc(headBytes);
     this.socket = socket;
     this.isEncrypted = isEncrypted;
   }
 
   /** Opens a connection. With a certificate authority's PEM it is encrypted with TLS 1.3. */
-  static open(host: string, port: number, authority?: string): Promise<RawConnection> {
+  static open(host: string, port: number, authority?: string, headBytes = responseHeadBytes): Promise<RawConnection> {
     return new Promise((resolve, reject) => {
       const opened: { connection?: RawConnection } = {};
       const callback = (bytesRead: number, buffer: Uint8Array): boolean => {
@@ -63,7 +67,7 @@ export class RawConnection {
       socket.once(authority === undefined ? "connect" : "secureConnect", () => {
         socket.removeListener("error", reject);
         socket.setNoDelay(true);
-        const connection = new RawConnection(socket, authority !== undefined);
+        const connection = new RawConnection(socket, authority !== undefined, headBytes);
         opened.connection = connection;
         socket.on("error", (error) => connection.fail(error));
         socket.on("close", () => connection.fail(new Error("the broker closed the connection")));
@@ -112,7 +116,7 @@ export class RawConnection {
         this.headFilled = 0;
       }
       const here = Math.min(this.remaining, length - at);
-      const forHead = Math.min(here, responseHeadBytes - this.headFilled);
+      const forHead = Math.min(here, this.head.length - this.headFilled);
       if (forHead > 0) {
         buffer.copy(this.head, this.headFilled, at, at + forHead);
         this.headFilled += forHead;
@@ -121,7 +125,7 @@ export class RawConnection {
       this.remaining -= here;
       // `onResponse` needs only the first bytes of a response. The other bytes that are still in the socket are discarded without being copied into this
       // process.
-      if (at === length && this.headFilled === responseHeadBytes && !this.isEncrypted)
+      if (at === length && this.headFilled === this.head.length && !this.isEncrypted)
         this.remaining -= dropBytes(this.socket, this.remaining);
       if (this.remaining === 0) this.onResponse(this.head, this.frameBytes);
     }

@@ -1,0 +1,86 @@
+// Measures how three nodes answer while the disk cannot keep up: the time to an acknowledgement at a fixed rate, and
+// the time of Metadata requests, which need no disk.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Admin } from "@blumfeld/client";
+import { ApiKey } from "@blumfeld/core/protocol";
+import { BenchCluster, nodeIds } from "./cluster-nodes.ts";
+import { createReplicatedTopic, mustBeInSync, writersOf } from "./cluster-topics.ts";
+import { withBusyDisk } from "./load/busy-disk.ts";
+import { Caller, mustBeOk } from "./load/caller.ts";
+import { latencyOf, type Target } from "./load/drive.ts";
+import { readyBatch } from "./load/frames.ts";
+import { ProduceRequests } from "./load/produce-requests.ts";
+import type { ClusterMeasure } from "./measure.ts";
+import { settlePageCache } from "./page-cache.ts";
+import { warmUp } from "./steps.ts";
+
+const topic = "busy-disk";
+const partitionCount = 6;
+/**
+ * Kafka takes a connection's next request after it has answered the last. So that no queue builds up, each sends few.
+ */
+const connectionsPerPartition = 5;
+const requestsPerSecond = 5;
+const metadataIntervalMs = 20;
+
+/**
+ * Sends Metadata requests at a fixed rate, also while earlier ones wait, so that a stall counts for as long as it
+ * lasts.
+ */
+async function metadataTimes(target: Target, seconds: number): Promise<number[]> {
+  const caller = await Caller.open(target);
+  const ask = async (): Promise<number> => {
+    const sentMs = performance.now();
+    const response = await caller.call(ApiKey.Metadata, 8, {
+      topics: [{ name: topic }],
+      allowAutoTopicCreation: false,
+    });
+    mustBeOk("Metadata", response.topics[0]!.errorCode);
+    return performance.now() - sentMs;
+  };
+  const turns = Array.from({ length: (seconds * 1000) / metadataIntervalMs }, (_, turn) => turn * metadataIntervalMs);
+  return Promise.all(turns.map((turnMs) => sleep(turnMs).then(ask))).finally(() => caller.close());
+}
+
+export function busyDiskMeasure(
+  command: string | undefined,
+  { seconds, warmUpSecondsMax }: { readonly seconds: number; readonly warmUpSecondsMax: number },
+): ClusterMeasure {
+  return {
+    name: "busy-disk",
+    title: "three nodes on a saturated disk, acks=all, 5 MB/s in 32 KiB batches",
+    figures: [
+      { name: "ack p99 before, on an idle disk", unit: "ms", better: "lower" },
+      { name: "ack p50", unit: "ms", better: "lower" },
+      { name: "ack p99", unit: "ms", better: "lower", ratio: 1 },
+      { name: "Metadata p99", unit: "ms", better: "lower", bound: 20 },
+      { name: "background writer", unit: "MB/s", better: "higher" },
+      { name: "dirty pages above the throttling threshold", unit: "% of the time", better: "higher" },
+    ],
+    async run(name) {
+      const cluster = await BenchCluster.start(name, command, { heap: "1g" });
+      try {
+        await using admin = new Admin({ bootstrapServers: cluster.bootstrapServers });
+        const single = await writersOf(cluster, topic, await createReplicatedTopic(admin, topic, partitionCount), 1);
+        const writers = Array.from({ length: connectionsPerPartition }, () => single).flat();
+        const plan = { writers, partitionsPerRequest: 1, inFlight: 20, acks: -1 };
+        const requests = new ProduceRequests({ ...plan, batches: [readyBatch(32_768, 1024)] });
+        const small = new ProduceRequests({ ...plan, inFlight: 1, batches: [readyBatch(4096, 1024)] });
+        const askAll = (during: number) =>
+          Promise.all(nodeIds.map((id) => metadataTimes(cluster.targetOf(id), during)));
+        const warm = () => Promise.all([small.send({ bytesMax: 50e6, secondsMax: 1 }), askAll(1)]);
+        await warmUp(cluster.pids, warmUpSecondsMax, warm);
+        const idle = latencyOf(await requests.pace(requestsPerSecond, seconds / 3));
+        await settlePageCache(0);
+        const { bytesPerSecond, done, throttledShare } = await withBusyDisk(() =>
+          Promise.all([requests.pace(requestsPerSecond, seconds), askAll(seconds)]),
+        );
+        await mustBeInSync(admin, topic);
+        const [acks, metadata] = [latencyOf(done[0]), latencyOf(done[1].flat())];
+        return [idle.p99Ms, acks.p50Ms, acks.p99Ms, metadata.p99Ms, bytesPerSecond / 1e6, throttledShare * 100];
+      } finally {
+        await cluster.stop();
+      }
+    },
+  };
+}

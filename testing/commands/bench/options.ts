@@ -1,0 +1,95 @@
+// The command line of `npm run bench`.
+import { parseArgs } from "node:util";
+
+export const usage = `npm run bench -- [MEASURE…] [options]
+  MEASURE           start produce-64k produce-16k produce-single fetch latency catch-up memory partitions (plain: all of these),
+                    produce-lz4 produce-snappy produce-zstd produce-gzip produce-idempotent produce-tls fetch-tls
+                    produce-tls-small-records (needs kcat) produce-partitions tail-consumers produce-partitions-10k
+                    (workloads: all of these). The default is plain and workloads,
+                    idle-groups offset-commit rebalance-classic rebalance-consumer transactions share-group load-offsets
+                    (coordinators: all of these),
+                    replication followers production (needs Java) busy-disk (cluster: all of these, each on three nodes),
+                    clients: this project's client beside kafkajs, @platformatic/kafka, node-rdkafka, librdkafka (Python) and Java's tools; one by name too:
+                    clients-blumfeld, clients-kafkajs …; with --against kafka the broker is Apache Kafka,
+                    security: TLS, log-ins, access control entries, a scrape of the metrics,
+                    controller (a million partitions in simulation), idle-partitions (20,000 on each of three nodes),
+                    registry: Avro and Protobuf beside other libraries, the service beside a bare HTTP server, 100,000 schemas,
+                    and producers whose records the broker checks by their schemas; the last alone: validation,
+                    mqtt: the MQTT gateway beside Mosquitto, which keeps nothing on disk,
+                    rest: the REST proxy, on JSON records with keys and headers,
+                    log: compaction, recovery, a start with many partitions, group commit,
+                    connect: a Connect worker that copies files through a topic; its mirror; its sinks for Elasticsearch and S3
+                    beside bare scripts; its memory and start with ten connectors,
+                    cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
+                    one of them: cdc-postgresql, cdc-mariadb, cdc-mysql,
+                    console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
+                    sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
+                    sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
+                    state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
+                    streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,
+                    streams-restore, streams-threads (two threads beside one),
+                    ksql: ksqlDB's queries beside the same work in Streams, pull queries, idle queries; one by name too: ksql-filter, ksql-count,
+                    ksql-join, ksql-pull, ksql-idle
+  --against kafka   run the same work on Apache Kafka (fetched with Maven) and print the ratios
+  --against tansu   run what it can do of the same work on tansu, a broker in Rust that keeps records in memory (built by cargo)
+  --against flink   only with sql: run the same queries on Apache Flink too
+  --against java    only with connect, streams or ksql: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
+                    Kafka Streams
+  --against debezium  only with cdc: run Debezium on Apache Kafka's Connect worker too
+  --rounds N        rounds of each measure, in turn on each side; the median counts (default 3)
+  --gigabytes N     size of one produce round (default 1; against tansu 0.25)
+  --events N        only with sql: the events on which each query is timed, after a warm-up on half as many (default 1,000,000)
+  --parallelism N   only with sql: Blumfeld's parallelism.default, and the partitions of the topic (default 1)
+  --quick           one short round: does it run, not how fast
+  --broker COMMAND  start our broker by this command line, {props} being its properties file. For a profile:
+                    --broker 'node --cpu-prof --cpu-prof-dir=DIRECTORY bin/blum start --config {props}'
+  --json            rows for a program`;
+
+export type Options = {
+  /** The measures and sets of measures that the command line names. */
+  readonly names: readonly string[];
+  readonly against: string | undefined;
+  readonly rounds: number;
+  readonly bytes: number | undefined;
+  readonly eventCount: number;
+  readonly parallelism: number;
+  readonly isQuick: boolean;
+  /** The command line that starts Blumfeld's broker. */
+  readonly command: string | undefined;
+  readonly isJson: boolean;
+  readonly isHelp: boolean;
+};
+
+function countOf(option: string, text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${option} ${text}: it must be an integer of at least 1`);
+  return Number(text);
+}
+
+export function readOptions(): Options {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      against: { type: "string" },
+      rounds: { type: "string", default: "3" },
+      gigabytes: { type: "string" },
+      events: { type: "string" },
+      parallelism: { type: "string", default: "1" },
+      quick: { type: "boolean", default: false },
+      broker: { type: "string" },
+      json: { type: "boolean", default: false },
+      help: { type: "boolean", default: false },
+    },
+  });
+  return {
+    names: positionals,
+    against: values.against,
+    rounds: values.quick ? 1 : countOf("--rounds", values.rounds),
+    bytes: values.gigabytes === undefined ? undefined : Number(values.gigabytes) * 1e9,
+    eventCount: countOf("--events", values.events ?? (values.quick ? "200000" : "1000000")),
+    parallelism: countOf("--parallelism", values.parallelism),
+    isQuick: values.quick,
+    command: values.broker,
+    isJson: values.json,
+    isHelp: values.help,
+  };
+}
