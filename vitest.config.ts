@@ -2,7 +2,9 @@
 import { rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
+import { briefRunFlags, optimizerFlags } from "./testing/support/brief-runs.ts";
 import { plainExports } from "./testing/support/plain-exports.ts";
 import { LongestFirst } from "./testing/support/test-order.ts";
 import { TestReporter } from "./testing/support/test-reporter.ts";
@@ -33,7 +35,10 @@ const apart = [
   "platform/connectors/mirror/maker/failed-start.test.ts",
   "testing/commands/sim/simulation.sim.ts",
 ];
-/** The same for the system tests. The hostile suite measures the CPU time and the memory of its process. */
+/**
+ * The same for the system tests. The hostile suite measures the CPU time and the memory of its process, so V8 keeps its
+ * defaults here.
+ */
 const systemApart = [
   "apps/server/delayed-delivery.system.test.ts",
   "host/security/identity-provider.system.test.ts",
@@ -42,7 +47,7 @@ const systemApart = [
   "tools/package/command.system.test.ts",
 ];
 
-/** Many tests wait for timers and sockets, so there are more workers than cores. */
+/** Many tests wait for timers and sockets, so there are more workers than cores. With still more, some time out. */
 const maxWorkers = Math.min(availableParallelism() + 2, 12);
 /** Some system tests take 45 s on a quiet machine. */
 const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
@@ -55,15 +60,26 @@ const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
 const modulesFolder = join(tmpdir(), `blumfeld-modules-${process.pid}-${Math.round(performance.timeOrigin)}`);
 process.once("exit", () => rmSync(modulesFolder, { recursive: true, force: true }));
 
+// This process transforms every module, and the workers wait for it.
+for (const flag of optimizerFlags) setFlagsFromString(flag);
+const execArgv = [...briefRunFlags];
+
 // The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
-const quickTier = { maxWorkers, sequence: { groupOrder: 0 } };
+const quickTier = { maxWorkers, execArgv, sequence: { groupOrder: 0 } };
 const systemTier = { maxWorkers, sequence: { groupOrder: 1 }, ...systemTimeouts };
 const longTier = { name: "long", include: long, exclude: excluded, sequence: { groupOrder: 2 } };
 const projects = [
   { name: "quick-apart", include: apart, exclude: notQuick, ...quickTier },
   { name: "quick-together", include: quick, exclude: [...notQuick, ...apart], isolate: false, ...quickTier },
   { name: "system-apart", include: systemApart, exclude: excluded, ...systemTier },
-  { name: "system-together", include: system, exclude: [...excluded, ...systemApart], isolate: false, ...systemTier },
+  {
+    name: "system-together",
+    include: system,
+    exclude: [...excluded, ...systemApart],
+    isolate: false,
+    execArgv,
+    ...systemTier,
+  },
   ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [longTier] : []),
 ];
 

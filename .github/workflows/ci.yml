@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, source, promises, system, long]
+        stage: [test, promises, source, system, long]
     uses: ./.github/workflows/run.yml
     with:
       arguments: ${{ matrix.stage }}

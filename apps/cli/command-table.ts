@@ -167,6 +167,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/test.ts")).createTestCommand(io),
   },
   {
+    name: "container",
+    summary: "the entry point and the health check of the container image",
+    load: async (io) => (await import("./commands/container.ts")).createContainerCommand(io, commandTable),
+  },
+  {
     name: "completion",
     summary: "print the completion script of bash, zsh or fish",
     load: async (io) => (await import("./commands/completion.ts")).createCompletionCommand(io, commandTable),

@@ -1,5 +1,6 @@
 // Kafka's tools that work on a running cluster or on its files. A tool's module is loaded only when the tool is called.
 import type { CommandRow } from "@blumfeld/terminal/command-row";
+import { schemaKinds } from "./base/schema-kinds.ts";
 
 export const clientTools: readonly CommandRow[] = [
   {
@@ -32,6 +33,20 @@ export const clientTools: readonly CommandRow[] = [
     summary: "print records of topics",
     load: async (io) => (await import("./commands/kafka-console-consumer.ts")).createKafkaConsoleConsumerCommand(io),
   },
+  ...schemaKinds.flatMap((kind): CommandRow[] => [
+    {
+      name: `kafka-${kind.tool}-console-producer`,
+      summary: `send lines of JSON to a topic as ${kind.label}`,
+      load: async (io) =>
+        (await import("./commands/kafka-console-producer.ts")).createKafkaConsoleProducerCommand(io, kind),
+    },
+    {
+      name: `kafka-${kind.tool}-console-consumer`,
+      summary: `print ${kind.label} records as JSON`,
+      load: async (io) =>
+        (await import("./commands/kafka-console-consumer.ts")).createKafkaConsoleConsumerCommand(io, kind),
+    },
+  ]),
   {
     name: "kafka-console-share-consumer",
     summary: "print records read through a share group",

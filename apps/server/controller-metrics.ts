@@ -76,3 +76,16 @@ async function countPartitions(image: MetadataImage, timers: Timers): Promise<Co
   }
   return counted;
 }
+
+/**
+ * Counts the node's replicas that are not in sync with their leader. It omits those that waiting would not help, because
+ * their partition has no leader, and those that a reassignment is adding.
+ */
+export function replicasOutOfSync(image: MetadataImage, nodeId: number): number {
+  let count = 0;
+  for (const { partitions } of image.topicsByName.values())
+    for (const { addingReplicas, isr, leader, replicas } of partitions)
+      if (leader >= 0 && replicas.includes(nodeId) && !isr.includes(nodeId) && !addingReplicas.includes(nodeId))
+        count++;
+  return count;
+}

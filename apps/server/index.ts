@@ -6,6 +6,7 @@
 export { createProcessLogger, type LogLevel, type ProcessLogger, silentLogger } from "@blumfeld/host/logging";
 export { controllerCountOf, type PlannedNode, planCluster } from "./cluster-plan.ts";
 export { type FirstAccess, firstAccessRecords, parseScramUser, type ScramUserSpecification } from "./first-access.ts";
+export type { FirstTopic } from "./first-topics.ts";
 export { type FormatPlan, type Formatted, formatStorage } from "./format.ts";
 export {
   type InitialControllers,

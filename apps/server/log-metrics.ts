@@ -1,6 +1,6 @@
 // The logs' metrics for Prometheus. Their names are those of Kafka's JMX beans (kafka.log:type=LogCleaner,name=… and so on) in lower case, joined by
 // underscores, as the common exporters write them.
-import type { Meter } from "@blumfeld/core/base";
+import { type Disk, DiskError, type Meter } from "@blumfeld/core/base";
 import type { LogManager } from "@blumfeld/core/log";
 
 export function showLogMetrics(logManager: LogManager, meter: Meter): void {
@@ -77,4 +77,20 @@ function showDirectory(logManager: LogManager, meter: Meter, path: string): void
     () => (logManager.isCordoned(path) ? 1 : 0),
     labels,
   );
+}
+
+/** The size and the free space of each log directory's volume. A volume that does not respond has no series. */
+export function showVolumeMetrics(logManager: LogManager, disk: Disk, meter: Meter): void {
+  meter.collect(async (reading) => {
+    const total = reading.gauge("blumfeld_log_volume_bytes", "Size of the volume of a log directory.");
+    const free = reading.gauge("blumfeld_log_volume_free_bytes", "Free space on the volume of a log directory.");
+    for (const { path } of logManager.directories.filter(({ isOffline }) => !isOffline)) {
+      try {
+        total(disk.totalBytes(path), { logDirectory: path });
+        free(disk.freeBytes(path), { logDirectory: path });
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error;
+      }
+    }
+  });
 }

@@ -1,5 +1,6 @@
 // Serves the metrics over HTTP: /metrics for Prometheus and /metrics/kminion with KMinion's names. For process supervisors it serves /health, which is 503
-// until clients can connect, and /live, which answers as long as the event loop runs. Loads the HTTP server only when it is used.
+// until clients can connect, /in-sync, which is 503 until the node's replicas have caught up too, and /live, which
+// answers as long as the event loop runs. Loads the HTTP server only when it is used.
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 import { type MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { addressRefused } from "./start-refused.ts";
@@ -9,10 +10,16 @@ export interface MetricsPage {
   close(): Promise<void>;
 }
 
+const verdict = (trouble: string | null) => ({
+  contentType: "text/plain",
+  body: `${trouble ?? "ok"}\n`,
+  status: trouble === null ? 200 : 503,
+});
+
 export async function startMetricsPage(
   address: { readonly host: string; readonly port: number },
   { kminion, registry }: { readonly registry: MetricRegistry; readonly kminion: MetricRegistry },
-  isReady: () => boolean,
+  started: () => { replicasOutOfSync(): number } | null,
 ): Promise<MetricsPage> {
   const [{ listenHttp }, { measureProcess }] = await Promise.all([
     import("@blumfeld/host/http"),
@@ -22,10 +29,11 @@ export async function startMetricsPage(
     "/metrics": async () => ({ contentType: metricsContentType, body: await registry.parts() }),
     "/metrics/kminion": async () => ({ contentType: metricsContentType, body: await kminion.parts() }),
     "/live": () => ({ contentType: "text/plain", body: "ok\n" }),
-    "/health": () =>
-      isReady()
-        ? { contentType: "text/plain", body: "ok\n" }
-        : { contentType: "text/plain", body: "starting\n", status: 503 },
+    "/health": () => verdict(started() === null ? "starting" : null),
+    "/in-sync": () => {
+      const count = started()?.replicasOutOfSync();
+      return verdict(count === undefined ? "starting" : count > 0 ? `${count} replicas are not in sync` : null);
+    },
   }).catch((error: unknown) => {
     throw addressRefused(error, "metrics", address.host, address.port);
   });

@@ -6,6 +6,7 @@
 //        metadata shows the registration → take up partitions → unfence → ready.
 // Stop:  hand over partitions → close the listeners, finish appends → close the logs and mark them clean → close the controller's listeners →
 //        close the metadata log → release the locks.
+import { isDeepStrictEqual } from "node:util";
 import { Broker, type BrokerLoggers, followMovedReplica, named, takeDirectoryOffline } from "@blumfeld/broker";
 import { TopicWriter, type TopicWriterParts } from "@blumfeld/broker/audit";
 import { ControllerServer } from "@blumfeld/broker/controller/listener";
@@ -23,7 +24,7 @@ import {
   type Uuid,
 } from "@blumfeld/core/base";
 import { configResourceType, parseConfigResourceKey, type RegisteredEndpoint } from "@blumfeld/core/controller";
-import { LogDirectoryProblem, LogManager, type LogManagerOptions } from "@blumfeld/core/log";
+import { type LogConfig, LogDirectoryProblem, LogManager, type LogManagerOptions } from "@blumfeld/core/log";
 import {
   type BrokerSettings,
   cordonedDirectories,
@@ -33,14 +34,15 @@ import {
 } from "@blumfeld/core/model/settings";
 import type { MetadataRecordInit } from "@blumfeld/core/protocol";
 import type { Storage } from "@blumfeld/core/quorum";
-import { FileDisk, MemoryDisk } from "@blumfeld/host/disk";
+import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import type { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { brokerConfigFrom } from "./broker-config.ts";
-import { showControllerMetrics } from "./controller-metrics.ts";
+import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
+import { createFirstTopics, type FirstTopic } from "./first-topics.ts";
 import { cleanerSettingsFrom, logConfigFrom } from "./log-config.ts";
-import { showLogMetrics } from "./log-metrics.ts";
+import { showLogMetrics, showVolumeMetrics } from "./log-metrics.ts";
 import { openMetadataLog } from "./metadata-log.ts";
 import { followOpening, type OpeningProgress } from "./opening-progress.ts";
 import { remoteStorageFrom } from "./remote-storage.ts";
@@ -63,6 +65,7 @@ export interface NodeParts {
   readonly onFailure: (error: unknown) => void;
   /** Metadata records that a new cluster starts with. Ignored if the directories are formatted. */
   readonly firstRecords?: readonly MetadataRecordInit[] | undefined;
+  readonly topics?: readonly FirstTopic[] | undefined;
   /** A clock, disk and network to use instead of the machine's, for example in a simulation. */
   readonly ports?: NodePorts | undefined;
   /** Receives the broker before it starts, so that a simulation or a test can inspect it. */
@@ -90,6 +93,7 @@ export interface RunningNode {
   /** The port of the controller's first listener. */
   readonly controllerPort: number;
   readonly clusterId: string;
+  replicasOutOfSync(): number;
   close(): Promise<void>;
 }
 
@@ -140,7 +144,7 @@ interface Composition {
 
 async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<RunningNode, "close">> {
   const { isInMemory, logger, settings } = parts;
-  const disk: Disk = parts.ports?.disk ?? (isInMemory ? new MemoryDisk() : new FileDisk());
+  const disk: Disk = parts.ports?.disk ?? (isInMemory ? new MemoryDisk() : brokerDisk());
   const ports = { clock: systemClock, timers: systemTimers, random: systemRandom, ...parts.ports, disk, logger };
   const { release, storage } = openNodeStorage(settings, ports, parts.firstRecords);
   closers.push(release);
@@ -160,10 +164,12 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   showControllerMetrics(node, nodeId, parts.registry, ports.timers);
   const broker = isBroker ? await composeBroker(composition, node) : null;
   openAudit(composition, node, broker);
+  if (isBroker && parts.topics !== undefined) await createFirstTopics(node, parts.topics, ports);
   const { clusterId } = storage;
   const controllerPort = controllerServer?.port ?? 0;
   const { host, port } = broker === null ? { host: "127.0.0.1", port: controllerPort } : boundAddress(broker, settings);
-  return { host, port, controllerPort, bootstrap: formatHostAndPort(host, port), clusterId };
+  const address = { host, port, controllerPort, bootstrap: formatHostAndPort(host, port) };
+  return { ...address, clusterId, replicasOutOfSync: () => replicasOutOfSync(node.image, nodeId) };
 }
 
 /** Starts to write the audit log. Every node writes its own events to the audit topic. A controller without the broker role sends them to the brokers. */
@@ -273,6 +279,7 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
   });
   closers.push(() => logManager.close({ brokerEpoch: node.brokerEpoch }));
   showLogMetrics(logManager, registry);
+  if (!parts.isInMemory) showVolumeMetrics(logManager, ports.disk, registry);
   const directoryIds = storage.directories.map(({ directoryId }) => directoryId);
   // Schemas are validated on a separate thread, which simulated nodes do not have.
   const schemaValidator =
@@ -342,7 +349,13 @@ async function openLogs(
   const { logger, settings } = parts;
   const { nodeId } = settings.shape;
   const isTieringOn = settings.get("remote.log.storage.system.enable");
-  const configOf = (topic: string) => logConfigFrom(settings.topic(metadata.image.configs.topic(topic)), isTieringOn);
+  // The partitions of a topic are opened one after another. They share one object of settings, which saves memory.
+  let last: { readonly topic: string; readonly config: LogConfig } | null = null;
+  const configOf = (topic: string): LogConfig => {
+    const config = logConfigFrom(settings.topic(metadata.image.configs.topic(topic)), isTieringOn);
+    if (last?.topic !== topic || !isDeepStrictEqual(last.config, config)) last = { topic, config };
+    return last.config;
+  };
   // The log manager; null until it is open. If the last working log directory fails before that, `LogManager.open` rejects, and `parts.onFailure` is not
   // called.
   let opened: LogManager | null = null;

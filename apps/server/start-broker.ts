@@ -7,19 +7,22 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemRandom } from "@blumfeld/host/process";
 import { type FirstAccess, firstAccessRecords } from "./first-access.ts";
+import type { FirstTopic } from "./first-topics.ts";
 import { startMetricsPage } from "./metrics-page.ts";
-import { startNode } from "./node.ts";
+import { type RunningNode, startNode } from "./node.ts";
 import type { OpeningProgress } from "./opening-progress.ts";
 import { configureNode, type NodeOptions } from "./options.ts";
 
 export interface StartOptions extends NodeOptions {
   /** Users and ACLs for a new cluster. Ignored if the cluster exists already. */
   readonly firstAccess?: FirstAccess;
+  /** Topics that the broker creates before it is ready. Those that exist stay as they are. */
+  readonly topics?: readonly FirstTopic[];
   /** Receives the node's log. Default: a silent logger. */
   readonly logger?: Logger;
   /** The loggers of `createProcessLogger`, so that Kafka's tools can change their levels while the node runs. */
   readonly loggers?: BrokerLoggers;
-  /** The address that serves /metrics, /metrics/kminion, /health and /live. Default: none. */
+  /** The address that serves /metrics, /metrics/kminion, /health, /in-sync and /live. Default: none. */
   readonly metrics?: { readonly host: string; readonly port: number } | null;
   /** Called while the node opens its logs, with the number of logs that are open. Opening them takes long only after an unclean stop. */
   readonly onProgress?: (progress: OpeningProgress) => void;
@@ -71,11 +74,11 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     options.onFailure?.(error);
     close().catch((err: unknown) => logger.error({ err }, "the node did not close cleanly"));
   };
-  let isReady = false;
+  let started: RunningNode | null = null;
   // The metrics page starts before the node, so that a long recovery can be watched.
   const kminion = new MetricRegistry();
   const registries = { registry, kminion };
-  const page = options.metrics == null ? null : await startMetricsPage(options.metrics, registries, () => isReady);
+  const page = options.metrics == null ? null : await startMetricsPage(options.metrics, registries, () => started);
   const { firstAccess, loggers, onProgress, schemaRegistryUrl } = options;
   const firstRecords = firstAccess === undefined ? [] : firstAccessRecords(firstAccess, systemRandom);
   const parts = {
@@ -85,6 +88,7 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     loggers,
     ...registries,
     firstRecords,
+    topics: options.topics,
     onFailure,
     onProgress,
     schemaRegistryUrl,
@@ -93,7 +97,7 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     await page?.close();
     throw error;
   });
-  isReady = true;
+  started = node;
   if (!crc32cIsNative())
     logger.warn(
       { package: "@node-rs/crc32" },

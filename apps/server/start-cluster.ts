@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import type { Broker } from "@blumfeld/broker";
 import { type Logger, randomUuid } from "@blumfeld/core/base";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";
-import { FileDisk, MemoryDisk } from "@blumfeld/host/disk";
+import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
@@ -123,7 +123,7 @@ function dataDirectoryOf({ dataDirectory }: ClusterOptions, ports: NodePorts, lo
 
 function machinePorts(storage: "memory" | "file"): (nodeId: number) => NodePorts {
   return () => ({
-    disk: storage === "memory" ? new MemoryDisk() : new FileDisk(),
+    disk: storage === "memory" ? new MemoryDisk() : brokerDisk(),
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,

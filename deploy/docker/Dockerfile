@@ -1,17 +1,23 @@
-# One broker in a container: docker build -f deploy/docker/Dockerfile -t blumfeld . && docker run -p 9092:9092 -v blumfeld:/var/lib/blumfeld blumfeld
-# KAFKA_* variables set the broker's settings, as in the image apache/kafka. compose.yaml adds the services.
+# A node or one of the services: docker build -f deploy/docker/Dockerfile -t blumfeld .
+# It takes the variables of the images of Apache Kafka and Confluent: docs/deployment/docker.md
 FROM node:22-bookworm-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci && npm run executable -- /out/blum
 
 FROM debian:bookworm-slim
+# The health checks of existing compose files often call curl or nc.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl netcat-openbsd && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out/blum /usr/local/bin/blum
 COPY --from=build /out/blum.LICENSES.txt /usr/local/share/doc/blumfeld/LICENSES.txt
-RUN useradd --uid 10001 --home-dir /var/lib/blumfeld --create-home blumfeld
+COPY deploy/docker/entrypoint.sh /usr/local/lib/blumfeld/entrypoint.sh
+COPY deploy/docker/install.sh /usr/local/lib/blumfeld/install.sh
+RUN sh /usr/local/lib/blumfeld/install.sh
 USER 10001
+WORKDIR /var/lib/blumfeld
 VOLUME /var/lib/blumfeld
 EXPOSE 9092 9400
-# Clients are answered with the address that they dialled.
-ENTRYPOINT ["blum"]
-CMD ["start", "--env", "--data", "/var/lib/blumfeld/data", "--listen", "0.0.0.0:9092", "--set", "advertised.listeners=PLAINTEXT://auto:9092", "--metrics", "0.0.0.0:9400"]
+# Recovery after a crash may take minutes. Failures during the start period do not count.
+HEALTHCHECK --interval=10s --timeout=10s --start-period=10m CMD ["blum", "container", "health"]
+ENTRYPOINT ["/usr/local/lib/blumfeld/entrypoint.sh"]
+CMD ["container", "run"]

@@ -8,11 +8,15 @@ services:
       - --env
       - --data=/var/lib/blumfeld/data
       - --listen=0.0.0.0:9092
+      - --metrics=0.0.0.0:9400
       - --with=all
       # Without this, the services listen on the container's own loopback address, which no published port reaches.
       - --services-host=0.0.0.0
     environment:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://auto:9092
+    healthcheck:
+      # The console starts after all other services.
+      test: [CMD, blum, container, health, "http://127.0.0.1:9400/health", "http://127.0.0.1:8080/health"]
     ports:
       - 127.0.0.1:9092:9092 # Kafka
       - 127.0.0.1:8080:8080 # web console

@@ -372,6 +372,9 @@ function peerFetchFrom(
 /** Declares the routes that every service has, unless the service has declared them itself. */
 function declareOwnRoutes(routes: HttpService, metrics: MetricRegistry, started: () => StartedService | null): void {
   const plain = { "content-type": "text/plain" };
+  metrics.gauge("blumfeld_service_healthy", "1 if the service can do its work, 0 while /health says why not.", () =>
+    Number((started()?.trouble?.() ?? null) === null),
+  );
   if (!routes.has("/live"))
     routes.route("GET", "/live", { isOpen: true }, () => answer({ headers: plain, body: "ok\n" }));
   if (!routes.has("/health"))

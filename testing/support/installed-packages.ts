@@ -20,6 +20,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { cached, projectDir } from "../commands/compat/runner/cache.ts";
 import { mustRun } from "../commands/compat/runner/process.ts";
+import { briefRunFlags } from "./brief-runs.ts";
 
 /** The folder of an installed project that holds the tarballs, to which its package.json refers. */
 export const tarballsFolder = ".tarballs";
@@ -40,15 +41,19 @@ export async function installedProject(): Promise<string> {
  * that the manual and the examples import, and @blumfeld/kafkajs under the name `kafkajs`.
  */
 export async function developerProject(): Promise<string> {
+  return copyOf(await developerInstallation());
+}
+
+/** Packs and installs all that the projects are copied from. Returns its folder in the cache. */
+export async function developerInstallation(): Promise<string> {
   const hash = sourcesHash();
   const base = await installation(hash);
-  const made = await cached("installed-packages-and-tools", hash, async (folder) => {
+  return cached("installed-packages-and-tools", hash, async (folder) => {
     copyTree(base, folder);
     const kafkajs = readdirSync(join(folder, tarballsFolder)).find((name) => name.startsWith("blumfeld-kafkajs-"));
     const others = [...developerTools.map(withLockedVersion), "@opentelemetry/api@1.9.0"];
     await npmInstall(folder, [`kafkajs@file:${tarballsFolder}/${kafkajs}`, ...others]);
   });
-  return copyOf(made);
 }
 
 const developerTools = [
@@ -64,7 +69,8 @@ function withLockedVersion(name: string): string {
 function installation(hash: string): Promise<string> {
   return cached("installed-packages", hash, async (folder) => {
     const packed = join(folder, tarballsFolder);
-    await mustRun(process.execPath, ["--import", "tsx", "tools/package/main.ts", packed], { cwd: projectDir });
+    const pack = [...briefRunFlags, "--import", "tsx", "tools/package/main.ts", packed];
+    await mustRun(process.execPath, pack, { cwd: projectDir });
     for (const name of readdirSync(packed)) if (!name.endsWith(".tgz")) rmSync(join(packed, name), { recursive: true });
     writeFileSync(join(folder, "package.json"), '{ "name": "user", "private": true, "type": "module" }\n');
     await npmInstall(

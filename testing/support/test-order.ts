@@ -1,41 +1,65 @@
-// The order of test files. A run ends sooner if its longest files start first. Vitest knows their times only from an
-// earlier run, and in a fresh clone it goes by their size, but the longest tests are often small files.
+// The order of test files. A run ends sooner if its long files start early. Vitest knows their times only from an
+// earlier run, and in a fresh clone it goes by their size, but the longest tests are often small files. The long files
+// mostly compute and the short ones mostly wait, so the two kinds run side by side.
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** These start first in their project, in this order. A new file belongs here if it takes a twentieth of its tier. */
-export const longestFiles: readonly string[] = [
-  "testing/commands/released/platform/sample.test.ts",
-  "testing/suites/whole/all-services.test.ts",
-  "testing/commands/sim/simulation.sim.ts",
-  "testing/commands/sim/cluster/scenarios.sim.ts",
+/**
+ * The long files in the order of their start, with the seconds that each takes in a whole run on two cores, hooks
+ * included. A new file belongs here if it takes more than half a minute.
+ */
+export const longestFiles: Readonly<Record<string, number>> = {
+  "testing/suites/whole/all-services.test.ts": 30,
+  "testing/commands/sim/simulation.sim.ts": 20,
+  "testing/commands/sim/cluster/scenarios.sim.ts": 10,
   // The first of the system tests packs the tarballs. Those that need them come late enough not to wait for it.
-  "tools/package/command.system.test.ts",
-  "testing/suites/rights/matrix.test.ts",
-  "testing/commands/schedules/schedules.system.test.ts",
-  "testing/commands/compat/cdc/postgres-cases.system.test.ts",
-  "testing/commands/compat/console/pages.system.test.ts",
-  "testing/suites/pipeline/pipeline.test.ts",
-  "testing/commands/examples/examples.system.test.ts",
-  "testing/commands/types/types.system.test.ts",
-  "tools/package/package.system.test.ts",
-  "testing/commands/compat/connect/jdbc.system.test.ts",
-  "testing/commands/examples/manual.system.test.ts",
-  "testing/commands/compat/connect/lake.system.test.ts",
-  "tools/package/plug-in.system.test.ts",
-  "testing/suites/transcripts/transcripts.test.ts",
-  "tools/executable/executable.system.test.ts",
-  "testing/suites/sql/killed-jobs.test.ts",
-  "testing/suites/security/cluster.test.ts",
-  "testing/suites/service/beside-broker.test.ts",
-  "apps/cli/cluster/supervisor.system.test.ts",
-  "testing/suites/streams/streams-kills.test.ts",
-  "testing/commands/compat/cdc/mariadb.system.test.ts",
-  "testing/commands/compat/cdc/mariadb-in-use.system.test.ts",
-];
+  "tools/package/command.system.test.ts": 40,
+  "testing/suites/foreign-clients/clients.test.ts": 360,
+  "testing/suites/rights/matrix.test.ts": 300,
+  "testing/commands/compat/cdc/postgres-cases.system.test.ts": 130,
+  "testing/suites/pipeline/pipeline.test.ts": 250,
+  "testing/commands/schedules/schedules.system.test.ts": 130,
+  "testing/commands/examples/examples.system.test.ts": 180,
+  "testing/commands/compat/console/pages.system.test.ts": 150,
+  "tools/package/package.system.test.ts": 110,
+  "testing/commands/examples/manual.system.test.ts": 110,
+  "testing/commands/types/types.system.test.ts": 90,
+  "tools/package/plug-in.system.test.ts": 80,
+  "testing/commands/compat/connect/jdbc.system.test.ts": 70,
+  "tools/executable/executable.system.test.ts": 70,
+  "testing/commands/compat/connect/lake.system.test.ts": 60,
+  "testing/suites/transcripts/transcripts.test.ts": 50,
+  "tools/package/contents.system.test.ts": 50,
+  "testing/suites/sql/killed-jobs.test.ts": 50,
+  "testing/suites/security/cluster.test.ts": 40,
+  "testing/suites/service/beside-broker.test.ts": 40,
+  "platform/sql/jobs/kills.system.test.ts": 40,
+  "testing/commands/released/platform/sample.system.test.ts": 40,
+  "testing/suites/streams/streams-tasks.test.ts": 40,
+  "testing/suites/sql/rights.test.ts": 30,
+  "apps/cli/cluster/supervisor.system.test.ts": 30,
+  "testing/suites/streams/streams-kills.test.ts": 30,
+  "testing/commands/compat/cdc/mariadb.system.test.ts": 30,
+  "testing/commands/compat/cdc/mariadb-in-use.system.test.ts": 30,
+};
 
-function rankOf({ moduleId }: TestSpecification): number {
-  const at = longestFiles.findIndex((path) => moduleId.endsWith(`/${path}`));
-  return at < 0 ? longestFiles.length : at;
+/** So many long files start at once. */
+const firstCount = 3;
+/** The last long file starts before this share of the short files has, so that the run ends with short ones. */
+const mixedShare = 0.7;
+
+/** Spreads the long files among the short ones. The longer a file takes, the more short ones start while it runs. */
+function mixed(files: readonly TestSpecification[]): TestSpecification[] {
+  const long = Object.entries(longestFiles).flatMap(([path, seconds]) =>
+    files.filter(({ moduleId }) => moduleId.endsWith(`/${path}`)).map((file) => ({ file, seconds })),
+  );
+  const order = files.filter((file) => !long.some((each) => each.file === file));
+  const shortsPerSecond = order.length / long.reduce((sum, { seconds }) => sum + seconds, 0);
+  let shortsBefore = 0;
+  for (const [at, { file }] of long.entries()) {
+    shortsBefore += (long[at - firstCount]?.seconds ?? 0) * shortsPerSecond;
+    order.splice(at + Math.floor(mixedShare * shortsBefore), 0, file);
+  }
+  return order;
 }
 
 export class LongestFirst extends BaseSequencer {
@@ -43,8 +67,6 @@ export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
     const projects = [...new Set(sorted.map(({ project }) => project))];
-    return projects.flatMap((project) =>
-      sorted.filter((file) => file.project === project).sort((one, other) => rankOf(one) - rankOf(other)),
-    );
+    return projects.flatMap((project) => mixed(sorted.filter((file) => file.project === project)));
   }
 }

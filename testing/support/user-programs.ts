@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { transformSync } from "esbuild";
 import { run } from "../commands/compat/runner/process.ts";
+import { briefRunFlags } from "./brief-runs.ts";
 
 /** Writes files by their paths in the project. */
 export function writeInto(project: string, files: Readonly<Record<string, string>>): void {
@@ -15,9 +16,15 @@ export function writeInto(project: string, files: Readonly<Record<string, string
 
 const strict = "--noEmit --strict --target es2023 --lib es2023,esnext.disposable --module nodenext --types node";
 
+/** The arguments with which Node.js runs the project's compiler. */
+export const compilerOf = (project: string): string[] => [
+  ...briefRunFlags,
+  join(project, "node_modules", "typescript", "bin", "tsc"),
+];
+
 /** Type-checks the files in one run of the project's compiler. Returns its errors, each beginning with its file. */
 export async function typeErrors(project: string, files: readonly string[], ...flags: string[]): Promise<string[]> {
-  const args = [join("node_modules", "typescript", "bin", "tsc"), ...strict.split(" "), ...flags, ...files];
+  const args = [...compilerOf(project), ...strict.split(" "), ...flags, ...files];
   const { code, output } = await run(process.execPath, args, { cwd: project });
   if (code !== 0 && !output.includes("error TS")) throw new Error(`tsc ended with code ${code}:\n${output}`);
   return output.split(/\n(?! )/).filter((error) => error !== "");

@@ -1,4 +1,4 @@
-// Generates docs/cli.md from the `--help` text of every command.
+// Generates a page in docs/cli for each command from its `--help` text, and their index docs/cli.md.
 
 import { commandTable } from "@blumfeld/cli/command-table.ts";
 import { kafkaToolTable } from "@blumfeld/cli/kafka-scripts/tool-table.ts";
@@ -34,29 +34,50 @@ function helpOf(command: Command): string {
   return text.trimEnd();
 }
 
-export async function cliDocument(): Promise<string> {
-  const sections: string[] = [];
+/** A heading and the help of a command, followed by those of its subcommands. */
+function sectionsOf(command: Command, words: readonly string[]): string[] {
+  return [
+    `${"#".repeat(words.length)} blum ${words.join(" ")}\n\n\`\`\`text\n${helpOf(command)}\n\`\`\`\n`,
+    ...command.commands.flatMap((child) => sectionsOf(child, [...words, child.name()])),
+  ];
+}
+
+/** The pages by their paths in docs/. */
+export async function cliDocuments(): Promise<Record<string, string>> {
+  const pages: Record<string, string> = { "cli.md": indexDocument() };
   for (const row of commandTable) {
     const program = await createProgram(io, row);
     const command = program.commands.find((one) => one.name() === row.name)!;
-    sections.push(`## blum ${row.name}\n\n\`\`\`text\n${helpOf(command)}\n\`\`\`\n`);
-    for (const child of command.commands)
-      sections.push(`### blum ${row.name} ${child.name()}\n\n\`\`\`text\n${helpOf(child)}\n\`\`\`\n`);
+    pages[`cli/${row.name}.md`] = [
+      ...sectionsOf(command, [row.name]),
+      "Generated from the command's help by `npm run codegen`. [All commands](../cli.md).\n",
+    ].join("\n");
   }
+  return pages;
+}
+
+function indexDocument(): string {
   return `# The blum command
 
 Generated from the commands' own help by \`npm run codegen\`.
 
-- Results go to standard output: tables for people, \`--json\` for programs. What went wrong goes to standard error, with the next step.
+- Results go to standard output: tables for people, \`--json\` for programs. What went wrong goes to standard error, with
+  the next step.
 - Exit codes: 0 done, 1 failed, 2 called wrongly, 130 interrupted twice.
-- \`--bootstrap HOST:PORT\` or \`BLUM_BOOTSTRAP\` names the cluster; 127.0.0.1:9092 without either.
+- The commands work with any Kafka cluster. \`--bootstrap HOST:PORT\` or \`BLUM_BOOTSTRAP\` names it; 127.0.0.1:9092
+  without either.
 - \`blum completion bash|zsh|fish\` prints what a shell needs to complete commands and options.
 
-${sections.join("\n")}
+## Commands
+
+| command | what it does |
+| --- | --- |
+${commandTable.map(({ name, summary }) => `| [\`blum ${name}\`](cli/${name}.md) | ${summary} |`).join("\n")}
+
 ## Kafka's own tools
 
-Scripts that call Apache Kafka's tools keep working with \`blum\` before the name, with or without \`.sh\`: the same options, the same output, at any Kafka
-cluster, in a tenth of a second. \`--help\` shows each tool's options.
+Scripts that call Apache Kafka's tools keep working with \`blum\` before the name, with or without \`.sh\`: the same
+options, the same output, at any Kafka cluster, in a tenth of a second. \`--help\` shows each tool's options.
 
 | tool | what it does |
 | --- | --- |

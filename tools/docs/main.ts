@@ -1,10 +1,11 @@
 // Writes the generated documents. With --check it lists those that are not current instead. Part of `npm run codegen`.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cliDocument } from "./cli.ts";
+import { cliDocuments } from "./cli.ts";
 import { compatibilityDocument } from "./compatibility.ts";
 import { configurationDocument } from "./configuration.ts";
+import { dashboardDocuments } from "./dashboards.ts";
 import { errorsDocument } from "./errors.ts";
 import { ksqlFunctionsDocument } from "./ksql-functions.ts";
 import { metricsDocument } from "./metrics.ts";
@@ -14,7 +15,8 @@ import { sqlFunctionsDocument } from "./sql-functions.ts";
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const docs = join(root, "docs");
 const documents: Readonly<Record<string, string>> = {
-  "cli.md": await cliDocument(),
+  ...(await cliDocuments()),
+  ...dashboardDocuments(),
   "compatibility.md": compatibilityDocument(root),
   "configuration.md": configurationDocument(),
   "errors.md": errorsDocument(),
@@ -28,10 +30,15 @@ const wrong = Object.entries(documents).filter(([name, text]) => {
   const path = join(docs, name);
   return !existsSync(path) || readFileSync(path, "utf8") !== text;
 });
+const ofRemovedCommands = readdirSync(join(docs, "cli"))
+  .map((file) => `cli/${file}`)
+  .filter((name) => !(name in documents));
+const changed = [...wrong.map(([name]) => name), ...ofRemovedCommands];
 if (process.argv.includes("--check")) {
-  for (const [name] of wrong) process.stdout.write(`docs/${name} is not current; run npm run codegen\n`);
-  process.exitCode = wrong.length === 0 ? 0 : 1;
+  for (const name of changed) process.stdout.write(`docs/${name} is not current; run npm run codegen\n`);
+  process.exitCode = changed.length === 0 ? 0 : 1;
 } else {
   for (const [name, text] of wrong) writeFileSync(join(docs, name), text);
-  process.stdout.write(`docs: ${wrong.length === 0 ? "all current" : wrong.map(([name]) => name).join(", ")}\n`);
+  for (const name of ofRemovedCommands) rmSync(join(docs, name));
+  process.stdout.write(`docs: ${changed.length === 0 ? "all current" : changed.join(", ")}\n`);
 }

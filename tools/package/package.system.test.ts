@@ -6,7 +6,7 @@ import { developerProject, installMsMax } from "@blumfeld/testing/support/instal
 import { installed, printedBy, typeErrors, withoutTypes, writeInto } from "@blumfeld/testing/support/user-programs.ts";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { publishedPackages } from "./packages.ts";
+import { publishedPackages, version } from "./packages.ts";
 
 const program = `import { Consumer, KafkaError, Producer } from "@blumfeld/client";
 import { startBroker } from "blumfeld";
@@ -208,7 +208,7 @@ test.each([
 });
 
 test("the command runs", async () => {
-  expect(await mustRun("npx", ["--no", "--", "blum", "--version"], { cwd: folder })).toContain("0.1.0");
+  expect(await mustRun("npx", ["--no", "--", "blum", "--version"], { cwd: folder })).toContain(version);
 });
 
 test("an older program gets kafkajs by require, and nothing else", async () => {

@@ -6,7 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mustRun } from "@blumfeld/testing/commands/compat/runner/process.ts";
 import { developerProject, installMsMax, tarballsFolder } from "@blumfeld/testing/support/installed-packages.ts";
-import { installed, installedBlum, printedBy, typeErrors, writeInto } from "@blumfeld/testing/support/user-programs.ts";
+import {
+  compilerOf,
+  installed,
+  installedBlum,
+  printedBy,
+  typeErrors,
+  writeInto,
+} from "@blumfeld/testing/support/user-programs.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { version } from "./packages.ts";
 
@@ -60,7 +67,7 @@ test("new plug-ins of all kinds build, pass their tests, and run in a worker", {
     expect(await command(folder, process.execPath, blum, "connector", "new", name, "--kind", kind)).toContain(kind);
     const project = join(folder, name.replace(/^.*\//, ""));
     await unpackInto(project, "@blumfeld/connect", kit);
-    await command(project, process.execPath, join(folder, "node_modules", "typescript", "bin", "tsc"));
+    await command(project, process.execPath, ...compilerOf(folder));
     expect(await command(project, process.execPath, "--test", "dist/index.test.js")).toMatch(/fail 0/);
     await command(project, "npm", "pack", "--silent", "--ignore-scripts");
     await unpackInto(worker, name, join(project, readdirSync(project).find((file) => file.endsWith(".tgz"))!));

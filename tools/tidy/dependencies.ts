@@ -38,7 +38,7 @@ const usedWithoutImport: Readonly<Record<string, readonly string[]>> = {
     "@types/node",
     "kafkajs",
   ],
-  "core/": codecs,
+  "core/": [...codecs, "koffi"],
   "host/": ["koffi"],
   // For host, pino is optional. The package blumfeld always logs with it.
   "apps/server/": ["pino"],

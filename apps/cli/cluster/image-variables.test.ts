@@ -1,12 +1,16 @@
 // Tests `blum start --env` and the names of its variables.
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { expect, onTestFinished, test } from "vitest";
 import { runBlum } from "../main.ts";
-import { imageVariablesIn } from "./image-variables.ts";
+import { serviceTable } from "../services/service-table.ts";
+import { removeZooKeeper } from "./image-listeners.ts";
+import { imageRoleIn, imageServices, roleNameIn } from "./image-roles.ts";
+import { readJaasFile, readKeyStores } from "./image-secrets.ts";
+import { imageVariablesIn, topicsIn } from "./image-variables.ts";
 
 test("names are read as the image apache/kafka reads them", () => {
   const { forJava, settings } = imageVariablesIn({
@@ -40,7 +44,7 @@ async function startedWith(environment: CliIo["environment"], ...flags: readonly
   const { bootstrap, clusterId } = JSON.parse(ready) as { bootstrap: string; clusterId: string };
   try {
     await using admin = new Admin({ bootstrapServers: bootstrap });
-    await admin.createTopics([{ name: "new" }]);
+    if (environment.KAFKA_CREATE_TOPICS === undefined) await admin.createTopics([{ name: "new" }]);
     return { clusterId, partitions: (await admin.describeTopics(["new"]))[0]!.partitions.length, error };
   } finally {
     stop();
@@ -73,4 +77,72 @@ test("variables can describe the whole node, and CLUSTER_ID formats its director
     KAFKA_NUM_PARTITIONS: "3",
   };
   expect(await startedWith(environment, "--env")).toMatchObject({ clusterId: environment.CLUSTER_ID, partitions: 3 });
+});
+
+test("a broker of a ZooKeeper cluster becomes a single node, and has its topics when it is ready", async () => {
+  const environment = {
+    KAFKA_BROKER_ID: "4",
+    KAFKA_ZOOKEEPER_CONNECT: "127.0.0.1:2181",
+    KAFKA_LISTENERS: "PLAINTEXT://127.0.0.1:0",
+    KAFKA_CREATE_TOPICS: "other, new:4:1:compact",
+  };
+  expect(await startedWith(environment, "--env")).toMatchObject({
+    partitions: 4,
+    error: expect.stringContaining("zookeeper.connect have no effect. This node is a cluster of its own"),
+  });
+  await expect(startedWith({ KAFKA_CREATE_TOPICS: ".." }, "--env")).rejects.toThrow("the topic .. cannot be created");
+  expect(() => topicsIn({ KAFKA_CREATE_TOPICS: "a:0" })).toThrow("KAFKA_CREATE_TOPICS has a:0");
+  const several = { "zookeeper.connect": "z", "offsets.topic.replication.factor": "3" };
+  expect(() => removeZooKeeper(new Map(Object.entries(several)))).toThrow("needs several brokers");
+});
+
+test("passwords and logins are read from their files", () => {
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-env-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const plain = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_a="x;}//{"';
+  const scram = "org.apache.kafka.common.security.scram.ScramLoginModule required";
+  writeFileSync(
+    join(folder, "jaas"),
+    `// a; {\nKafkaServer { ${plain}; };\nb.KafkaServer {\n${scram}; };\nClient { c; };`,
+  );
+  writeFileSync(join(folder, "password"), " secret\n");
+  const given = {
+    listeners: "A://:1,B://:2",
+    "listener.name.b.scram-sha-256.sasl.jaas.config": "own",
+  };
+  const pairs = new Map(Object.entries({ ...given, "ssl.key.credentials": join(folder, "password") }));
+  readKeyStores(pairs);
+  readJaasFile(pairs, `-Xmx1g -Djava.security.auth.login.config=${join(folder, "jaas")}`);
+  expect(Object.fromEntries(pairs)).toEqual({
+    ...given,
+    "ssl.key.password": " secret",
+    "listener.name.a.plain.sasl.jaas.config": `${plain};`,
+    "listener.name.b.scram-sha-512.sasl.jaas.config": `${scram};`,
+  });
+  expect(() => readKeyStores(new Map([["ssl.key.credentials", join(folder, "none")]]))).toThrow(
+    "KAFKA_SSL_KEY_CREDENTIALS names",
+  );
+});
+
+test("the variables say what a container runs, and where its health is asked for", () => {
+  expect(Object.keys(imageServices)).toEqual(serviceTable.map(({ name }) => name));
+  const rest = { KAFKA_REST_BOOTSTRAP_SERVERS: "a:1" };
+  expect([{}, rest, { ...rest, KAFKA_LISTENERS: "A://:1" }, { BLUM_SERVICE: "sql" }].map(roleNameIn)).toEqual([
+    "broker",
+    "rest",
+    "broker",
+    "sql",
+  ]);
+  expect(() => roleNameIn({ ...rest, KSQL_BOOTSTRAP_SERVERS: "a:1" })).toThrow("several services: rest, ksql");
+  expect(() => roleNameIn({ BLUM_SERVICE: "zookeeper" })).toThrow("does not exist");
+  const urls = [
+    { ...rest, KAFKA_REST_PORT: "tcp://10.0.0.1:1" },
+    { CONNECT_BOOTSTRAP_SERVERS: "a:1", CONNECT_REST_PORT: "28083" },
+    { MQTT_BOOTSTRAP_SERVERS: "a:1", MQTT_LISTENERS: "mqtts://gateway:8883,mqtt://:1883" },
+  ].map((environment) => imageRoleIn(environment).healthUrl);
+  expect(urls).toEqual([
+    "http://127.0.0.1:8082/health",
+    "http://127.0.0.1:28083/health",
+    "https://gateway:8883/health",
+  ]);
 });

@@ -1,15 +1,19 @@
 // Reads a broker's settings from environment variables that are named as in the container image apache/kafka.
 import { typeOfBrokerSetting } from "@blumfeld/core/model/settings";
-import type { CliIo } from "@blumfeld/terminal/io";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import type { FirstTopic } from "blumfeld";
+import { jaasOption } from "./image-secrets.ts";
 import { supervisedVariable } from "./supervised.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const prefix = "KAFKA_";
 /** The image's variables that configure its JVM and its logging library. */
-const ofJava = /^KAFKA_((\w+_)?OPTS|(TOOLS_)?LOG4J_\w+|JMX_\w+)$/;
-/** The image's own version, and what Kubernetes sets if a service is called `kafka` or `kafka-…`. */
-const noSetting = /^KAFKA_(VERSION|(\w+_)?(PORT|SERVICE_HOST|SERVICE_PORT_\w+|PORT_\d+_(TCP|UDP)\w*))$/;
+const ofJava = /^KAFKA_((\w+_)?OPTS|(TOOLS_)?LOG4J_\w+|JMX_\w+|METRIC_REPORTERS)$/;
+/** The image's own version, the topics to create, the REST proxy's settings, and what Kubernetes sets if a service is called `kafka` or `kafka-…`. */
+const noSetting =
+  /^KAFKA_(?!JMX_)(VERSION|CREATE_TOPICS|REST_\w+|(\w+_)?(PORT|SERVICE_HOST|SERVICE_PORT_\w+|PORT_\d+_(TCP|UDP)\w*))$/;
 const separators: Readonly<Record<string, string>> = { _: ".", __: "_", ___: "-" };
 
 export interface ImageVariables {
@@ -26,12 +30,34 @@ export function imageVariablesIn(environment: Environment): ImageVariables {
       .slice(prefix.length)
       .toLowerCase()
       .replaceAll(/_{1,3}/g, (lines) => separators[lines]!);
+  const isOnlyJaas = (name: string): boolean =>
+    name === "KAFKA_OPTS" && environment[name]?.replace(jaasOption, "").trim() === "";
   return {
     settings: new Map(
       names.filter((name) => !ofJava.test(name)).map((name) => [settingOf(name), environment[name] ?? ""]),
     ),
-    forJava: names.filter((name) => ofJava.test(name)),
+    forJava: names.filter((name) => ofJava.test(name) && !isOnlyJaas(name)),
   };
+}
+
+/** Parses KAFKA_CREATE_TOPICS: `NAME[:PARTITIONS[:REPLICAS[:CLEANUP_POLICY]]]`, separated by commas or lines. */
+export function topicsIn({ KAFKA_CREATE_TOPICS: list = "" }: Environment): FirstTopic[] {
+  return list
+    .split(/[\s,]+/)
+    .filter((entry) => entry !== "")
+    .map((entry) => {
+      const [, name, partitions, replicas, policy] =
+        /^([\w.-]+)(?::([1-9]\d{0,8})?(?::([1-9]\d{0,3})?(?::(compact|delete))?)?)?$/.exec(entry) ?? [];
+      if (name === undefined)
+        throw new CliFailure(
+          `KAFKA_CREATE_TOPICS has ${entry}, which is not NAME:PARTITIONS:REPLICAS:CLEANUP_POLICY`,
+          "write it as orders:6:1,customers:3:1:compact; only the name is required",
+          exitCode.usage,
+        );
+      const [count, factor] = [partitions, replicas].map((text) => (text === undefined ? undefined : Number(text)));
+      const configs = policy === undefined ? undefined : { "cleanup.policy": policy };
+      return { name, partitions: count, replicationFactor: factor, configs };
+    });
 }
 
 /**
@@ -39,6 +65,7 @@ export function imageVariablesIn(environment: Environment): ImageVariables {
  */
 export function warnOfVariables({ environment, error }: CliIo): void {
   const names = [...imageVariablesIn(environment).settings.keys()].filter((name) => typeOfBrokerSetting(name) !== null);
+  if (environment.KAFKA_CREATE_TOPICS) names.push("new topics");
   if (names.length > 0 && environment[supervisedVariable] !== "1")
     error(`blum: the KAFKA_* variables for ${names.join(", ")} have no effect without --env\n`);
 }

@@ -19,8 +19,12 @@ import { Command } from "commander";
 import { type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
 import { MessageFormat } from "../records/message-format.ts";
 import { messageToJson } from "../records/message-json.ts";
+import type { SchemaFlags } from "../records/schema-flags.ts";
+import { type DecodedParts, SchemaOutput } from "../records/schema-output.ts";
+import { withRegistryAddress } from "../schema/registry-flags.ts";
 
-interface ConsumeFlags extends PropertyFlags {
+interface ConsumeFlags extends PropertyFlags, SchemaFlags {
+  readonly decode?: boolean;
   readonly from?: string;
   readonly until?: string;
   readonly exit?: boolean;
@@ -41,10 +45,13 @@ Examples:
   blum consume orders --from -10 -e                        the last ten of each partition
   blum consume orders --from @2024-03-01 --until @2024-03-02
   blum consume orders -c 5 -f '%t-%p@%o %k: %s (%T)\\n'
-  blum consume orders -e --json | jq .value
+  blum consume orders -e --json --decode | jq .value
   blum consume orders -G billing                           as a member of a group: resumes at the group's offsets
 
-Format: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, %K %S lengths, %R length in 4 bytes.`;
+Format: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, %K %S lengths, %R length in 4 bytes.
+
+Keys and values that name a schema of the registry (Avro, Protobuf, JSON Schema) are printed as JSON. --json and formats with %R are for exact copies,
+so they keep the stored bytes unless --decode or --registry is given.`;
 
 /** If the cluster does not know a topic, keep asking for this long, because the topic may just have been created. */
 const topicWaitMsMax = 5000;
@@ -64,10 +71,14 @@ export function createConsumeCommand(io: CliIo): Command {
     .option("-K, --key-delimiter <text>", "print the key and this delimiter before the value")
     .option("--null-text <text>", "the text for a null key or value", "")
     .option("--isolation <level>", "read_committed or read_uncommitted (default)")
+    .option("--raw", "print the stored bytes of keys and values that have a schema")
+    .option("--decode", "decode them with --json too")
     .option("-q, --quiet", "print only records")
     .option("-X, --property <name=value>", "a consumer setting by Kafka's name; may be repeated", collect)
     .addHelpText("after", examples);
-  return withConnection(command).action((topics: string[], flags: ConsumeFlags) => consume(io, topics, flags));
+  return withRegistryAddress(withConnection(command)).action((topics: string[], flags: ConsumeFlags) =>
+    consume(io, topics, flags),
+  );
 }
 
 async function consume(io: CliIo, topics: readonly string[], flags: ConsumeFlags): Promise<void> {
@@ -75,7 +86,7 @@ async function consume(io: CliIo, topics: readonly string[], flags: ConsumeFlags
   const until = flags.until !== undefined ? placeOption("--until", flags.until) : flags.exit === true ? "end" : null;
   const countMax = wholeNumberOption("--count", flags.count, 1) ?? Number.POSITIVE_INFINITY;
   const partitions = flags.partition?.map((text) => wholeNumberOption("--partition", text, 0)!);
-  const write = writerOf(flags, io.isTerminal);
+  const { schemas, write } = writerOf(io, flags);
   const consumer = asUsage(() => new Consumer(consumerOptions(io, flags)));
   const stop = new AbortController();
   const stopListening = io.onStopSignal(() => stop.abort());
@@ -100,7 +111,8 @@ async function consume(io: CliIo, topics: readonly string[], flags: ConsumeFlags
       const { topic, partition } = batch;
       for (const message of batch) {
         if (message.offset >= last || stop.signal.aborted) break;
-        write(sink, message);
+        const decoding = schemas?.decode(message);
+        write(sink, message, decoding == null ? undefined : await decoding);
         count++;
         bytes += Math.max(0, message.keyLength) + Math.max(0, message.valueLength);
         if (flags.group !== undefined) written.set(keyOf(batch), { topic, partition, offset: message.offset + 1 });
@@ -150,13 +162,25 @@ function checkGroupFlags({ from, until, exit, partition }: ConsumeFlags): void {
   if (from !== undefined && !["beginning", "earliest", "end", "latest"].includes(from)) refuse(`--from ${from}`);
 }
 
-type Writer = (sink: OutputSink, message: Message) => void;
+interface Writer {
+  /** Null if nothing is to be decoded. */
+  readonly schemas: SchemaOutput | null;
+  readonly write: (sink: OutputSink, message: Message, decoded?: DecodedParts) => void;
+}
 
-function writerOf(flags: ConsumeFlags, isTerminal: boolean): Writer {
-  if (flags.json === true) return (sink, message) => sink.write(`${messageToJson(message)}\n`);
+function writerOf(io: CliIo, flags: ConsumeFlags): Writer {
+  if (flags.raw === true && flags.decode === true)
+    throw new CliFailure("--raw cannot be combined with --decode", "leave one of the two out", exitCode.usage);
+  const isAsked = flags.decode === true || flags.registry !== undefined;
+  if (flags.json === true) {
+    const schemas = isAsked && flags.raw !== true ? new SchemaOutput(io, flags, ["key", "value"]) : null;
+    return { schemas, write: (sink, message, decoded) => sink.write(`${messageToJson(message, decoded)}\n`) };
+  }
   const key = flags.keyDelimiter === undefined ? "" : `%k${flags.keyDelimiter.replaceAll("%", "%%")}`;
-  const format = new MessageFormat(flags.format ?? `${key}%s\\n`, flags.nullText, isTerminal);
-  return (sink, message) => format.write(sink, message);
+  const format = new MessageFormat(flags.format ?? `${key}%s\\n`, flags.nullText, io.isTerminal);
+  const parts = (["key", "value"] as const).filter((part) => format.has(part === "key" ? "k" : "s"));
+  const schemas = flags.raw === true || (format.has("R") && !isAsked) ? null : new SchemaOutput(io, flags, parts);
+  return { schemas, write: (sink, message, decoded) => format.write(sink, message, decoded) };
 }
 
 async function assign(

@@ -9,8 +9,10 @@ import { produceAll } from "@blumfeld/terminal/records/produce-all";
 import { Command } from "commander";
 import { type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
 import { type InputFlags, openInput } from "../records/record-input.ts";
+import { type SchemaInputFlags, withSchemas } from "../records/schema-input.ts";
+import { withRegistryAddress } from "../schema/registry-flags.ts";
 
-interface ProduceFlags extends PropertyFlags, InputFlags {
+interface ProduceFlags extends PropertyFlags, InputFlags, SchemaInputFlags {
   readonly header?: readonly string[];
   readonly partition?: string;
   readonly compression?: string;
@@ -29,6 +31,10 @@ Examples:
   blum produce customers --input csv --key-column id customers.csv
   blum produce images --input whole cat.jpg dog.jpg        each file is one record
   blum consume orders -e --json | blum produce copies --input json
+  echo '{"id": 1}' | blum produce orders --schema order.avsc
+
+If the Schema Registry has the subject TOPIC-value or TOPIC-key, the input is JSON and is encoded with its newest schema. Records that are encoded
+already, and the lines of \`blum consume --json\`, keep their bytes.
 
 JSON lines are records as \`blum consume --json\` and \`kcat -J\` write them: {"key":"42","value":{"amount":3}}. A value that is not a string is stored as
 the JSON that stands there; the topic and the offset say where a line comes from, and have no effect. Rows of a table become JSON objects by the
@@ -72,9 +78,13 @@ export function createProduceCommand(io: CliIo): Command {
       "when consumers will see the records (needs a topic with blumfeld.delivery.delay.enable=true)",
     )
     .option("--deliver-in <duration>", "the same as a delay from now: 30s, 15m, 2h, 3d")
+    .option("--schema <file|subject[@version]>", "the schema of the values; a file is registered as TOPIC-value")
+    .option("--key-schema <file|subject[@version]>", "the schema of the keys; a file is registered as TOPIC-key")
+    .option("--message-type <name>", "for Protobuf: the full name of the values' type (default: the first one)")
+    .option("--raw", "send the input as it is, even if the topic has a schema")
     .option("-X, --property <name=value>", "a producer setting by Kafka's name; may be repeated", collect)
     .addHelpText("after", examples);
-  return withConnection(command).action((topic: string, files: string[], flags: ProduceFlags) =>
+  return withRegistryAddress(withConnection(command)).action((topic: string, files: string[], flags: ProduceFlags) =>
     produce(io, topic, files, flags),
   );
 }
@@ -85,7 +95,7 @@ async function produce(io: CliIo, topic: string, files: readonly string[], flags
   if (flags.acks !== undefined) properties.acks = flags.acks;
   const input = await openInput(io, { topic, files, flags, complete: completer(flags) });
   if (flags.deliverAt !== undefined || flags.deliverIn !== undefined) await requireDelays(io, topic, flags);
-  await produceAll(io, properties, input, flags.json === true);
+  await produceAll(io, properties, await withSchemas(io, topic, flags, input), flags.json === true);
 }
 
 /** Returns a function that completes a record with the values that options such as --header and --partition set for all records. */

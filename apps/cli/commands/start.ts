@@ -30,6 +30,7 @@ interface StartFlags {
   readonly secure?: boolean;
   readonly brokers?: string;
   readonly with?: string;
+  readonly demo?: boolean;
   readonly servicesHost?: string;
   readonly console?: boolean;
   /** The settings from `--set` that are for the web console, which starts later than the broker. */
@@ -47,6 +48,7 @@ Examples:
   blum start --secure                          encrypted, with logins: certificates and users are made here
   blum start --brokers 3                       three brokers, each a process: ports 9092, 9093, 9094
   blum start --with all                        with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB and console
+  blum start --demo                            a shop's events flow through a schema, connectors, SQL and Streams
   blum start --set log.retention.hours=24 --metrics :9400
 
 SIGTERM and the first Ctrl+C stop cleanly; the second Ctrl+C stops at once.
@@ -77,6 +79,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("--secure", "for development: SASL_SSL with certificates, users and ACLs that the first start creates")
     .option("--brokers <count>", "start a cluster of this many processes on this machine, in one data directory")
     .option("--with <services>", "start these services too, each in its own process: names separated by commas, or all")
+    .option("--demo", "start services and a generated pipeline to look at; nothing is kept without --data")
     .option(
       "--services-host <host>",
       "where the services of --with listen; 0.0.0.0 opens them to other hosts (default 127.0.0.1, or the one address of --listen)",
@@ -85,7 +88,8 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("--log-level <level>", "debug, info, warn, error or silent", "warn")
     .option("--json", "print the ready line as JSON")
     .addHelpText("after", examples)
-    .action(async (flags: StartFlags) => {
+    .action(async (typed: StartFlags) => {
+      const flags = typed.demo === true ? (await import("../demo/shop/demo-flags.ts")).withDemo(typed) : typed;
       if (flags.env === true && (flags.secure === true || flags.brokers !== undefined))
         throw new CliFailure(
           "--secure and --brokers create their own settings",

@@ -6,8 +6,9 @@ import { exitCode } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { readEscapes } from "@blumfeld/terminal/records/delimited";
 import type { OutputSink } from "@blumfeld/terminal/records/streams";
+import type { DecodedParts } from "./schema-output.ts";
 
-type Piece = string | ((message: Message, nullText: string) => string | Uint8Array);
+type Piece = string | ((message: Message, nullText: string, decoded?: DecodedParts) => string | Uint8Array);
 
 function binaryLength(length: number): Buffer {
   const bytes = Buffer.allocUnsafe(4);
@@ -26,12 +27,13 @@ const directives: Readonly<Record<string, Exclude<Piece, string>>> = {
   p: ({ partition }) => String(partition),
   o: ({ offset }) => String(offset),
   T: ({ timestamp }) => String(timestamp),
-  k: ({ key }, nullText) => key ?? nullText,
-  s: ({ value }, nullText) => value ?? nullText,
+  k: ({ key }, nullText, decoded) => decoded?.key ?? key ?? nullText,
+  s: ({ value }, nullText, decoded) => decoded?.value ?? value ?? nullText,
   h: headersText,
   K: ({ keyLength }) => String(keyLength),
   S: ({ valueLength }) => String(valueLength),
-  R: ({ valueLength }) => binaryLength(valueLength),
+  R: ({ valueLength }, _, decoded) =>
+    binaryLength(decoded?.value === undefined ? valueLength : Buffer.byteLength(decoded.value)),
 };
 
 export class MessageFormat {
@@ -57,9 +59,14 @@ export class MessageFormat {
     }
   }
 
-  write(sink: OutputSink, message: Message): void {
+  /** Whether the format contains the directive with this letter. */
+  has(letter: string): boolean {
+    return this.#pieces.includes(directives[letter]!);
+  }
+
+  write(sink: OutputSink, message: Message, decoded?: DecodedParts): void {
     for (const piece of this.#pieces) {
-      const part = typeof piece === "string" ? piece : piece(message, this.#nullText);
+      const part = typeof piece === "string" ? piece : piece(message, this.#nullText, decoded);
       const isTheirs = this.#isTerminal && typeof piece !== "string";
       sink.write(isTheirs ? plainText(Buffer.from(part as Uint8Array).toString(), { lines: true }) : part);
     }

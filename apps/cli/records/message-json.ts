@@ -4,6 +4,7 @@ import { isUtf8 } from "node:buffer";
 import type { Message, ProducerRecord } from "@blumfeld/client";
 import { type JsonPart, jsonParts } from "@blumfeld/core/json";
 import { InputFailure, type InputPlace } from "@blumfeld/terminal/records/input-failure";
+import type { DecodedParts } from "./schema-output.ts";
 
 type JsonBytes = string | null | { readonly base64: string };
 
@@ -12,22 +13,23 @@ function bytesToJson(bytes: Buffer | null): JsonBytes {
   return isUtf8(bytes) ? bytes.toString("utf8") : { base64: bytes.toString("base64") };
 }
 
-export function messageToJson(message: Message): string {
-  return JSON.stringify({
-    topic: message.topic,
-    partition: message.partition,
-    offset: message.offset,
-    timestamp: message.timestamp,
-    key: bytesToJson(message.key),
-    value: bytesToJson(message.value),
-    headers: message.headers.map(({ key, value }) => [key, bytesToJson(value)]),
-  });
+/** A part in `decoded` stands in the line as JSON, and the line's field `decoded` lists it. */
+export function messageToJson(message: Message, decoded: DecodedParts = {}): string {
+  const { offset, partition, timestamp, topic } = message;
+  const key = decoded.key ?? JSON.stringify(bytesToJson(message.key));
+  const value = decoded.value ?? JSON.stringify(bytesToJson(message.value));
+  const headers = JSON.stringify(message.headers.map(({ key, value }) => [key, bytesToJson(value)]));
+  const place = `"topic":${JSON.stringify(topic)},"partition":${partition},"offset":${offset},"timestamp":${timestamp}`;
+  const names = Object.keys(decoded);
+  const mark = names.length === 0 ? "" : `,"decoded":${JSON.stringify(names)}`;
+  return `{${place},"key":${key},"value":${value},"headers":${headers}${mark}}`;
 }
 
 /** Maps the fields of a JSON line to those of a record. Null: the field is allowed in the line, but ignored when the record is produced. */
 const ownFields: Readonly<Record<string, string | null>> = {
   topic: null,
-  offset: null,
+  offset: "offset",
+  decoded: "decoded",
   partition: "partition",
   timestamp: "timestamp",
   key: "key",
@@ -36,7 +38,7 @@ const ownFields: Readonly<Record<string, string | null>> = {
 };
 const kcatFields: Readonly<Record<string, string | null>> = {
   topic: null,
-  offset: null,
+  offset: "offset",
   broker: null,
   tstype: null,
   partition: "partition",
@@ -55,7 +57,23 @@ type Refuse = (problem: string, nextStep?: string) => never;
  * Converts a line of JSON to a record for `topic`. A topic or offset in the line only says where the record was read, so it is ignored. Throws an InputFailure
  * if the line is not such a record.
  */
-export function recordFromJson(bytes: Buffer, topic: string, place: InputPlace): ProducerRecord {
+export const recordFromJson = (bytes: Buffer, topic: string, place: InputPlace): ProducerRecord =>
+  readJsonLine(bytes, topic, place).record;
+
+/** The JSON text of the parts of a line that a schema may encode. */
+export interface JsonLine {
+  readonly key?: string | undefined;
+  readonly value?: string | undefined;
+  /** The parts that the line copies byte for byte from a stored record, as those of `blum consume --json` do. */
+  readonly copied: readonly string[];
+}
+
+/** Like `recordFromJson`, but also returns how the line has written key and value. */
+export function readJsonLine(
+  bytes: Buffer,
+  topic: string,
+  place: InputPlace,
+): { record: ProducerRecord; json: JsonLine } {
   const refuse: Refuse = (problem, nextStep = form) => {
     throw new InputFailure(place, problem, nextStep);
   };
@@ -83,7 +101,10 @@ export function recordFromJson(bytes: Buffer, topic: string, place: InputPlace):
     timestamp: timestamp === -1 ? undefined : timestamp,
   };
   if (fields.key === undefined && fields.value === undefined) refuse("the object has no key and no value");
-  return record;
+  const isCopied = (part: "key" | "value"): boolean =>
+    fields.decoded?.includes(`"${part}"`) !== true && (fields.offset !== undefined || Buffer.isBuffer(record[part]));
+  const copied = (["key", "value"] as const).filter(isCopied);
+  return { record, json: { key: fields.key, value: fields.value, copied } };
 }
 
 const listStep = "write one object per line: jq -c '.[]' FILE";

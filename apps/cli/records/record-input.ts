@@ -12,7 +12,8 @@ import { inputOf } from "@blumfeld/terminal/records/streams";
 import { binary, readPieces, type TextOptions, Utf8Input } from "@blumfeld/terminal/records/text-input";
 import { csvRecords, totalsChoices } from "./csv-records.ts";
 import { csvRows } from "./csv-rows.ts";
-import { recordFromJson } from "./message-json.ts";
+import { readJsonLine } from "./message-json.ts";
+import type { InputRecord } from "./schema-input.ts";
 
 export const inputForms = ["lines", "json", "csv", "whole"] as const;
 
@@ -130,13 +131,13 @@ function textOptions(file: string | undefined, { encoding }: InputFlags): TextOp
   return { file, encoding, returns: "end lines", nextStep: textStep };
 }
 
-async function* json({ bytes, complete, file, flags, topic }: Source): AsyncGenerator<RecordRead> {
+async function* json({ bytes, complete, file, flags, topic }: Source): AsyncGenerator<InputRecord> {
   let line = 0;
   for await (const piece of readPieces(bytes, textOptions(file, flags))) {
     const place = { file, line: ++line };
     if (piece.every((byte) => blanks.includes(byte))) continue;
-    const record = recordFromJson(piece, topic, place);
-    yield { record: complete({ ...record, key: record.key ?? flags.key ?? null }), bytes: piece.length, place };
+    const { json, record } = readJsonLine(piece, topic, place);
+    yield { record: complete({ ...record, key: record.key ?? flags.key ?? null }), bytes: piece.length, place, json };
   }
 }
 

@@ -14,24 +14,17 @@ import { sameAsCluster } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
+import {
+  type RegistryFlags,
+  registryUrlDefault as urlDefault,
+  registryVariable as variable,
+  withRegistryAddress,
+} from "./registry-flags.ts";
 
-const variable = "BLUM_REGISTRY";
-const urlDefault = "http://127.0.0.1:8081";
-
-export interface RegistryFlags {
-  readonly registry?: string;
-  readonly registryUser?: string;
-  readonly registryToken?: string;
-  readonly registryCa?: string;
-  readonly commandConfig?: string;
-}
+export type { RegistryFlags };
 
 export function withRegistry(command: Command): Command {
-  return command
-    .option("--registry <url>", `the Schema Registry ($${variable}; default ${urlDefault})`)
-    .option("--registry-user <user:password>", `an API key and its secret ($${variable}_USER)`)
-    .option("--registry-token <token>", `a bearer token ($${variable}_TOKEN)`)
-    .option("--registry-ca <file>", `the authority that signed the registry's certificate, as PEM ($${variable}_CA)`)
+  return withRegistryAddress(command)
     .option(
       "--command-config <file>",
       `a Java client's properties file with schema.registry.url, its login and encryption ($${commandConfigVariable})`,
@@ -39,8 +32,8 @@ export function withRegistry(command: Command): Command {
     .option("--json", "the result as JSON, for programs");
 }
 
-export const registryOf = (io: CliIo, flags: RegistryFlags): RegistryClient =>
-  asUsage(() => new RegistryClient(connectionOf(io, flags).connection));
+export const registryOf = (io: CliIo, flags: RegistryFlags, more: Partial<RegistryConnection> = {}): RegistryClient =>
+  asUsage(() => new RegistryClient({ ...connectionOf(io, flags).connection, ...more }));
 
 /** The registry that the user has named in an option, the environment or a properties file. Undefined: none. */
 export function namedRegistry(
@@ -72,6 +65,7 @@ function connectionOf(
   const isForOther = file.url !== undefined && file.url !== url && !isChosen;
   const connection = {
     url,
+    ...(file.keys && { keys: file.keys }),
     ...(own ?? (isForOther ? {} : { login: file.login, token: file.token })),
     tls: ca === undefined ? file.tls : { ca: readTextFile(ca) },
   };

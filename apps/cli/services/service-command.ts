@@ -3,7 +3,7 @@
 import { version } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { holdYoungGeneration, limitHeapGrowth, shrinkHeapWhenIdle } from "@blumfeld/host/process";
-import type { BesideBroker } from "@blumfeld/service";
+import type { BesideBroker, Service } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import {
   bootstrapOf,
@@ -107,7 +107,7 @@ async function run(
           propertiesFile: flags.config,
           properties: {
             ...known,
-            ...clusterProperties(io, flags, service.clusterPrefix),
+            ...clusterProperties(io, flags, service),
             ...parsePairs("--set", flags.set),
           },
           environment: io.environment,
@@ -139,12 +139,16 @@ async function run(
 }
 
 /**
- * Returns the settings for the connection to the cluster, from the options or a profile. Returns none if only `--config` is given, because that file then names
- * the cluster.
+ * Returns the settings for the connection to the cluster, from the options or a profile. Returns none if only `--config` or the service's
+ * variables name the cluster.
  */
-function clusterProperties(io: CliIo, flags: ServiceFlags, prefix: string): Record<string, string> {
+function clusterProperties(io: CliIo, flags: ServiceFlags, service: Service): Record<string, string> {
+  const { clusterPrefix: prefix, environmentPrefix } = service;
+  const hasVariable = Object.keys(io.environment).some(
+    (name) => name.startsWith(environmentPrefix) && name.endsWith("_BOOTSTRAP_SERVERS"),
+  );
   const isNamed = [flags.bootstrap, flags.commandConfig, flags.profile].some((flag) => flag !== undefined);
-  if (flags.config !== undefined && !isNamed) return {};
+  if ((flags.config !== undefined || hasVariable) && !isNamed) return {};
   const pairs = { "bootstrap.servers": bootstrapOf(io, flags), ...securityPropertiesOf(io, flags) };
   return Object.fromEntries(Object.entries(pairs).map(([name, value]) => [prefix + name, value]));
 }

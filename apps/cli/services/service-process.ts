@@ -30,6 +30,7 @@ export interface ServiceFlags {
   readonly servicesHost?: string | undefined;
   readonly logLevel: "debug" | "info" | "warn" | "error" | "silent";
   readonly json?: boolean;
+  readonly demo?: boolean;
 }
 
 /** What a service's process says when it is ready. */

@@ -1,8 +1,11 @@
 // `blum start --with NAMES`: runs each named service in a process of its own, so that no service can block the broker's event loop or crash the broker. A
 // service starts after those whose addresses it needs, and stops before them.
+import { join } from "node:path";
 import { createProcessLogger } from "@blumfeld/host/logging";
+import { colors } from "@blumfeld/terminal/colors";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import type { ShopDemo } from "../demo/shop/shop-demo.ts";
 import { howToReach, whoCanReach } from "./how-to-reach.ts";
 import { type ServiceFlags, ServiceProcess } from "./service-process.ts";
 import type { ServiceRow } from "./service-row.ts";
@@ -17,6 +20,7 @@ export class ServiceProcesses {
   readonly #services: readonly ServiceProcess[];
   #started: Promise<unknown> = Promise.resolve();
   #isStopping = false;
+  #demo: ShopDemo | null = null;
   #onAddress = (): void => {};
 
   /** Creates the services that `--with` names. Throws CliFailure for a name that is not a service. */
@@ -63,12 +67,15 @@ export class ServiceProcesses {
       starts.set(service.row.name, start);
     }
     this.#started = Promise.all(starts.values());
-    await this.#started;
+    const demo = this.#flags.demo === true ? this.#startDemo(surroundings, folder, starts) : null;
+    // A stop interrupts the demo's requests to the services.
+    await Promise.all([this.#started, demo?.catch((error) => (this.#isStopping ? null : Promise.reject(error)))]);
     if (this.#isStopping) return;
     const reached = this.#services.flatMap(({ ready, row }) => (ready === null ? [] : [{ ...ready, row }]));
     const reach = whoCanReach(reached, surroundings);
     if (this.#flags.json === true) this.#io.error(reach);
     else this.#io.out(reach + howToReach(reached, surroundings));
+    if (demo !== null) this.#announceDemo();
   }
 
   /** Resolves when `start` has given every service its address. */
@@ -94,14 +101,42 @@ export class ServiceProcesses {
   /** Stops the services. One that has not ended after its `shutdown.graceful.ms` is killed. */
   async stop(): Promise<void> {
     this.#isStopping = true;
+    await this.#demo?.stop();
     const stops = new Map<ServiceProcess, Promise<void>>();
     for (const service of this.#services.toReversed())
       stops.set(service, service.stop(Promise.all(this.#usersOf(service.row).map((user) => stops.get(user)))));
     await Promise.all(stops.values());
+    await this.#demo?.removeFiles();
   }
 
   killAll(): void {
     for (const service of this.#services) service.kill();
+  }
+
+  async #startDemo(
+    { bootstrap }: Surroundings,
+    folder: string | null,
+    starts: Map<string, Promise<void>>,
+  ): Promise<void> {
+    const { ShopDemo } = await import("../demo/shop/shop-demo.ts");
+    if (this.#isStopping) return;
+    const logger = createProcessLogger({ level: this.#flags.logLevel, isTerminal: this.#io.isTerminal });
+    this.#demo = new ShopDemo({
+      bootstrap,
+      folder: folder === null ? null : join(folder, "demo"),
+      urlOf: (name) => starts.get(name)!.then(() => this.addressOf(name)!()!),
+      onFailure: (part, error) => logger.warn({ error: String(error) }, `the demo's ${part} has stopped`),
+    });
+    await this.#demo.start();
+  }
+
+  #announceDemo(): void {
+    const url = this.addressOf("console")?.() ?? undefined;
+    if (this.#flags.json === true) return this.#io.out(`${JSON.stringify({ demo: true, url })}\n`);
+    const watch = url === undefined ? "`blum consume orders`" : colors.green(url);
+    this.#io.out(
+      `\nThe demo runs: ${watch}\nOne consumer group falls behind, and a payment is a dead letter. Can you find them?\n`,
+    );
   }
 
   #usersOf({ name }: ServiceRow): readonly ServiceProcess[] {

@@ -23,7 +23,13 @@ export type ShownMessage = Message & { readonly deliveryCount?: number };
 
 export interface MessageFormatter {
   /** Throws if the formatter cannot read the message's bytes. In that case it has written no part of the message. */
-  write(sink: OutputSink, message: ShownMessage): void;
+  write(sink: OutputSink, message: ShownMessage): void | Promise<void>;
+}
+
+/** What to print instead of a message's key or value. */
+interface Texts {
+  readonly key?: string;
+  readonly value?: string;
 }
 
 export class ConsoleFormatter implements MessageFormatter {
@@ -54,8 +60,8 @@ export class ConsoleFormatter implements MessageFormatter {
     this.#headerText = chooseFormatter(properties["headers.deserializer"] ?? properties["header.deserializer"]);
   }
 
-  write(sink: OutputSink, message: ShownMessage): void {
-    const cells = this.#shown.map((name) => this.#cell(name, message));
+  write(sink: OutputSink, message: ShownMessage, texts: Texts = {}): void {
+    const cells = this.#shown.map((name) => this.#cell(name, message, texts));
     if (cells.length === 0) return;
     cells.forEach((cell, at) => {
       if (at > 0) sink.write(this.#keySeparator);
@@ -64,7 +70,7 @@ export class ConsoleFormatter implements MessageFormatter {
     sink.write(this.#lineSeparator);
   }
 
-  #cell(name: (typeof columns)[number], message: ShownMessage): (string | Uint8Array)[] {
+  #cell(name: (typeof columns)[number], message: ShownMessage, texts: Texts): (string | Uint8Array)[] {
     const { timestamp, timestampType } = message;
     switch (name) {
       case "timestamp":
@@ -80,9 +86,9 @@ export class ConsoleFormatter implements MessageFormatter {
       case "headers":
         return this.#headers(message);
       case "key":
-        return [this.#textOr(message.key, this.#keyText)];
+        return [texts.key ?? this.#textOr(message.key, this.#keyText)];
       case "value":
-        return [this.#textOr(message.value, this.#valueText)];
+        return [texts.value ?? this.#textOr(message.value, this.#valueText)];
     }
   }
 

@@ -25,11 +25,11 @@ export interface OutputFlags {
   readonly enableSystestEvents?: boolean;
 }
 
-export function withOutput(command: Command): Command {
+export function withOutput(command: Command, formatter = "DefaultMessageFormatter"): Command {
   command
     .option("--max-messages <count>", "the number of messages after which the command ends; -1: it does not end")
     .option("--timeout-ms <ms>", "end if no message arrives for this many milliseconds")
-    .option("--formatter <class>", "Kafka's class that formats the messages", "DefaultMessageFormatter")
+    .option("--formatter <class>", "Kafka's class that formats the messages", formatter)
     .option("--formatter-config <file>", "a file with properties of the formatter; --formatter-property overrides them")
     .option(
       "--formatter-property <name=value>",
@@ -66,7 +66,7 @@ export async function writeRecords<Read extends Message>(
   const properties = propertiesWithFile(flags.formatterConfig, flags.formatterProperty);
   if (flags.keyDeserializer !== undefined) properties["key.deserializer"] = flags.keyDeserializer;
   if (flags.valueDeserializer !== undefined) properties["value.deserializer"] = flags.valueDeserializer;
-  const formatter = messageFormatterOf(io, flags.formatter, properties);
+  const formatter = await messageFormatterOf(io, flags.formatter, properties);
   const countMax =
     flags.maxMessages === undefined || flags.maxMessages === "-1"
       ? Number.POSITIVE_INFINITY
@@ -83,7 +83,7 @@ export async function writeRecords<Read extends Message>(
       const messages = await source.poll(timeoutMs ?? pollMsMax, { signal: stop.signal });
       if (messages.length === 0 && timeoutMs !== null) break;
       const wanted = messages.slice(0, countMax - count);
-      const { doneCount, failure, written } = writeEach(io, sink, formatter, wanted, source.onRefused);
+      const { doneCount, failure, written } = await writeEach(io, sink, formatter, wanted, source.onRefused);
       await sink.flush();
       count += doneCount;
       await source.onWritten(written, messages.slice(doneCount));
@@ -101,21 +101,24 @@ export async function writeRecords<Read extends Message>(
 }
 
 /** Writes the messages in order. If the formatter refuses one, stops before it, or continues after it if `onRefused` is given. */
-function writeEach<Read extends Message>(
+async function writeEach<Read extends Message>(
   io: CliIo,
   sink: OutputSink,
   formatter: MessageFormatter,
   messages: readonly Read[],
   onRefused: ((message: Read) => void) | undefined,
-): { readonly written: Read[]; readonly doneCount: number; readonly failure: CliFailure | null } {
+): Promise<{ readonly written: Read[]; readonly doneCount: number; readonly failure: CliFailure | null }> {
   const written: Read[] = [];
   for (const [at, message] of messages.entries()) {
     try {
-      formatter.write(sink, message);
+      const writing = formatter.write(sink, message);
+      if (writing !== undefined) await writing;
       written.push(message);
     } catch (error) {
       const failure = refusalOf(message, error as Error);
-      if (onRefused === undefined) return { written, doneCount: at, failure };
+      // A Schema Registry that is unavailable says nothing about the message, so the message must not be skipped.
+      if (onRefused === undefined || (error as { isOutage?: boolean }).isOutage === true)
+        return { written, doneCount: at, failure };
       io.error(`${failure.message}\n`);
       onRefused(message);
     }

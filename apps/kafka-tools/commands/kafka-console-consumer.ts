@@ -1,13 +1,14 @@
-// `kafka-console-consumer`: writes the records of topics to standard output.
+// `kafka-console-consumer`, and Confluent's `kafka-avro-console-consumer` with its siblings: write the records of topics to standard output.
 import { randomInt } from "node:crypto";
 import { Consumer, consumerOptionsFromProperties } from "@blumfeld/client";
 import { asUsage } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { kafkaTool, topicPattern, usageFailure } from "../base/kafka-tool.ts";
+import { topicPattern, usageFailure } from "../base/kafka-tool.ts";
 import { type ClientFlags, clientProperties, withProperties } from "./client-properties.ts";
 import { type OutputFlags, withOutput, writeRecords } from "./console-output.ts";
+import { consoleTool, type SchemaKind } from "./schema-properties.ts";
 
 interface ConsoleFlags extends ClientFlags, OutputFlags {
   readonly topic?: string;
@@ -20,8 +21,8 @@ interface ConsoleFlags extends ClientFlags, OutputFlags {
   readonly skipMessageOnError?: boolean;
 }
 
-export function createKafkaConsoleConsumerCommand(io: CliIo): Command {
-  const tool = kafkaTool("kafka-console-consumer", "Read data from Kafka topics and output it to standard output.")
+export function createKafkaConsoleConsumerCommand(io: CliIo, kind?: SchemaKind): Command {
+  const tool = consoleTool("consumer", kind, "Read data from Kafka topics and output it to standard output.")
     .option("--topic <topic>", "the topic to consume from")
     .option("--include <pattern>", "topics that match this regular expression")
     .option("--partition <id>", "only this partition; starts at the end unless --offset is given")
@@ -30,7 +31,9 @@ export function createKafkaConsoleConsumerCommand(io: CliIo): Command {
     .option("--group <id>", "the consumer group")
     .option("--isolation-level <level>", "read_committed or read_uncommitted (default)")
     .option("--skip-message-on-error", "skip messages that the formatter cannot print");
-  return withProperties(withOutput(tool), "consumer").action((flags: ConsoleFlags) => consume(io, flags));
+  return withProperties(withOutput(tool, kind && `${kind.prefix}MessageFormatter`), "consumer").action(
+    (flags: ConsoleFlags) => consume(io, flags),
+  );
 }
 
 async function consume(io: CliIo, flags: ConsoleFlags): Promise<void> {

@@ -1,4 +1,5 @@
 // `kafka-console-producer`: sends lines of standard input to a topic, according to the properties of Kafka's LineMessageReader.
+// Confluent's `kafka-avro-console-producer` and its siblings are the same tool with another line reader.
 import type { ProducerRecord } from "@blumfeld/client";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -8,9 +9,10 @@ import { produceAll, type RecordRead } from "@blumfeld/terminal/records/produce-
 import { inputOf } from "@blumfeld/terminal/records/streams";
 import { readPieces } from "@blumfeld/terminal/records/text-input";
 import type { Command } from "commander";
-import { kafkaTool, required, usageFailure, withOlderName } from "../base/kafka-tool.ts";
+import { required, usageFailure, withOlderName } from "../base/kafka-tool.ts";
 import { type ClientFlags, clientProperties, propertiesWithFile, withProperties } from "./client-properties.ts";
 import { ownClass } from "./deserializers.ts";
+import { consoleTool, kindOfClass, type SchemaKind } from "./schema-properties.ts";
 
 interface ConsoleFlags extends ClientFlags {
   readonly topic?: string;
@@ -36,8 +38,8 @@ const settingOf = {
   metadataExpiryMs: "metadata.max.age.ms",
 } as const;
 
-export function createKafkaConsoleProducerCommand(io: CliIo): Command {
-  const tool = kafkaTool("kafka-console-producer", "Read data from standard input and publish it to Kafka.")
+export function createKafkaConsoleProducerCommand(io: CliIo, kind?: SchemaKind): Command {
+  const tool = consoleTool("producer", kind, "Read data from standard input and publish it to Kafka.")
     .option("--topic <topic>", "the topic to produce messages to")
     .option(
       "--reader-property <name=value>",
@@ -48,8 +50,8 @@ export function createKafkaConsoleProducerCommand(io: CliIo): Command {
     .option("--reader-config <file>", "a file with properties of the line reader; --reader-property overrides them")
     .option(
       "--line-reader <class>",
-      "the class that turns lines into records; only Kafka's own LineMessageReader",
-      lineReader,
+      "the class that turns lines into records; only Kafka's and Confluent's own",
+      kind === undefined ? lineReader : `${kind.prefix}MessageReader`,
     )
     .option("--compression-codec [codec]", "none, gzip (if no codec is named), snappy, lz4 or zstd")
     .option("--sync", "accepted; this command always waits until every record is acknowledged")
@@ -60,12 +62,14 @@ export function createKafkaConsoleProducerCommand(io: CliIo): Command {
       `the producer's ${setting}`,
     );
   withOlderName(tool, "--reader-property", "--property");
+  if (kind !== undefined) withOlderName(tool, "--bootstrap-server", "--broker-list");
   return withProperties(tool, "producer").action((flags: ConsoleFlags) => produce(io, flags));
 }
 
 async function produce(io: CliIo, flags: ConsoleFlags): Promise<void> {
   const topic = required(flags.topic, "topic");
-  if (ownClass(flags.lineReader, { [lineReader]: true }) === undefined)
+  const kind = kindOfClass(flags.lineReader, "MessageReader");
+  if (kind === undefined && ownClass(flags.lineReader, { [lineReader]: true }) === undefined)
     throw new CliFailure(
       `--line-reader ${flags.lineReader} is a Java class that cannot run here`,
       `omit it to use Kafka's own ${lineReader}; \`blum produce --help\` shows other input formats`,
@@ -76,9 +80,13 @@ async function produce(io: CliIo, flags: ConsoleFlags): Promise<void> {
   };
   for (const [flag, setting] of Object.entries(settingOf)) own[setting] = given[flag] ?? own[setting];
   const properties = { "client.id": "console-producer", ...clientProperties(io, flags, "producer", own) };
-  const reader = new LineReader(topic, propertiesWithFile(flags.readerConfig, flags.readerProperty));
+  const readerProperties = propertiesWithFile(flags.readerConfig, flags.readerProperty);
+  const reader = new LineReader(topic, readerProperties);
   const lines = readPieces(inputOf(io), { nextStep: "convert it: iconv -f WINDOWS-1252 -t UTF-8" });
-  await produceAll(io, properties, reader.read(lines), false);
+  let records: AsyncIterable<RecordRead> = reader.read(lines);
+  if (kind !== undefined)
+    records = await (await import("./schema-reader.ts")).withSchemas(io, kind, topic, readerProperties, records);
+  await produceAll(io, properties, records, false);
 }
 
 class LineReader {

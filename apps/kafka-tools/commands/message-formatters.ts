@@ -12,8 +12,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { ConsoleFormatter, type MessageFormatter } from "./console-formatter.ts";
 import { ownClass } from "./deserializers.ts";
-
-type Properties = Readonly<Record<string, string>>;
+import { kindOfClass, type Properties } from "./schema-properties.ts";
 
 interface CoordinatorTable {
   decode(
@@ -42,7 +41,13 @@ const formatters: Readonly<Record<string, (io: CliIo, properties: Properties) =>
   ShareGroupStateMessageFormatter: () => recordFormatter(shareCoordinatorRecords, shareCoordinatorRecordTypes, /./),
 };
 
-export function messageFormatterOf(io: CliIo, className: string, properties: Properties): MessageFormatter {
+export async function messageFormatterOf(
+  io: CliIo,
+  className: string,
+  properties: Properties,
+): Promise<MessageFormatter> {
+  const kind = kindOfClass(className, "MessageFormatter");
+  if (kind !== undefined) return (await import("./schema-formatter.ts")).schemaFormatter(io, kind, properties);
   const create = ownClass(className, formatters);
   if (create !== undefined) return create(io, properties);
   throw new CliFailure(

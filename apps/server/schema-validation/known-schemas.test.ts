@@ -89,3 +89,10 @@ test("one round of the event loop accepts only so many records", () => {
   schemas.startTurn();
   expect(schemas.accepts(batch, undefined, topic, 0)).toBe(true);
 });
+
+test("two topics with one object of settings are each checked against their own subjects", () => {
+  const schemas = new KnownSchemas();
+  const config = configOf({ key: null, value: part });
+  const checked = ["t", "u", "t"].map((topic) => schemas.topic(topic, config, 1_000_000).checked.topic);
+  expect(checked).toEqual(["t", "u", "t"]);
+});

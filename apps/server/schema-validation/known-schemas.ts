@@ -98,10 +98,7 @@ export class KnownTopic {
 }
 
 export class KnownSchemas {
-  /**
-   * What is known about the schemas of a topic. The key is the configuration object of one of the topic's partitions. Each partition may have an object of its
-   * own, and gets a new one when the topic's settings change.
-   */
+  /** The topic whose settings were last looked up. Settings that change are a new object; several topics may share one. */
   readonly #byConfig = new WeakMap<LogConfig, KnownTopic>();
   readonly #byRules = new Map<string, KnownTopic>();
   readonly #byNumber = new Map<number, KnownTopic>();
@@ -117,7 +114,7 @@ export class KnownSchemas {
 
   topic(topic: string, config: LogConfig, recordsBytesMax: number): KnownTopic {
     const known = this.#byConfig.get(config);
-    if (known !== undefined && this.#byNumber.has(known.number)) return known;
+    if (known?.checked.topic === topic && this.#byNumber.has(known.number)) return known;
     const rules = config.schemaValidation!;
     const name = `${topic} ${recordsBytesMax} ${JSON.stringify(rules)}`;
     const found = this.#byRules.get(name) ?? this.#add(name, { topic, rules, recordsBytesMax });

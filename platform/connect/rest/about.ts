@@ -30,12 +30,12 @@ const healthAnswers = {
 export function declareAbout(declare: Declare, parts: RestParts): void {
   const { clusterId, plugins, version } = parts;
   declare("GET", "/", "reading", () => ({ version, commit: "", kafka_cluster_id: clusterId }));
-  declare("GET", "/health", "reading", async ({ user }) => {
+  declare("GET", "/health", "reading", async (request) => {
     const health = await parts.worker.health(healthMsMax);
     const { body, status } = healthAnswers[health];
     // A worker is healthy even while one of its tasks waits for another system, such as a database. But whoever asks for the worker's health wants to know
     // about that too. So the answer also contains what the tasks report.
-    const notices = health === "healthy" ? await noticesFor(parts, user) : [];
+    const notices = health === "healthy" ? await noticesFor(parts, userIfAny(request)) : [];
     return answer({ status, body: { ...body, message: [body.message, ...notices].join(" ") } });
   });
   declare("GET", "/connector-plugins", "reading", ({ query }) =>
@@ -80,12 +80,21 @@ export async function metricsFor(parts: RestParts, user: User, text: string): Pr
   );
 }
 
+/** Null if `authentication.skip.paths` has opened the route to everybody, so that nobody has logged in. */
+function userIfAny(request: { readonly user: User }): User | null {
+  try {
+    return request.user;
+  } catch (error) {
+    if (error instanceof HttpError && error.status === 401) return null;
+    throw error;
+  }
+}
+
 /** What the tasks report, of the connectors that the user may see. */
-async function noticesFor(parts: RestParts, user: User): Promise<readonly string[]> {
+async function noticesFor(parts: RestParts, user: User | null): Promise<readonly string[]> {
   const { config, statuses } = parts.worker;
   const notices = statuses.notices();
-  // `authentication.skip.paths` may have opened the route to everybody.
-  if (notices.length === 0 || (parts.asksForLogin && user.name === null)) return [];
+  if (notices.length === 0 || user === null || (parts.asksForLogin && user.name === null)) return [];
   const rights = await parts.rights.of(user);
   return notices
     .filter(({ connector }) => isVisible(parts, rights, connector))

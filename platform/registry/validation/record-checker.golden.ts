@@ -58,7 +58,8 @@ function batchOf({ bytes, field, headers }: Line): Buffer {
   return builder.build();
 }
 
-describe.skipIf(isMissing)("messages of other clients", () => {
+// Before it refuses a record, a checker waits and asks the registry again. So the cases run side by side.
+describe.skipIf(isMissing).concurrent("messages of other clients", () => {
   test.each(lines)("%s", async (_, line) => {
     const { field } = line;
     const topic = line.topic ?? "t";

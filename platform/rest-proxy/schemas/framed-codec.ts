@@ -1,26 +1,17 @@
-// Converts between the JSON text of a value and the bytes of a Kafka message, which begin with the id of the value's schema, as Confluent's serializers write
-// it.
-import { payloadPrefix, readIndexes, writeIndexes } from "@blumfeld/registry/framing";
+// The registry's conversions between JSON text and a message's bytes, with the proxy's limits and checks.
+import * as framed from "@blumfeld/registry/framed-json";
 import { recordName } from "@blumfeld/registry/record-names";
-import { AvroSchema, type JsonForm, jsonFormOf, ProtobufSchema, type Schema, ValueError } from "@blumfeld/schemas";
+import { ProtobufSchema, type Schema, ValueError } from "@blumfeld/schemas";
 import { refusal } from "../base/errors.ts";
 import { restLimits } from "../base/limits.ts";
 import { jsonIn } from "../json/json-reader.ts";
 
 /** Returns the function that writes values with this schema. */
 export function framedWriter(schema: Schema, id: number, areFormatsChecked: boolean): (text: string) => Buffer {
-  const form = jsonFormOf(schema, undefined, areFormatsChecked);
-  const prefix = payloadPrefix(
-    id,
-    schema instanceof ProtobufSchema ? writeIndexes(schema.messageIndexes()) : Buffer.alloc(0),
-  );
+  const write = framed.framedWriter(schema, id, { areFormatsChecked });
   return (text) => {
     if (text.length > restLimits.schemaDataWeightMax / 8) checkWeight(text);
-    const payload = isBytes(schema) ? rawBytes(text) : form.encode(text);
-    const bytes = Buffer.allocUnsafe(prefix.length + payload.length);
-    bytes.set(prefix);
-    bytes.set(payload, prefix.length);
-    return bytes;
+    return write(text);
   };
 }
 
@@ -40,31 +31,14 @@ function checkWeight(text: string): void {
 }
 
 /** Returns the function that reads values which were written with this schema. `payload`: what follows the schema's id. */
-export function framedReader(schema: Schema, part: "key" | "value"): (payload: Buffer, isPlain?: boolean) => string {
-  if (schema instanceof ProtobufSchema) {
-    const forms = new Map<string, JsonForm>();
-    return (payload) => {
-      const { end, indexes } = readIndexes(payload);
-      const message = schema.messageName(indexes);
-      const form = forms.get(message) ?? jsonFormOf(schema, message);
-      forms.set(message, form);
-      return form.decode(payload.subarray(end));
-    };
-  }
-  const form = jsonFormOf(schema);
+export function framedReader(schema: Schema, part: "key" | "value"): framed.FramedReader {
+  // Avro ignores bytes after a value. But a key of eight bytes that has some is a number, and has no schema.
+  if (schema.type !== "JSON") return framed.framedReader(schema, ({ length }) => part === "key" && length === 3);
   // The text becomes part of a response or of an event's line, which it must not break.
-  if (schema.type === "JSON")
-    return (payload) => {
-      const json = jsonIn(payload);
-      if (json === null) throw new ValueError("the data is not JSON");
-      return json.toString("utf8");
-    };
-  if (isBytes(schema)) return (payload) => JSON.stringify(payload.toString("latin1"));
-  const codec = part === "key" && schema instanceof AvroSchema ? schema.codec({ logicalTypes: false }) : null;
-  return (payload, isPlain) => {
-    // Avro ignores bytes after a value. But a key of eight bytes that has some is a number, and has no schema.
-    if (payload.length === 3) codec?.check(payload);
-    return isPlain === true ? form.decodePlain!(payload) : form.decode(payload);
+  return (payload) => {
+    const json = jsonIn(payload);
+    if (json === null) throw new ValueError("the data is not JSON");
+    return json.toString("utf8");
   };
 }
 
@@ -78,13 +52,4 @@ export function nameOf(schema: Schema): string {
   } catch (error) {
     throw new ValueError((error as Error).message);
   }
-}
-
-/** If the whole schema is just `bytes`, Confluent's serializers leave out the length that Avro puts before them. */
-const isBytes = (schema: Schema): boolean => schema instanceof AvroSchema && schema.root.kind === "bytes";
-
-function rawBytes(text: string): Buffer {
-  const value: unknown = JSON.parse(text);
-  if (typeof value === "string" && !/[\u0100-\uffff]/.test(value)) return Buffer.from(value, "latin1");
-  throw new ValueError("a string with one character up to U+00FF for each byte is expected");
 }

@@ -92,7 +92,8 @@ export function readSettings<D extends ServiceDefinitions>(
   const cluster = clusterFrom(resolved.pairs, isOwn, clusterPrefix);
   const problems = [...resolved.problems, ...(outcome.ok ? [] : outcome.problems), ...cluster.problems];
   if (!outcome.ok || cluster.options === null || problems.length > 0) throw new SettingsRefused(problems);
-  const isOfPart = (name: string): boolean => partPrefixes.some((prefix) => name.startsWith(prefix));
+  const isOfPart = (name: string): boolean =>
+    [...partPrefixes, "config.providers"].some((prefix) => name.startsWith(prefix));
   const warnings = outcome.warnings.filter(({ name }) => !cluster.names.has(name) && !isOfPart(name));
   const rules = optionRulesOf(definitions);
   for (const name of outcome.settings.unknown.keys()) {

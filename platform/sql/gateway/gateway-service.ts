@@ -21,6 +21,7 @@ import { GatewayError } from "./gateway-error.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
 import { GatewaySessions } from "./gateway-sessions.ts";
 import { type GatewaySettings, gatewaySettings } from "./gateway-settings.ts";
+import { declareJobMetrics, visibleJobMetrics } from "./job-metrics.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { GatewayRights } from "./rights/gateway-rights.ts";
 import { savepointRoutes } from "./savepoint-routes.ts";
@@ -106,6 +107,7 @@ async function start(
     context,
     routesOf(sessions, engine.jobs, rights, () => clock.wallMs()),
   );
+  declareJobMetrics(context.meter, () => engine.jobs.all().map(({ status }) => status));
   let timer = timers.after(idleCheckMs, checkIdle);
   function checkIdle(): void {
     sessions
@@ -114,6 +116,8 @@ async function start(
     timer = timers.after(idleCheckMs, checkIdle);
   }
   return {
+    metricsFor: async (user, text) =>
+      visibleJobMetrics(text, await rights.jobs.list(rights.userOf(user), engine.jobs.all())),
     async close() {
       timer.cancel();
       await sessions.closeAll();

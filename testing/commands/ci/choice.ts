@@ -1,4 +1,4 @@
-// Decides which long runs a commit gets.
+// Decides which long runs a commit gets, and whether there is time for them.
 import type { LongRun } from "./long-runs.ts";
 
 export interface Choice {
@@ -19,4 +19,12 @@ export function chooseLongRuns(runs: readonly LongRun[], commit: string, changed
     .filter(({ run, weight }) => weight > 0 && run !== byHash)
     .sort((one, other) => other.weight - one.weight);
   return { byHash, byChange: byChange.map(({ run }) => run) };
+}
+
+/**
+ * Whether a slice may start in a run that is `elapsedSeconds` old. Slices for changed files fill the run up to 24
+ * minutes, and the one of the hash may go on to 29. Either ends before 30 even if it takes half as long again.
+ */
+export function hasTimeFor({ seconds }: LongRun, reason: keyof Choice, elapsedSeconds: number): boolean {
+  return reason === "byHash" ? elapsedSeconds + 1.5 * seconds <= 29 * 60 : elapsedSeconds + seconds <= 24 * 60;
 }

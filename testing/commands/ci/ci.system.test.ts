@@ -8,7 +8,7 @@ import { unlistedSkips } from "../../support/test-reporter.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { reportText } from "../compat/runner/report.ts";
 import { defaultNames, namesOnlyByName, sets } from "../compat/runs.ts";
-import { chooseLongRuns } from "./choice.ts";
+import { chooseLongRuns, hasTimeFor } from "./choice.ts";
 import { longRuns } from "./long-runs.ts";
 import { outcomeOf } from "./outcome.ts";
 import { stages } from "./steps.ts";
@@ -61,13 +61,20 @@ test("hashes reach every long run, and a change selects the runs of its folder",
   expect(chosen("platform/connectors/index.ts")).not.toContain("sim-connect");
 });
 
+test.each(["byHash", "byChange"] as const)("a slice %s ends within 30 minutes even if it is slow", (reason) => {
+  for (const run of longRuns) {
+    expect(hasTimeFor(run, reason, 15 * 60), run.name).toBe(true);
+    expect(hasTimeFor(run, reason, 30 * 60 - 1.5 * run.seconds), run.name).toBe(false);
+  }
+});
+
 test("the long runs name folders that exist", () => {
   const folders = longRuns.flatMap((run) => run.folders);
   expect(folders.filter((folder) => !existsSync(join(projectDir, folder)))).toEqual([]);
 });
 
 test("the files that start first exist", () => {
-  expect(longestFiles.filter((file) => !existsSync(join(projectDir, file)))).toEqual([]);
+  expect(Object.keys(longestFiles).filter((file) => !existsSync(join(projectDir, file)))).toEqual([]);
 });
 
 test("every run of compat belongs to a long run", () => {

@@ -170,7 +170,13 @@ export const longRuns: readonly LongRun[] = [
   },
   { name: "client", folders: ["client"], full: compat("client versions"), seconds: 180, isAlone: true },
   { name: "kafkajs", folders: ["platform/kafkajs"], full: compat("kafkajs-programs"), seconds: 60 },
-  { name: "deploy", folders: ["deploy"], full: compat("deploy"), seconds: 20 },
+  {
+    name: "deploy",
+    folders: ["deploy", "tools/release"],
+    full: compat("deploy"),
+    slice: compat("deploy-files"),
+    seconds: 40,
+  },
   {
     name: "security",
     folders: ["core/security", "host/security", "broker/security"],

@@ -3,7 +3,7 @@ import { readCommandLine } from "../../support/command-line.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { type Part, runParts } from "../compat/runner/parts.ts";
 import { mustRun, run } from "../compat/runner/process.ts";
-import { chooseLongRuns } from "./choice.ts";
+import { type Choice, chooseLongRuns, hasTimeFor } from "./choice.ts";
 import { type LongRun, longRuns } from "./long-runs.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import { installation, type Step, stages } from "./steps.ts";
@@ -16,11 +16,10 @@ const usage = `.ci/run                  all stages, in at most 30 minutes
 .ci/run list             the names of the long runs, as JSON
 
 The stage "long" runs the slice that the commit's hash selects, and the slices that cover the files changed since the
-commit CI_BASE. Without that variable, the changes are those of the four hours before the last commit.
+commit CI_BASE. Without that variable, the changes are those of the four hours before the last commit. A slice
+for which no time is left is named at the end.
 `;
 
-/** A slice for changed files starts only if it would end within this time, even on a machine half as fast. */
-const runSecondsMax = 29 * 60;
 const stepMsMax = 40 * 60_000;
 const nightlyStepMsMax = 5 * 3_600_000;
 const stepsAtOnce = 2;
@@ -53,12 +52,12 @@ function partOf({ command, isAlone, name }: Step, deadlineMs = stepMsMax): Part 
 const sliceOf = ({ full, isAlone, name, slice = full }: LongRun): Part =>
   partOf({ name: `slice ${name}`, command: slice, isAlone });
 
-function sliceIfTimeIsLeft(longRun: LongRun): Part {
+function sliceIfTimeIsLeft(longRun: LongRun, reason: keyof Choice): Part {
   const part = sliceOf(longRun);
   return {
     ...part,
     async run(print) {
-      if (process.uptime() + 2 * longRun.seconds <= runSecondsMax) return part.run(print);
+      if (hasTimeFor(longRun, reason, process.uptime())) return part.run(print);
       leftOut.push(longRun.name);
       return [];
     },
@@ -74,14 +73,14 @@ async function changedFiles(): Promise<string[]> {
 }
 
 async function partsOfStage(stage: string, chosen: readonly string[]): Promise<Part[]> {
-  if (stage === "source" && chosen.includes("system")) {
+  if (stage === "promises" && chosen.includes("system")) {
     // A part without a place starts together with the part before it.
-    const [first, ...others] = stages.source!.map((step) => partOf(step));
+    const [first, ...others] = stages.promises!.map((step) => partOf(step));
     return [first!, { ...partOf(installation), places: 0 }, ...others];
   }
   if (stage !== "long") return stages[stage]!.map((step) => partOf(step));
   const { byChange, byHash } = chooseLongRuns(longRuns, await git("rev-parse", "HEAD"), await changedFiles());
-  return [sliceOf(byHash), ...byChange.map(sliceIfTimeIsLeft)];
+  return [sliceIfTimeIsLeft(byHash, "byHash"), ...byChange.map((each) => sliceIfTimeIsLeft(each, "byChange"))];
 }
 
 /** Returns the names, or all known names if there are none. Ends the process at an unknown name. */

@@ -5,7 +5,7 @@ import { clusterToolsName, runClusterTools } from "./cluster-tools/run.ts";
 import { connectRuns, runConnect } from "./connect/runs.ts";
 import { consolePagesRun, consoleRun, runConsole } from "./console/run.ts";
 import { dataDirsRun, runDataDirs } from "./data-dirs/runs.ts";
-import { deployRun, runDeploy } from "./deploy/run.ts";
+import { deployFilesRun, deployRuns, runDeploy } from "./deploy/run.ts";
 import { fieldEncryptionRun, runFieldEncryption } from "./field-encryption/run.ts";
 import { gssapiRun, runGssapi } from "./gssapi/run.ts";
 import { kafkajsProgramsRun, runKafkajsPrograms } from "./kafkajs-programs/run.ts";
@@ -84,7 +84,13 @@ const runs: readonly Run[] = [
   },
   { names: [versionsRun], run: ({ say, target }) => runVersions({ isAgainstKafka: target.kind === "kafka", say }) },
   { names: [kafkajsProgramsRun], run: runKafkajsPrograms },
-  { names: [deployRun], run: ({ say }) => runDeploy(say) },
+  { names: [deployFilesRun], run: ({ say }, names) => runDeploy(names, say) },
+  {
+    names: deployRuns.filter((name) => name !== deployFilesRun),
+    isOnlyByName: true,
+    places: 2,
+    run: ({ say }, names) => runDeploy(names, say),
+  },
   ...mixedRuns.map(
     ({ name }): Run => ({
       names: [name],
@@ -140,6 +146,7 @@ export const sets: Readonly<Record<string, readonly string[]>> = {
   connect: connectRuns,
   cdc: cdcRuns,
   ksql: ksqlRuns,
+  deploy: deployRuns,
 };
 
 /** Returns the work for the runs with these names, divided into parts that can be done at the same time. Each part has brokers of its own. */

@@ -14,7 +14,7 @@ const usage = `npm run released            fills directories with each release, 
   --format 1|2                only the broker's files (1), or only what the platform stores (2)
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end
-  --sample FILE               instead writes the archive of one format (default: 1) that \`npm test\` opens
+  --sample FILE               instead writes the archive of one format (default: 1) that a test opens
 `;
 
 type Format = keyof typeof releasedCommits;

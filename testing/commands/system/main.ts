@@ -1,9 +1,10 @@
 // npm run test:system [-- FILE…]: installs the servers that the system tests need, or names what is missing, and runs
 // the tests. With arguments it only passes them to Vitest; those tests then install what they need themselves.
-// `--install` runs no tests.
+// `--install` runs no tests, and also packs and installs the tarballs, for which several test files would wait.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { requireBrowser } from "../../support/console/browser.ts";
+import { developerInstallation } from "../../support/installed-packages.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "../compat/connect/databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "../compat/connect/lake.ts";
 import { inTurn, projectDir } from "../compat/runner/cache.ts";
@@ -30,8 +31,13 @@ async function provideAll(): Promise<boolean> {
 
 const args = process.argv.slice(2);
 const onlyInstalls = args[0] === "--install";
+const packing = onlyInstalls ? developerInstallation() : null;
 // The lock keeps tests from starting while another process has installed only a part of a server.
-if ((args.length === 0 || onlyInstalls) && !(await inTurn("system-servers", provideAll))) process.exit(1);
+const providing = args.length === 0 || onlyInstalls ? inTurn("system-servers", provideAll) : true;
+// A process that ended while one of the two runs would leave its lock behind.
+await Promise.allSettled([packing, providing]);
+await packing;
+if (!(await providing)) process.exit(1);
 if (onlyInstalls) process.exit(0);
 const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--project", "system-*", ...args];
 process.exit(spawnSync(process.execPath, vitest, { cwd: projectDir, stdio: "inherit" }).status ?? 1);

@@ -1,4 +1,4 @@
-// The dashboards in docs/grafana, and the common public ones for kafka_exporter and the JMX exporter, must query only metrics that a broker exports.
+// The brokers' dashboards in docs/grafana, and the common public ones for kafka_exporter and the JMX exporter, must query only metrics that a broker exports.
 import { readdirSync, readFileSync } from "node:fs";
 import { Consumer, Producer } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
@@ -29,7 +29,8 @@ function askedIn(expression: string): string[] {
   return Array.from(expression.matchAll(/\b(?:kafka|blumfeld|process|nodejs)_[a-z0-9_]+/g), ([name]) => name);
 }
 
-test.each(readdirSync(folder))("%s", (file) => {
+// `npm run compat -- deploy` asks a real Prometheus for the queries of all dashboards, also those of the services.
+test.each(readdirSync(folder).filter((file) => !file.startsWith("service-")))("%s", (file) => {
   const text = readFileSync(new URL(file, folder), "utf8");
   const asked = askedIn(text.replaceAll(/"uid": "[^"]*"/g, ""));
   expect(asked.length).toBeGreaterThan(5);

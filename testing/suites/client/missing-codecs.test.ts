@@ -36,7 +36,8 @@ const resolveFilename = loader._resolveFilename;
 let broker: Subject;
 
 beforeAll(async () => {
-  const absent = new Set<string>(Object.values(all).map(({ from }) => from));
+  // With koffi, the machine's own libraries would decompress lz4 and zstd.
+  const absent = new Set<string>(["koffi", ...Object.values(all).map(({ from }) => from)]);
   // Throws the error that Node.js throws for a missing package.
   loader._resolveFilename = function (request, ...rest) {
     if (!absent.has(request)) return resolveFilename.call(this, request, ...rest);

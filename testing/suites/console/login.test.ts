@@ -47,7 +47,6 @@ describe("the console's page with a login", () => {
       await page.getByText("No records here").waitFor();
       await page.getByRole("button", { name: "Send record…" }).click();
       const value = page.getByLabel("Value", { exact: true });
-      await value.fill("written before");
       await page.context().clearCookies();
       await value.fill("written before the session ended");
       await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor();

@@ -45,7 +45,8 @@ describe("the console's page", () => {
     async () => {
       await visit("#/topics/orders");
       await page.getByText("ord-239", { exact: true }).waitFor();
-      expect((await column(4)).slice(0, 20)).toEqual(Array.from({ length: 20 }, (_, index) => `ord-${239 - index}`));
+      const keys = Array.from({ length: 20 }, (_, index) => `ord-${239 - index}`);
+      await expect.poll(async () => (await column(4)).slice(0, 20)).toEqual(keys);
       const newest = String(BigInt(exactNumber) + 239n);
       expect((await column(5))[0]).toContain(`"id":${newest}`);
       await page.locator("tr[data-row='0'] .opener").click();
@@ -60,14 +61,16 @@ describe("the console's page", () => {
     async () => {
       await visit("#/topics/odd?open=0@0");
       await page.locator(".panel .headers").waitFor();
-      expect(await column(5)).toEqual([
-        `{"id":${exactNumber}}`,
-        expect.stringMatching(/89 50 4e 47/i),
-        "null",
-        "no value",
-        "(empty)",
-        markup,
-      ]);
+      await expect
+        .poll(() => column(5))
+        .toEqual([
+          `{"id":${exactNumber}}`,
+          expect.stringMatching(/89 50 4e 47/i),
+          "null",
+          "no value",
+          "(empty)",
+          markup,
+        ]);
       expect(await page.locator(".panel dt, .panel dd").allInnerTexts()).toEqual([markup, markup]);
       expect(await page.locator("img").count()).toBe(0);
     },
@@ -82,7 +85,7 @@ describe("the console's page", () => {
       await page.keyboard.press("/");
       await page.keyboard.type("value.total == 7.5\n");
       await page.getByText("3 records found").waitFor();
-      expect(await column(4)).toEqual(["ord-201", "ord-104", "ord-7"]);
+      await expect.poll(() => column(4)).toEqual(["ord-201", "ord-104", "ord-7"]);
       await page.getByLabel("Filter records").fill("not there");
       await page.keyboard.press("Enter");
       await page.getByText("Nothing found: everything was read").waitFor();

@@ -115,7 +115,8 @@ describe("PushTelemetry bomb (CVE-2026-111073), unknown id: 118 with decompressi
   test("an unknown subscription", async () => expect(await push(0, none, 1)).toBe(ErrorCode.UNKNOWN_SUBSCRIPTION_ID));
   test.each(["gzip", "zstd"] as const)("a %s bomb", async (name) => {
     const codec = codecByName(name)!;
-    const bomb = codec.compress(Buffer.alloc(400 * 1024 * 1024));
+    // On the event loop, the compression would hold up the broker, which runs in this process.
+    const bomb = await codec.compressLater(Buffer.alloc(400 * 1024 * 1024));
     expect(await push(codec.id, bomb)).toBe(ErrorCode.TELEMETRY_TOO_LARGE);
   });
   test("2 MiB as they are", async () =>

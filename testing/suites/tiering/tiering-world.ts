@@ -221,7 +221,7 @@ export class TieringWorld {
     }).then((logManager) => {
       const outcome = parseBrokerSettings(properties);
       if (!("settings" in outcome)) throw new Error(JSON.stringify(outcome));
-      const partitions = new PartitionManager({ ...ports, nodeId, logManager });
+      const partitions = new PartitionManager({ ...ports, disk, nodeId, logManager });
       const image = this.image();
       const tiered = new TieredStorage({
         ...ports,

@@ -2,7 +2,7 @@
 // and fail, and with a broker that is killed. Every committed record from the log start offset on must be readable, and only DeleteRecords and the retention of
 // the whole log may move that offset.
 
-import { stalledWriteMs } from "@blumfeld/broker/partition/write-pace.ts";
+import { slowWriteMs } from "@blumfeld/broker/partition/write-pace.ts";
 import type { LogConfig } from "@blumfeld/core/log";
 import { batchBaseOffset, batchStamp, iterateBatches, type Offset } from "@blumfeld/core/model";
 import { remoteKey } from "@blumfeld/core/tiering";
@@ -80,7 +80,7 @@ class History {
     broker.diskMsMax = world.pick([1, 20, 900])!;
     // If the simulated disk has just been made slow, report a slow write to the broker. The broker then writes on the thread pool, so that other work can
     // continue meanwhile.
-    if (broker.diskMsMax > 1) broker.running!.partitions.paceOf("/data").note(stalledWriteMs + 1);
+    if (broker.diskMsMax > 1) broker.running!.partitions.paceOf("/data").note(slowWriteMs + 1);
   }
 
   private append(count: number): void {

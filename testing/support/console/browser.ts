@@ -111,7 +111,9 @@ export async function accessibilityFindings(page: Page): Promise<string[]> {
   const { executionContextId: contextId } = await session.send("Page.createIsolatedWorld", world);
   const { result } = await session.send("Runtime.evaluate", { expression: "typeof globalThis.axe?.run", contextId });
   if (result.value !== "function") await session.send("Runtime.evaluate", { expression: axeSource, contextId });
-  const expression = `axe.run(document, { runOnly: ${JSON.stringify(rules)} }).then(({ violations }) =>
+  // Every rule still runs on every element. With `resultTypes`, axe-core makes no selectors for those that pass.
+  const options = { runOnly: rules, resultTypes: ["violations"] };
+  const expression = `axe.run(document, ${JSON.stringify(options)}).then(({ violations }) =>
     violations.flatMap(({ id, nodes }) => nodes.map((node) => id + ": " + node.target.join(" ") + ": " + node.failureSummary)))`;
   const answer = await session.send("Runtime.evaluate", {
     expression,

@@ -1,17 +1,14 @@
 // Prepares Flink's recorded answers and ours for a comparison: differences that are allowed are removed from both.
 import type { ChangeItem, GoldenAnswer, GoldenCase, GoldenError, GoldenRows } from "./golden-case.ts";
 import type { Answer } from "./run-case.ts";
+import { sortedByText } from "./sorted-by-text.ts";
 
 /**
  * Orders rows by their text. Numbers are first rounded to a FLOAT, because the same FLOAT may be 0.1 in Flink's recorded answer and 0.10000000149011612 in
  * ours.
  */
-const byText = (one: unknown, other: unknown): number => {
-  const [left, right] = [one, other].map((each) =>
-    JSON.stringify(each, (_, value: unknown) => (typeof value === "number" ? Math.fround(value) : value)),
-  ) as [string, string];
-  return left < right ? -1 : left > right ? 1 : 0;
-};
+const sortedRows = (rows: readonly ChangeItem[]): ChangeItem[] =>
+  sortedByText(rows, (_, value) => (typeof value === "number" ? Math.fround(value) : value));
 
 /** Replaces a FLOAT in Flink's answer by the one in `got` if both are the same number, written with a different count of digits. */
 function adopt(wanted: unknown, got: unknown): unknown {
@@ -28,7 +25,7 @@ function sortedItems(changes: readonly ChangeItem[]): ChangeItem[] {
     if (last !== undefined && last[0]![0] === change[0]) last.push(change);
     else items.push([change]);
   }
-  return items.flatMap((item) => item.sort(byText));
+  return items.flatMap(sortedRows);
 }
 
 interface Comparable {

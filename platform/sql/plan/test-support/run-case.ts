@@ -24,6 +24,7 @@ import { valueForms } from "../build/object-forms.ts";
 import { describeQuery, type JobHost, type Plan, planInserts, planQuery } from "../index.ts";
 import type { TestJob } from "./divided-job.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase, GoldenError, GoldenRows, InputItem } from "./golden-case.ts";
+import { sortedByText } from "./sorted-by-text.ts";
 import { TestSession } from "./test-session.ts";
 
 /** The type as the schema of a query shows it. */
@@ -81,15 +82,9 @@ class Output implements RowInput {
 
   rows(isStreaming: boolean, isOrdered: boolean): GoldenRows {
     const table = tableOf(this.changes, this.#key);
-    if (!isOrdered) table.sort(byText);
-    return { ...(isStreaming && { changelog: this.changes }), table };
+    return { ...(isStreaming && { changelog: this.changes }), table: isOrdered ? table : sortedByText(table) };
   }
 }
-
-const byText = (one: unknown, other: unknown): number => {
-  const [left, right] = [JSON.stringify(one), JSON.stringify(other)];
-  return left < right ? -1 : left > right ? 1 : 0;
-};
 
 /** The rows that are left after all changes. With a `key`, a new row replaces the one with the same values in these columns. */
 function tableOf(changes: readonly ChangeItem[], key: readonly number[] | null): PlainJson[] {

@@ -21,16 +21,19 @@ interface Answer {
 export interface TestRun {
   readonly files: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** A program with its options that starts the tests, such as `unshare --net`. */
+  readonly through?: readonly string[];
   readonly deadlineMs: number;
   readonly print: (text: string) => void;
 }
 
-export async function runTests({ deadlineMs, env, files, print }: TestRun): Promise<Check[]> {
+export async function runTests({ deadlineMs, env, files, print, through = [] }: TestRun): Promise<Check[]> {
   const work = mkdtempSync(join(tmpdir(), "blumfeld-tests-"));
   const output = join(work, "results.json");
   try {
     const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--maxWorkers=1"];
-    const result = await run(process.execPath, [...vitest, ...files], {
+    const [program, ...args] = [...through, process.execPath, ...vitest, ...files];
+    const result = await run(program!, args, {
       cwd: projectDir,
       deadlineMs,
       env: { ...env, BLUMFELD_COMPAT_CACHE: cacheDir, BLUMFELD_LONG_TESTS: "1", BLUMFELD_TEST_RESULTS: output },

@@ -74,3 +74,19 @@ test("a coordinator that was replaced, and has not heard so, gives no transactio
 test("a copier that ends one transaction right after the other is not fenced, however slow the links are", async () => {
   await holds(slowMarkers);
 }, 60_000);
+
+test("disks whose syncs take longer than the quorum's timeouts cause no election", async () => {
+  const epochs: number[] = [];
+  await holds({
+    nodeCount: 3,
+    isDynamic: false,
+    lengthMs: 20_000,
+    loads: () => [],
+    plan: ({ nodes, world }) => {
+      for (const node of nodes) node.diskMsMax = 8_000;
+      for (const atMs of [0, 19_000])
+        world.at(atMs, null, () => epochs.push(nodes[0]!.process!.metadata!.quorum.logEnd.epoch));
+    },
+  });
+  expect(epochs).toEqual([epochs[0], epochs[0]]);
+}, 60_000);

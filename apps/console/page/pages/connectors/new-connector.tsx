@@ -186,7 +186,7 @@ function Field({
           <label for={id}>
             {label} <span class="muted small data">{field.name}</span>
           </label>
-          {field.type === "PASSWORD" ? <input type="password" {...common} /> : <input {...common} />}
+          {field.type === "password" ? <input type="password" {...common} /> : <input {...common} />}
         </>
       )}
       <span id={`${id}-about`} class={`small ${field.errors.length > 0 ? "bad" : "muted"}`}>

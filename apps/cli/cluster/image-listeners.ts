@@ -1,0 +1,61 @@
+// Completes the listeners as the images of Kafka do, and turns the settings of a broker with ZooKeeper into those of a
+// node that is its own controller.
+import { formatHostAndPort, parseListener } from "@blumfeld/core/model/settings";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
+
+type Pairs = Map<string, string>;
+
+const entriesOf = (list = ""): string[] => list.split(",").flatMap((entry) => entry.trim() || []);
+
+/** The same listeners on `host`. An entry that is no listener stays, so that the settings' check names it. */
+function onHost(list: string, host: string): string {
+  const moved = entriesOf(list).map((entry) => {
+    const listener = parseListener(entry);
+    return listener === null ? entry : `${listener.listenerName}://${formatHostAndPort(host, listener.port)}`;
+  });
+  return moved.join(",");
+}
+
+/** Without `listeners`, the images listen on every address at the advertised ports. */
+export function deriveListeners(pairs: Pairs): void {
+  const advertised = pairs.get("advertised.listeners");
+  if (advertised && !pairs.get("listeners")) pairs.set("listeners", onHost(advertised, "0.0.0.0"));
+}
+
+/** Adds what a single node needs if the variables describe only a broker: a controller on a loopback address. */
+export function addOwnController(pairs: Pairs): void {
+  const id = pairs.get("broker.id");
+  if (id !== undefined && id !== "-1" && !pairs.has("node.id")) pairs.set("node.id", id);
+  const listeners = pairs.get("listeners");
+  const [name = "CONTROLLER"] = entriesOf(pairs.get("controller.listener.names"));
+  if (!listeners || entriesOf(listeners).some((entry) => entry.startsWith(`${name}://`))) return;
+  if (!pairs.get("advertised.listeners") && listeners.includes("://0.0.0.0:"))
+    pairs.set("advertised.listeners", onHost(listeners, "auto"));
+  pairs.set("listeners", `${listeners},${name}://127.0.0.1:0`);
+  const protocols = entriesOf(pairs.get("listener.security.protocol.map"));
+  if (protocols.length === 0)
+    protocols.push(...["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"].map((each) => `${each}:${each}`));
+  if (!protocols.some((entry) => entry.startsWith(`${name}:`))) protocols.push(`${name}:PLAINTEXT`);
+  pairs.set("listener.security.protocol.map", protocols.join(","));
+}
+
+/**
+ * Removes ZooKeeper's settings, and returns a warning if there were any. Without roles, brokers that share a ZooKeeper
+ * would each become a cluster of their own, so this throws if the settings show that there are several.
+ */
+export function removeZooKeeper(pairs: Pairs): string | null {
+  const names = [...pairs.keys()].filter((name) => name.startsWith("zookeeper."));
+  if (names.length === 0) return null;
+  for (const name of names) pairs.delete(name);
+  const ignored = `there is no ZooKeeper, so the variables for ${names.join(", ")} have no effect`;
+  if (pairs.has("process.roles")) return ignored;
+  const roles = "KAFKA_PROCESS_ROLES and KAFKA_CONTROLLER_QUORUM_VOTERS";
+  const several = [...pairs].find(([name, value]) => name.endsWith(".replication.factor") && Number(value) > 1);
+  if (several === undefined) return `${ignored}. This node is a cluster of its own; several nodes need ${roles}`;
+  throw new CliFailure(
+    `${several.join("=")} needs several brokers, and they cannot find each other through ZooKeeper`,
+    `give each node ${roles}, as in docs/deployment/docker.md`,
+    exitCode.usage,
+  );
+}

@@ -1,0 +1,82 @@
+// What a container of the image runs, as its variables say: a node or one of the services.
+import { existsSync, statSync } from "node:fs";
+import { devNull } from "node:os";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+
+type Environment = CliIo["environment"];
+
+export interface ImageRole {
+  /** The arguments of `blum` that start it. */
+  readonly args: readonly string[];
+  readonly healthUrl: string;
+}
+
+/** The prefix of each service's variables and its usual port, which are known here without loading its module. */
+export const imageServices: Readonly<Record<string, { readonly prefix: string; readonly port: number }>> = {
+  registry: { prefix: "SCHEMA_REGISTRY_", port: 8081 },
+  connect: { prefix: "CONNECT_", port: 8083 },
+  rest: { prefix: "KAFKA_REST_", port: 8082 },
+  mqtt: { prefix: "MQTT_", port: 1883 },
+  sql: { prefix: "SQL_GATEWAY_", port: 8084 },
+  ksql: { prefix: "KSQL_", port: 8088 },
+  console: { prefix: "CONSOLE_", port: 8080 },
+};
+
+const home = "/var/lib/blumfeld";
+const kafkaData = "/var/lib/kafka/data";
+/** Where the image apache/kafka looks for a mounted properties file. */
+const mountedSettings = "/mnt/shared/config/server.properties";
+const metricsPort = 9400;
+const ofNode = ["KAFKA_PROCESS_ROLES", "KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS"];
+
+/** Returns "broker" or a service's name. A service is recognized by the variable that names its cluster. */
+export function roleNameIn(environment: Environment): string {
+  const known = ["broker", ...Object.keys(imageServices)];
+  const nextStep = `set BLUM_SERVICE to one of ${known.join(", ")}`;
+  const named = environment.BLUM_SERVICE;
+  if (named && !known.includes(named))
+    throw new CliFailure(`BLUM_SERVICE=${named}: this service does not exist`, nextStep, exitCode.usage);
+  if (named) return named;
+  if (ofNode.some((name) => environment[name])) return "broker";
+  const clusters = Object.keys(environment).filter((name) =>
+    /_(BOOTSTRAP_SERVERS|KAFKASTORE_CONNECTION_URL)$|^KAFKA_REST_ZOOKEEPER_CONNECT$/.test(name),
+  );
+  const found = known.slice(1).filter((name) => clusters.some((each) => each.startsWith(imageServices[name]!.prefix)));
+  if (found.length > 1)
+    throw new CliFailure(`the variables describe several services: ${found.join(", ")}`, nextStep, exitCode.usage);
+  return found[0] ?? "broker";
+}
+
+export function imageRoleIn(environment: Environment): ImageRole {
+  const name = roleNameIn(environment);
+  return name === "broker" ? nodeRole(environment) : serviceRole(name, environment);
+}
+
+function nodeRole(environment: Environment): ImageRole {
+  const hasFile = existsSync(mountedSettings);
+  const isVolume = existsSync(kafkaData) && statSync(kafkaData).dev !== statSync("/var/lib").dev;
+  const data = isVolume ? kafkaData : `${home}/data`;
+  const args = ["start", "--env", "--no-console", "--metrics", `0.0.0.0:${metricsPort}`];
+  if (hasFile) args.push("--config", mountedSettings);
+  if (!hasFile && !environment.KAFKA_LOG_DIR) args.push("--data", data);
+  if (!hasFile && !ofNode.some((name) => environment[name])) args.push("--listen", "0.0.0.0:9092");
+  return { args, healthUrl: `http://127.0.0.1:${metricsPort}/health` };
+}
+
+function serviceRole(name: string, environment: Environment): ImageRole {
+  const { port, prefix } = imageServices[name]!;
+  // With a properties file, even an empty one, a service listens on every address.
+  const args = [name, "start", "--config", devNull];
+  if (name === "sql" && environment.SQL_GATEWAY_STATE_DIR === undefined) args.push("--set", `state.dir=${home}/sql`);
+  const given = environment[`${prefix}REST_PORT`] ?? environment[`${prefix}PORT`] ?? "";
+  const listener = environment[`${prefix}LISTENERS`]?.split(",")[0] || `http://:${/^\d+$/.test(given) ? given : port}`;
+  const [, scheme = "", host = "", listenerPort] = /^\s*(\w+):\/\/(.*):(\d+)/.exec(listener) ?? [];
+  const protocols = `${environment[`${prefix}LISTENER_PROTOCOL_MAP`] ?? ""},https:https,mqtts:https`;
+  const isSecure = protocols
+    .toLowerCase()
+    .split(/\s*,\s*/)
+    .includes(`${scheme.toLowerCase()}:https`);
+  const reached = ["", "0.0.0.0", "[::]"].includes(host) ? "127.0.0.1" : host;
+  return { args, healthUrl: `${isSecure ? "https" : "http"}://${reached}:${listenerPort ?? port}/health` };
+}

@@ -1,0 +1,94 @@
+// The secrets that the images of Kafka read from files: key stores with their passwords, and the JVM's JAAS file.
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { parseListener } from "@blumfeld/core/model/settings";
+import { parseJaas } from "@blumfeld/core/security";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
+
+type Pairs = Map<string, string>;
+
+const secretsFolder = "/etc/kafka/secrets";
+
+function read(variable: string, path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    throw new CliFailure(
+      `${variable} names ${path}, which cannot be read (${(error as NodeJS.ErrnoException).code})`,
+      "mount the file, and let the user of this process read it",
+      exitCode.usage,
+    );
+  }
+}
+
+/** Replaces `ssl.….filename` by the file's path, and `ssl.….credentials` by the password in that file. */
+export function readKeyStores(pairs: Pairs): void {
+  for (const [name, file] of [...pairs]) {
+    const [, store, kind] = /^ssl\.(keystore|truststore|key)\.(filename|credentials)$/.exec(name) ?? [];
+    if (store === undefined) continue;
+    pairs.delete(name);
+    const path = resolve(secretsFolder, file);
+    const variable = `KAFKA_${name.toUpperCase().replaceAll(".", "_")}`;
+    if (kind === "filename") pairs.set(`ssl.${store}.location`, path);
+    else pairs.set(`ssl.${store}.password`, read(variable, path).replace(/[\r\n]+$/, ""));
+  }
+}
+
+export const jaasOption = /-Djava\.security\.auth\.login\.config==?(\S+)/;
+
+const mechanismsOfModules: Readonly<Record<string, readonly string[]>> = {
+  PlainLoginModule: ["plain"],
+  ScramLoginModule: ["scram-sha-256", "scram-sha-512"],
+  OAuthBearerLoginModule: ["oauthbearer"],
+  Krb5LoginModule: ["gssapi"],
+};
+
+/** Matches a quoted string, a comment, or one other character. */
+const jaasToken = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|\/\*[\s\S]*?\*\/|[\s\S]/g;
+
+/** The entries of a JAAS file by their sections, each entry in the form of `sasl.jaas.config`. */
+function sectionsOf(text: string): Map<string, string[]> {
+  const sections = new Map<string, string[]>();
+  let entries: string[] | null = null;
+  let pending = "";
+  for (const [token] of text.matchAll(jaasToken)) {
+    if (/^\/[/*]/.test(token)) continue;
+    if (!["{", "}", ";"].includes(token)) {
+      pending += token;
+      continue;
+    }
+    if (token === ";") entries?.push(`${pending.trim()};`);
+    else entries = token === "{" ? [] : null;
+    if (token === "{") sections.set(pending.trim(), entries!);
+    pending = "";
+  }
+  return sections;
+}
+
+/**
+ * Gives each listener the logins of the JAAS file that the JVM's options name: those of its section `NAME.KafkaServer`,
+ * or else of `KafkaServer`. As in Kafka, a listener's own `sasl.jaas.config` overrides them.
+ */
+export function readJaasFile(pairs: Pairs, javaOptions: string): void {
+  const path = jaasOption.exec(javaOptions)?.[1];
+  if (path === undefined) return;
+  const sections = sectionsOf(read("KAFKA_OPTS", path));
+  const listeners = (pairs.get("listeners") ?? "").split(",").map((text) => parseListener(text.trim())?.listenerName);
+  const names = [...listeners, ...(pairs.get("controller.listener.names") ?? "").split(",")];
+  for (const listener of names.flatMap((name) => name?.trim().toLowerCase() || []))
+    for (const text of sections.get(`${listener}.KafkaServer`) ?? sections.get("KafkaServer") ?? []) {
+      const entry = parseJaas(text);
+      const mechanisms = "problem" in entry ? undefined : mechanismsOfModules[entry.loginModule.split(".").at(-1)!];
+      if (mechanisms === undefined)
+        throw new CliFailure(
+          `an entry of KafkaServer in ${path} cannot be used: ${"problem" in entry ? entry.problem : `${entry.loginModule} is a Java class`}`,
+          `write entries for ${Object.keys(mechanismsOfModules).join(", ")}`,
+          exitCode.usage,
+        );
+      for (const mechanism of mechanisms) {
+        const setting = `listener.name.${listener}.${mechanism}.sasl.jaas.config`;
+        if (!pairs.has(setting)) pairs.set(setting, text);
+      }
+    }
+}

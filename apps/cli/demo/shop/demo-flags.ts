@@ -1,0 +1,31 @@
+// What `--demo` means for the other options of `blum start`.
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
+
+interface Flags {
+  readonly config?: string;
+  readonly data?: string;
+  readonly env?: boolean;
+  readonly memory?: boolean;
+  readonly secure?: boolean;
+  readonly brokers?: string;
+  readonly with?: string;
+  readonly console?: boolean;
+  readonly set: readonly string[];
+}
+
+/** The demo keeps nothing unless --data names a directory, so that it never writes among the user's own topics. */
+export function withDemo<Given extends Flags>(flags: Given): Given {
+  const refused = (["config", "env", "secure"] as const).find((name) => flags[name] !== undefined);
+  if (refused !== undefined)
+    throw new CliFailure(`--demo cannot be combined with --${refused}`, "leave one of the two out", exitCode.usage);
+  if (flags.brokers !== undefined && flags.data === undefined)
+    throw new CliFailure("--demo with --brokers needs its own directory", "add --data demo-data", exitCode.usage);
+  const services = ["registry", "connect", "sql", ...(flags.console === false ? [] : ["console"]), flags.with ?? []];
+  return {
+    ...flags,
+    ...(flags.data === undefined && { memory: true }),
+    with: services.flat().join(),
+    set: ["group.initial.rebalance.delay.ms=0", "group.streams.initial.rebalance.delay.ms=0", ...flags.set],
+  };
+}

@@ -1,0 +1,95 @@
+// Decodes the keys and values that `blum consume` prints, where they name a schema of the registry.
+import type { Message } from "@blumfeld/client";
+import { headerName } from "@blumfeld/registry/framing";
+import type { JsonRecordReader } from "@blumfeld/registry/json-records";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { type FoundRegistry, findRegistry, type SchemaFlags } from "./schema-flags.ts";
+
+type Part = "key" | "value";
+
+type OutputFlags = SchemaFlags & { readonly quiet?: boolean };
+
+/** The JSON text of the parts that have a schema. */
+export type DecodedParts = Partial<Record<Part, string>>;
+
+/** Whether the part begins with a schema's id, or a header names its schema. Other binary data may look the same. */
+function seemsToHaveSchema(message: Message, part: Part): boolean {
+  const bytes = message[part];
+  if (bytes === null) return false;
+  if (bytes.length >= 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0) return true;
+  return message.headers.some(({ key }) => key === headerName(part));
+}
+
+export class SchemaOutput {
+  readonly #io: CliIo;
+  readonly #flags: OutputFlags;
+  readonly #parts: readonly Part[];
+  #opened: Promise<(FoundRegistry & { readonly reader: JsonRecordReader }) | null> | null = null;
+  /** For a guessed registry: whether it has the subject. Only then does it count as the registry of this topic. */
+  readonly #hasSubject = new Map<string, boolean>();
+  readonly #noted = new Set<string>();
+
+  /** `printed`: the parts that the output contains. */
+  constructor(io: CliIo, flags: OutputFlags, printed: readonly Part[]) {
+    this.#io = io;
+    this.#flags = flags;
+    this.#parts = printed;
+  }
+
+  /** Null if the message has nothing to decode, so that such messages cost no promise. */
+  decode(message: Message): Promise<DecodedParts> | null {
+    const named = this.#parts.filter((part) => seemsToHaveSchema(message, part));
+    return named.length === 0 ? null : this.#decode(message, named);
+  }
+
+  async #decode(message: Message, named: readonly Part[]): Promise<DecodedParts> {
+    this.#opened ??= this.#open();
+    const registry = await this.#opened;
+    const decoded: DecodedParts = {};
+    for (const part of named) {
+      if (registry === null || (registry.isGuessed && !(await this.#knows(registry, `${message.topic}-${part}`)))) {
+        this.#note(message, part, "seems to have a schema. --registry URL names the Schema Registry that decodes it");
+        continue;
+      }
+      try {
+        decoded[part] = (await registry.reader.read(message, part)).text;
+      } catch (error) {
+        const { isOutage, message: reason, name, status } = error as Error & { isOutage?: boolean; status?: number };
+        if (isOutage === true || status === 401 || status === 403 || name === "RuleError")
+          throw new CliFailure(
+            `${placeOf(message, part)} cannot be decoded: ${reason}`,
+            "--raw prints the stored bytes",
+          );
+        this.#note(message, part, `is printed as it is stored: ${reason}`);
+      }
+    }
+    return decoded;
+  }
+
+  async #open() {
+    const found = await findRegistry(this.#io, this.#flags);
+    if (found === null) return null;
+    const { JsonRecordReader } = await import("@blumfeld/registry/json-records");
+    return { ...found, reader: new JsonRecordReader(found.client, "plain") };
+  }
+
+  async #knows({ client }: FoundRegistry, subject: string): Promise<boolean> {
+    if (!this.#hasSubject.has(subject)) {
+      const [answer] = await Promise.allSettled([client.versions(subject)]);
+      this.#hasSubject.set(subject, answer.status === "fulfilled" && answer.value.length > 0);
+    }
+    return this.#hasSubject.get(subject)!;
+  }
+
+  /** Tells of the first value of a topic that stays binary. Keys are often numbers that only look like a schema's id. */
+  #note(message: Message, part: Part, what: string): void {
+    if (part === "key" || this.#noted.has(message.topic) || this.#flags.quiet === true) return;
+    this.#noted.add(message.topic);
+    this.#io.error(`${plainText(`${placeOf(message, part)} ${what}`)}\n`);
+  }
+}
+
+const placeOf = ({ offset, partition, topic }: Message, part: Part): string =>
+  `the ${part} of ${topic}-${partition} at offset ${offset}`;

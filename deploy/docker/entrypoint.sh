@@ -1,0 +1,9 @@
+#!/bin/sh
+# The image's entry point. Its arguments are a program of the image, such as bash or kafka-topics, or a command of blum.
+case "${1-}" in
+  "") exec blum container run ;;
+  # `test` is both.
+  test | -*) exec blum "$@" ;;
+esac
+if command -v "$1" > /dev/null; then exec "$@"; fi
+exec blum "$@"

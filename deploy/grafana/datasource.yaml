@@ -1,0 +1,4 @@
+# Gives the Grafana of compose.cluster.yaml its Prometheus.
+apiVersion: 1
+datasources:
+  - { name: Prometheus, type: prometheus, access: proxy, url: "http://prometheus:9090", isDefault: true }

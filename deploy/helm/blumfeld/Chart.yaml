@@ -1,0 +1,8 @@
+apiVersion: v2
+name: blumfeld
+description: A cluster for Kafka clients, with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB and a web console
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+kubeVersion: ">=1.30.0-0"
+keywords: [kafka, streaming]

@@ -1,0 +1,19 @@
+{{- /* Lets the pods of the nodes read the labels of their machines. */ -}}
+{{- if .Values.racks.enabled }}
+{{- $name := include "blumfeld.name" . }}
+{{- $labels := include "blumfeld.labels" (list . "broker") | fromYaml | toJson }}
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: {{ $name }}-broker, labels: {{ $labels }} }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: {{ .Release.Namespace }}-{{ $name }}-racks, labels: {{ $labels }} }
+rules: [{ apiGroups: [""], resources: [nodes], verbs: [get] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: {{ .Release.Namespace }}-{{ $name }}-racks, labels: {{ $labels }} }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ .Release.Namespace }}-{{ $name }}-racks }
+subjects: [{ kind: ServiceAccount, name: {{ $name }}-broker, namespace: {{ quote .Release.Namespace }} }]
+{{- end }}

@@ -1,0 +1,103 @@
+# docs/deployment/kubernetes.md explains these values.
+image:
+  # Build deploy/docker/Dockerfile, and push it to a registry that the cluster can reach.
+  repository: blumfeld
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Default: derived from the release's name and namespace. It cannot change later.
+clusterId: ""
+
+nodes:
+  count: 3
+  # The first nodes are controllers too. Their number cannot change later.
+  controllers: 3
+  # Settings by Kafka's names. They override the chart's.
+  settings: {}
+  storage: { size: 50Gi, className: "" }
+  # A broker uses one core.
+  resources:
+    requests: { cpu: "1", memory: 512Mi }
+    limits: { memory: 2Gi }
+  # required: never two nodes on one machine. preferred: only if there are too few machines.
+  antiAffinity: preferred
+  # After its start, a node has this long to recover and to catch up before Kubernetes restarts it.
+  startupMinutes: 360
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  env: []
+
+racks:
+  # Spreads the nodes over zones, and makes each node's zone its broker.rack. Needs the permission to create a ClusterRole.
+  enabled: false
+  label: topology.kubernetes.io/zone
+
+tls:
+  enabled: true
+  # A Secret with tls-combined.pem and ca.crt. Default: the chart creates an authority and a certificate.
+  existingSecret: ""
+
+auth:
+  # Logins with SCRAM-SHA-512, and ACLs.
+  enabled: true
+  # A Secret with the keys node, token, admin, prometheus and one for each service. Default: random passwords.
+  existingSecret: ""
+
+external:
+  # Gives each node a Service that clients outside Kubernetes can reach.
+  enabled: false
+  # LoadBalancer or NodePort.
+  type: LoadBalancer
+  # The name at which clients reach each node. With NodePort, one name may stand for all.
+  hosts: []
+  # With NodePort, the port of the first node. The others count up from it.
+  firstNodePort: 31090
+  # For each Service. {host} stands for its node's host.
+  annotations: {}
+  sourceRanges: []
+  # Allows access from outside without TLS or without logins.
+  allowInsecure: false
+
+# Topics, users, ACLs and quotas in the form of `blum apply`. A Job applies them after each installation and upgrade.
+apply: {}
+# A Secret whose keys are the variables that `passwordVariable` names.
+applySecret: ""
+
+# Each service takes the keys of serviceDefaults.
+services:
+  registry: { enabled: true }
+  connect: { enabled: false }
+  rest: { enabled: false }
+  mqtt: { enabled: false }
+  sql: { enabled: false, storage: { size: 10Gi } }
+  ksql: { enabled: false, storage: { size: 10Gi } }
+  console: { enabled: true }
+
+serviceDefaults:
+  replicas: 1
+  # The settings of docs/services.md. They override the chart's.
+  settings: {}
+  serviceType: ClusterIP
+  serviceAnnotations: {}
+  # Further names at which clients reach the service, such as that of an Ingress.
+  hosts: []
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  env: []
+  volumes: []
+  volumeMounts: []
+
+monitoring:
+  # Creates a PodMonitor for the Prometheus Operator.
+  enabled: false
+  # The labels by which your Prometheus selects PodMonitors and PrometheusRules.
+  labels: {}
+  # The content of a PrometheusRule: --set-file monitoring.rules=deploy/prometheus/alerts.yaml
+  rules: ""

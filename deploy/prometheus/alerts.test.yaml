@@ -1,0 +1,51 @@
+# For `promtool test rules`: routine events raise no alert, and lasting faults do so in time.
+rule_files: [alerts.yaml]
+tests:
+  - name: a node that restarts for an upgrade raises no alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="a", instance="1", blumfeld_service="broker"}', values: 1 1 0 1x20 }
+      - { series: 'process_start_time_seconds{job="a", instance="1", blumfeld_service="broker"}', values: 1 1 _ 170x20 }
+      - series: 'kafka_server_replicamanager_underreplicatedpartitions{job="a", instance="2", blumfeld_service="broker"}'
+        values: 0 0 9x6 0x14
+      - series: 'kafka_controller_kafkacontroller_activecontrollercount{job="a", instance="2", blumfeld_service="broker"}'
+        values: 0 1x22
+      - { series: 'up{job="another product", instance="1"}', values: 0x23 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 23m, exp_samples: [] }
+
+  - name: each cluster needs its own controller
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_kafkacontroller_activecontrollercount{job="a", instance="1", blumfeld_service="broker"}'
+        values: 1x5
+      - series: 'kafka_controller_kafkacontroller_activecontrollercount{job="b", instance="2", blumfeld_service="broker"}'
+        values: 1 0x4
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="BlumfeldNoActiveController", job="b"}', value: 1 }]
+
+  - name: a job and a query that fail in a loop are reported, although they run now and then
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_sql_job_restarts_total{job_name="totals"}', values: 0+1x10 }
+      - { series: 'blumfeld_sql_job_state{job_name="totals", state="FAILED"}', values: 0x10 }
+      - { series: 'blumfeld_ksql_query_state{query="COPY", state="ERROR"}', values: 1 0 1 0 1 0 1 0 1 0 1 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="BlumfeldSqlJobFailing"}', value: 1 }
+          - { labels: '{alertname="BlumfeldKsqlQueryFailed"}', value: 1 }
+
+  - name: health checks and scrapes do not hide failed requests
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_http_requests_total{instance="1", route="/health", status="200"}', values: 0+1000x12 }
+      - { series: 'blumfeld_http_requests_total{instance="1", route="/subjects", status="200"}', values: 0+9x12 }
+      - { series: 'blumfeld_http_requests_total{instance="1", route="/subjects", status="500"}', values: 0+1x12 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="BlumfeldServiceErrors"}', value: 1 }]

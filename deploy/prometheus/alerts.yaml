@@ -1,0 +1,140 @@
+# Alerts for the nodes and all services. docs/deployment/monitoring.md has the labels that they need.
+groups:
+  - name: blumfeld-processes
+    rules:
+      - alert: BlumfeldDown
+        expr: up{blumfeld_service!=""} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} does not respond"
+          description: "See its log. If it runs, check the address, certificate and login with which Prometheus asks."
+      - alert: BlumfeldRestarting
+        expr: changes(process_start_time_seconds{blumfeld_service!=""}[30m]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
+          description: "See the end of the log of its last run, and its memory limit."
+      - alert: BlumfeldEventLoopBlocked
+        expr: avg_over_time(nodejs_eventloop_lag_max_seconds{blumfeld_service!=""}[5m]) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} stalls for more than a second at a time"
+          description: "Give it a whole core, check the latency of its disk, or add instances."
+      - alert: BlumfeldOpenFilesNearLimit
+        expr: process_open_fds{blumfeld_service!=""} / process_max_fds > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} uses more than 90 % of its open files"
+          description: "Raise the limit, or find the client that leaks connections."
+  - name: blumfeld-brokers
+    rules:
+      - alert: BlumfeldNoActiveController
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount{blumfeld_service="broker"}) < 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster {{ $labels.job }} has no active controller"
+          description: "Start a majority of the controllers. Until then no leader is elected and no topic changes."
+      - alert: BlumfeldPartitionsOffline
+        expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount{blumfeld_service="broker"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} partitions of the cluster {{ $labels.job }} have no leader"
+          description: "Start the brokers that have their replicas. `blum doctor` names the partitions."
+      - alert: BlumfeldPartitionsUnderMinIsr
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount{blumfeld_service="broker"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} partitions of the cluster {{ $labels.job }} refuse writes with acks=all"
+          description: "They have fewer in-sync replicas than min.insync.replicas. `blum doctor` names them."
+      - alert: BlumfeldPartitionsUnderReplicated
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions{blumfeld_service="broker"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} partitions of the cluster {{ $labels.job }} have replicas that are not in sync"
+          description: "A broker is down or cannot keep up. `blum cluster nodes` shows the brokers."
+      - alert: BlumfeldLogDirectoryOffline
+        expr: kafka_log_logmanager_logdirectoryoffline{blumfeld_service="broker"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The log directory {{ $labels.logDirectory }} of {{ $labels.instance }} has failed"
+          description: "Repair or replace the disk, and restart the broker."
+      - alert: BlumfeldDiskAlmostFull
+        expr: blumfeld_log_volume_free_bytes / blumfeld_log_volume_bytes < 0.15
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The volume of {{ $labels.logDirectory }} on {{ $labels.instance }} is more than 85 % full"
+          description: "Enlarge it, or shorten retention.ms or retention.bytes of large topics."
+      - alert: BlumfeldConsumerGroupBehind
+        expr: max by (job, consumergroup) (kafka_consumergroup_max_lag_seconds{blumfeld_service="broker"}) > 900
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The group {{ $labels.consumergroup }} is more than 15 minutes behind"
+          description: "`blum group describe` shows its members and partitions. Delete the group if nobody uses it."
+  - name: blumfeld-services
+    rules:
+      - alert: BlumfeldServiceUnhealthy
+        expr: blumfeld_service_healthy == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} runs, but cannot do its work"
+          description: "Its page /health says why. A Schema Registry without a leader cannot register schemas."
+      - alert: BlumfeldServiceErrors
+        expr: |
+          sum by (job, instance, blumfeld_service) (rate(blumfeld_http_requests_total{status=~"5..", route!="/health"}[5m]))
+            / sum by (job, instance, blumfeld_service) (rate(blumfeld_http_requests_total{route!~"/health|/live|/metrics"}[5m]))
+            > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} fails more than 5 % of its requests"
+          description: "Its log has each failed request."
+      - alert: BlumfeldConnectTaskFailed
+        expr: kafka_connect_connector_task_running == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "A task of the connector {{ $labels.connector }} has failed"
+          description: "`blum connector status` shows the error, and `blum connector restart` starts the task again."
+      - alert: BlumfeldConnectRecordsSkipped
+        expr: increase(kafka_connect_task_error_total_records_skipped[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The connector {{ $labels.connector }} skips records"
+          description: "They are in its dead letter queue, if it has one."
+      - alert: BlumfeldRestRecordsRefused
+        expr: increase(blumfeld_rest_records_refused_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The REST proxy {{ $labels.instance }} keeps refusing records"
+          description: "The responses to its clients have the reasons, such as a size or a schema."
+      - alert: BlumfeldMqttMessagesLost
+        expr: increase(blumfeld_mqtt_lost_messages_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The MQTT gateway {{ $labels.instance }} loses messages of QoS 0"
+          description: "Kafka does not take them. The gateway's log has the reason."
+      - alert: BlumfeldSqlJobFailing
+        expr: blumfeld_sql_job_state{state="FAILED"} == 1 or increase(blumfeld_sql_job_restarts_total[15m]) >= 3
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The SQL job {{ $labels.job_name }} has failed or keeps restarting"
+          description: "`blum sql jobs` and the console show its error."
+      - alert: BlumfeldKsqlQueryFailed
+        expr: max_over_time(blumfeld_ksql_query_state{state="ERROR"}[2m]) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The ksqlDB query {{ $labels.query }} has failed"
+          description: "EXPLAIN with its id shows the error."

@@ -1,0 +1,229 @@
+// A real Prometheus scrapes the containers of compose.cluster.yaml. Each alert must fire after a real fault, and each
+// query of each dashboard must return something. Only the times are shortened: scrapes come every 3 s, and alerts
+// do not wait. deploy/prometheus/alerts.test.yaml tests the waiting.
+import { once } from "node:events";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { projectDir } from "../runner/cache.ts";
+import { mustRun } from "../runner/process.ts";
+import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
+import { composeServices, deployDir } from "./rendered.ts";
+
+const read = (name: string): string => readFileSync(join(deployDir, "prometheus", name), "utf8");
+const containers: Record<string, Container> = {};
+const fired = new Set<string>();
+const smallDisk = volumeWith();
+const shell = (script: string): Promise<string> =>
+  containers.console!.shell(`export BLUM_BOOTSTRAP=kafka-1:19092; ${script}`);
+
+async function query(expression: string): Promise<{ metric: Record<string, string> }[]> {
+  const response = await fetch(`http://127.0.0.1:9090/api/v1/query?${new URLSearchParams({ query: expression })}`);
+  expect(response.status, expression).toBe(200);
+  return ((await response.json()) as { data: { result: { metric: Record<string, string> }[] } }).data.result;
+}
+
+/** Waits for the alert, and repeats `fault` meanwhile. `labels`: what it must be about. */
+async function fires(name: string, labels = "", fault?: () => Promise<unknown>): Promise<void> {
+  await until(async () => {
+    await fault?.();
+    expect(await query(`ALERTS{alertname="Blumfeld${name}", alertstate="firing", ${labels}}`), name).not.toEqual([]);
+  });
+  fired.add(`Blumfeld${name}`);
+}
+
+function post(host: string, path: string, body: unknown, type = "application/json"): Promise<Response> {
+  const [name, port] = host.split(":");
+  const request = { method: "POST", headers: { "content-type": type }, body: JSON.stringify(body) };
+  return fetch(`http://${addressOf(name!)}:${port}${path}`, request);
+}
+
+async function mustPost(...args: Parameters<typeof post>): Promise<void> {
+  const response = await post(...args);
+  expect(response.ok, await response.text()).toBe(true);
+}
+
+const sink = (name: string, config: Record<string, string>): Promise<void> =>
+  mustPost("connect:8083", "/connectors", {
+    name,
+    config: { "connector.class": "FileStreamSink", topics: "orders", file: "/tmp/out", ...config },
+  });
+const ksql = (text: string, streamsProperties = {}): Promise<void> =>
+  mustPost("ksql:8088", "/ksql", { ksql: text, streamsProperties });
+const sql = (name: string, format: string): Promise<string> =>
+  shell(`BLUM_GATEWAY=http://sql:8084 blum sql --detach "SET 'pipeline.name'='${name}'; CREATE TABLE b (n INT) WITH ('connector'='blackhole');
+    CREATE TABLE a (n INT) WITH ('connector'='kafka', 'topic'='orders', 'properties.bootstrap.servers'='kafka-1:19092',
+      'scan.startup.mode'='earliest-offset', 'format'='json' ${format}); INSERT INTO b SELECT n FROM a"`);
+const produce = (topic: string, value: unknown): Promise<Response> =>
+  post("rest:8082", `/topics/${topic}`, { records: [{ value }] }, "application/vnd.kafka.json.v2+json");
+
+/** Connects with MQTT 3.1.1, and publishes a message of 100 bytes with QoS 0. */
+async function publish(): Promise<void> {
+  const socket = connect(1883, addressOf("mqtt"));
+  socket.write(Buffer.from("100c00044d5154540402003c0000", "hex"));
+  await once(socket, "data");
+  socket.end(Buffer.concat([Buffer.from("3067000161", "hex"), Buffer.alloc(100), Buffer.from("e000", "hex")]));
+  await once(socket.resume(), "close");
+}
+
+beforeAll(async () => {
+  await mustRun("mount", ["-t", "tmpfs", "-o", "size=64m,uid=10001,mode=755", "tmpfs", smallDisk]);
+  const described = Object.entries(composeServices("compose.cluster.yaml"));
+  for (const [name, { environment = {} }] of described.filter(([each]) => each.startsWith("kafka-"))) {
+    // The nodes share one network here, so each listens on its own address.
+    const own = JSON.parse(JSON.stringify(environment).replaceAll("0.0.0.0", addressOf(name)));
+    const second = name === "kafka-3" ? { KAFKA_LOG_DIRS: "/var/lib/blumfeld/data,/mnt" } : {};
+    const command = ["container", "run", "--metrics", `${name}:9400`];
+    const volumes = { "/var/lib/blumfeld": volumeWith(), "/mnt": smallDisk };
+    containers[name] = new Container({ name, command, environment: { ...own, ...second }, volumes });
+  }
+  for (const node of Object.values(containers)) await node.healthy(["curl", "-sSf", `${node.spec.name}:9400/health`]);
+  const services = described.filter(([name]) => !name.startsWith("kafka-"));
+  for (const [name, { environment = {} }] of services) containers[name] = new Container({ name, environment });
+  for (const [name] of services) await containers[name]!.healthy();
+  const settings = volumeWith({
+    "prometheus.yml": read("prometheus.yml").replaceAll("15s", "3s"),
+    "alerts.yaml": read("alerts.yaml")
+      .replaceAll(/^ +for: .*\n/gm, "")
+      .replace('lag_max_seconds{blumfeld_service!=""}[5m]', 'lag_max_seconds{blumfeld_service!=""}[7s]'),
+  });
+  await new Container({
+    name: "prometheus",
+    entrypoint: [
+      "/opt/prometheus",
+      "--config.file=/mnt/prometheus.yml",
+      "--storage.tsdb.path=/tmp/data",
+      "--web.listen-address=127.0.0.1:9090",
+    ],
+    volumes: { "/opt": process.env.DEPLOY_PROMETHEUS!, "/mnt": settings },
+  }).healthy(["curl", "-sSf", "127.0.0.1:9090/-/ready"]);
+  await until(async () => expect(await query("up == 1")).toHaveLength(described.length));
+});
+afterAll(removeContainers);
+
+test("a sound cluster has no alert", async () => {
+  // Whether the processes stall depends on what else this machine does.
+  await until(async () => expect(await query('ALERTS{alertname!="BlumfeldEventLoopBlocked"}')).toEqual([]));
+});
+
+test("faults of connectors, jobs, queries and their records", async () => {
+  await shell(
+    `blum topic create tiny --set max.message.bytes=70; blum config alter topic mqtt-messages --set max.message.bytes=70`,
+  );
+  const json = { "value.converter.schemas.enable": "false" };
+  await sink("strict", json);
+  await sink("tolerant", { ...json, "errors.tolerance": "all", "errors.deadletterqueue.topic.name": "dead" });
+  await sql("strict", "");
+  await sql("tolerant", ", 'json.ignore-parse-errors'='true'");
+  await ksql(
+    "CREATE STREAM o (n INT) WITH (kafka_topic='orders', value_format='JSON'); CREATE STREAM tolerant AS SELECT * FROM o;",
+  );
+  await ksql("CREATE STREAM strict AS SELECT * FROM o;", { "ksql.fail.on.deserialization.error": "true" });
+  const broken = (): Promise<string> => shell(`printf '{"n":1}\\n{broken\\n' | blum produce orders`);
+  await fires("ConnectRecordsSkipped", 'connector="tolerant"', broken);
+  await fires("ConnectTaskFailed", 'connector="strict"');
+  await fires("SqlJobFailing", 'job_name="strict"');
+  await fires("KsqlQueryFailed", 'query=~"CSAS_STRICT.*"', broken);
+  await fires("RestRecordsRefused", "", () => produce("tiny", "x".repeat(200)));
+  await fires("MqttMessagesLost", "", publish);
+});
+
+test("a group that is an hour behind", async () => {
+  await shell("blum topic create old");
+  const record = { value: { type: "JSON", data: 1 }, timestamp: new Date(Date.now() - 3_600_000).toISOString() };
+  const { clusterId } = JSON.parse(await shell("blum cluster --json"));
+  for (let count = 0; count < 2; count++)
+    await mustPost("rest:8082", `/v3/clusters/${clusterId}/topics/old/records`, record);
+  await shell("blum consume old --group late --from beginning --count 1");
+  await fires("ConsumerGroupBehind", 'consumergroup="late"');
+});
+
+test("every query of every dashboard returns something", async () => {
+  await shell(
+    "blum quota set produce=100 --client slow; head -c 3000 /dev/zero | tr '\\0' x | blum kcat -P -b kafka-1:19092 -X client.id=slow -t old",
+  );
+  await shell("curl -sSf registry:8081/subjects");
+  await containers.connect!.shell("echo one > /tmp/in");
+  await mustPost("connect:8083", "/connectors", {
+    name: "in",
+    config: { "connector.class": "FileStreamSource", topic: "old", file: "/tmp/in" },
+  });
+  const folder = join(projectDir, "docs/grafana");
+  const queries = readdirSync(folder).flatMap((file): string[] => {
+    const { panels } = JSON.parse(readFileSync(join(folder, file), "utf8")) as {
+      panels: { targets: { expr: string }[] }[];
+    };
+    return panels.flatMap(({ targets }) =>
+      targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "5m").replaceAll(/\$\w+/g, ".*")),
+    );
+  });
+  await until(async () => {
+    const empty = [];
+    for (const each of queries) if ((await query(each)).length === 0) empty.push(each);
+    expect(empty).toEqual([]);
+  });
+});
+
+test("faults of processes", async () => {
+  const { mqtt, rest } = containers as Record<"mqtt" | "rest", Container>;
+  await fires("EventLoopBlocked", 'blumfeld_service="rest"', () =>
+    mustRun("sh", ["-c", 'kill -STOP "$0"; sleep 2; kill -CONT "$0"', String(rest.pid)]),
+  );
+  await fires("Restarting", 'blumfeld_service="mqtt"', async () => {
+    await mqtt.kill();
+    mqtt.start();
+    await mqtt.healthy();
+    const scraped = `timestamp(process_start_time_seconds{blumfeld_service="mqtt"}) > ${Date.now() / 1000}`;
+    await until(async () => expect(await query(scraped)).not.toEqual([]));
+  });
+  await mqtt.kill();
+  await fires("Down", 'blumfeld_service="mqtt"');
+
+  const { environment } = containers.registry!.spec;
+  await containers.registry!.stop();
+  const registry = new Container({
+    name: "registry",
+    entrypoint: ["prlimit", "--nofile=400", "blum", "container", "run"],
+    environment: {
+      ...environment,
+      SCHEMA_REGISTRY_LEADER_ELIGIBILITY: "false",
+      SCHEMA_REGISTRY_KAFKASTORE_TIMEOUT_MS: "1000",
+    },
+  });
+  await fires("ServiceUnhealthy", 'blumfeld_service="registry"');
+  await fires("ServiceErrors", 'blumfeld_service="registry"', () =>
+    post("registry:8081", "/subjects/a/versions", { schema: '"int"' }),
+  );
+  const sockets: ReturnType<typeof connect>[] = [];
+  await fires("OpenFilesNearLimit", 'blumfeld_service="registry"', async () => {
+    const missing = 380 - readdirSync(`/proc/${registry.pid}/fd`).length;
+    // The service closes a connection without requests after a while.
+    for (let count = 0; count < missing; count++) sockets.push(connect(8081, "127.0.0.1").on("error", () => {}));
+    await Promise.all(sockets.map((socket) => socket.connecting && once(socket, "connect")));
+  });
+  for (const socket of sockets) socket.destroy();
+});
+
+test("faults of disks and brokers", async () => {
+  await shell(`blum topic create all-three --replication-factor 3 --set min.insync.replicas=3
+    blum topic create rolling --partitions 4 --set segment.ms=1
+    blum topic create single --partitions 6 --replication-factor 1`);
+  writeFileSync(join(smallDisk, "filler"), Buffer.alloc(56 * 1024 * 1024));
+  await fires("DiskAlmostFull", 'logDirectory="/mnt"');
+  // The next segment of a log cannot be created.
+  await mustRun("chmod", ["-R", "a-w", smallDisk]);
+  await fires("LogDirectoryOffline", 'logDirectory="/mnt"', () =>
+    Promise.all([0, 1, 2, 3].map((partition) => shell(`echo one | blum produce rolling --partition ${partition}`))),
+  );
+  await containers["kafka-3"]!.kill();
+  for (const name of ["PartitionsUnderReplicated", "PartitionsUnderMinIsr", "PartitionsOffline"]) await fires(name);
+  await containers["kafka-2"]!.kill();
+  await fires("NoActiveController");
+});
+
+test("each alert has fired", () => {
+  expect([...fired].sort()).toEqual(
+    Array.from(read("alerts.yaml").matchAll(/alert: (\w+)/g), ([, name]) => name).sort(),
+  );
+});

@@ -1,0 +1,28 @@
+// What helm and docker-compose make of the files in deploy/. Neither is asked to reach a server.
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { projectDir } from "../runner/cache.ts";
+
+export const deployDir = join(projectDir, "deploy");
+export const chartDir = join(deployDir, "helm/blumfeld");
+export const serviceNames = ["registry", "connect", "rest", "mqtt", "sql", "ksql", "console"];
+export const allServices = Object.fromEntries(serviceNames.map((name) => [name, { enabled: true }]));
+
+/** The manifests of the release `shop` in the namespace `data`. Throws with helm's message. */
+export function renderChart(values: object, ...options: string[]): string {
+  const args = ["template", "shop", chartDir, "--namespace", "data", "--values", "-", ...options];
+  return execFileSync("helm", args, { input: JSON.stringify(values), encoding: "utf8", stdio: "pipe" });
+}
+
+export interface ComposeService {
+  readonly command: readonly string[] | null;
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly healthcheck?: { readonly test: readonly string[] };
+  readonly ports: readonly { readonly host_ip: string; readonly target: number }[];
+  readonly volumes?: readonly { readonly type: string; readonly source: string; readonly target: string }[];
+}
+
+export function composeServices(file: string, ...options: string[]): Record<string, ComposeService> {
+  const args = ["--file", join(deployDir, "docker", file), ...options, "config", "--format", "json"];
+  return JSON.parse(execFileSync("docker-compose", args, { encoding: "utf8" })).services;
+}
