@@ -6,14 +6,8 @@ import type { AccessPage, WhoCan } from "./access.ts";
 import type { Apply, ApplyLine, Change, Plan } from "./changing.ts";
 import type { BrokersPage, ClientsPage, FeaturesPage, MovesPage, QuorumPage, TransactionsPage } from "./cluster.ts";
 import type { List } from "./common.ts";
-import type {
-  ConnectorDraft,
-  ConnectorForm,
-  ConnectorPage,
-  ConnectorRow,
-  ConnectorTry,
-  PluginRow,
-} from "./connectors.ts";
+import type { ConnectorDraft, ConnectorForm, ConnectorTry, PluginRow } from "./connector-form.ts";
+import type { ConnectorPage, ConnectorRow } from "./connectors.ts";
 import type { GroupPage, GroupRow } from "./groups.ts";
 import type { KsqlQueryList, KsqlQueryPage } from "./ksql.ts";
 import type { Changes, Checks, Overview, Picture } from "./overview.ts";
@@ -32,7 +26,8 @@ import type {
 import type { SchemaCandidate, SchemaPage, SchemaVerdict, SubjectRow } from "./schemas.ts";
 import type { LoggedOut, Login, Session } from "./session.ts";
 import type { ComparedTopics, SettingsOwner, SettingsPage } from "./settings.ts";
-import type { JobList, JobPage, QueryPage, QueryRequest, SqlDialect, SqlNames } from "./sql.ts";
+import type { JobList, JobPage, QueryPage, QueryRequest, SqlDialect } from "./sql.ts";
+import type { SqlNames } from "./sql-names.ts";
 import type { TopicPage, TopicRow } from "./topics.ts";
 
 interface Since {

@@ -1,4 +1,4 @@
-// POST api/query, GET api/sql-names, GET api/jobs, GET api/job: run SQL on the cluster's topics, and show Flink SQL's jobs.
+// POST api/query, GET api/jobs, GET api/job: run SQL on the cluster's topics, and show Flink SQL's jobs.
 
 /** `flink`: the SQL gateway runs the statements. `ksql`: ksqlDB does. */
 export type SqlDialect = "flink" | "ksql";
@@ -65,20 +65,6 @@ export interface QueryChange {
   readonly cells: readonly (string | null)[];
   /** Identifies the row, in ksqlDB's results. `+U` then replaces the row with this key, and `-D` deletes it. */
   readonly key?: string;
-}
-
-/** The answer of `GET api/sql-names?dialect=`: what statements can name. */
-export interface SqlNames {
-  readonly sources: readonly SqlSource[];
-  readonly functions: readonly string[];
-}
-
-export interface SqlSource {
-  /** As a statement has to write it, with backquotes if it needs them. The same holds for the columns. */
-  readonly name: string;
-  readonly kind: "stream" | "table";
-  /** Empty for Flink SQL, which would have to read each topic to find them. */
-  readonly columns: readonly string[];
 }
 
 export type JobState = "RUNNING" | "RESTARTING" | "FINISHED" | "CANCELED" | "FAILED" | "SUSPENDED";

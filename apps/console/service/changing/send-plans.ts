@@ -2,7 +2,7 @@
 
 import { Producer, type ProducerRecord, replayDeadLetters } from "@blumfeld/client";
 import { shellWord } from "@blumfeld/core/base";
-import type { ApplyLine, NewBytes, NewRecord } from "../../contract/index.ts";
+import type { ApplyLine, NewBytes, NewRecord, Place } from "../../contract/index.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { readRecord } from "../records/one-record.ts";
@@ -13,6 +13,7 @@ import { countText, info, type Planner, refusal, sheet, warning } from "./planne
 export const recordBytesMax = 50 * 1024 * 1024;
 const recordsMax = 1_000;
 const commandBytesMax = 10_000;
+const originalsMax = 8;
 
 const numbers: Readonly<Record<string, (text: string) => Buffer>> = {
   int16: (text) => sized(2, (bytes) => bytes.writeInt16BE(Number(text))),
@@ -32,13 +33,39 @@ function sized(length: number, write: (bytes: Buffer) => void): Buffer {
   return bytes;
 }
 
-async function bytesOf(asked: Asked, given: NewBytes | null, field: string): Promise<Buffer | null> {
+/** Reads a record from which bytes are copied. */
+type ReadOriginal = (place: Place & { readonly offset: number }) => ReturnType<typeof readRecord>;
+
+/** Reads each record once, however many of its parts a plan copies. */
+function originalsOf({ signal, view }: Asked): ReadOriginal {
+  const read = new Map<string, ReturnType<ReadOriginal>>();
+  return (place) => {
+    const key = `${place.topic}-${place.partition}@${place.offset}`;
+    if (!read.has(key)) {
+      // Only the newest are kept, since a record can have 50 MB.
+      if (read.size === originalsMax) read.delete(read.keys().next().value!);
+      read.set(key, readRecord(view, place, signal));
+    }
+    return read.get(key)!;
+  };
+}
+
+async function bytesOf(
+  asked: Asked,
+  readOriginal: ReadOriginal,
+  given: NewBytes | null,
+  field: string,
+): Promise<Buffer | null> {
   if (given === null || given === undefined) return null;
   if ("base64" in given) return Buffer.from(given.base64, "base64");
   if ("from" in given) {
     const { header, part } = given.from;
-    const record = await readRecord(asked.view, given.from, asked.signal);
-    return (header === undefined ? record[part] : record.headers[header]?.value)?.bytes ?? null;
+    const record = await readOriginal(given.from);
+    if (header !== undefined && record.headers[header] === undefined) {
+      const has = countText(record.headers.length, "header");
+      throw Object.assign(badRequest(`the original record has ${has}, and none at position ${header}`), { field });
+    }
+    return (header === undefined ? record[part] : record.headers[header]!.value)?.bytes ?? null;
   }
   if ("schema" in given) {
     try {
@@ -62,20 +89,22 @@ async function bytesOf(asked: Asked, given: NewBytes | null, field: string): Pro
 
 async function recordOf(
   asked: Asked,
+  readOriginal: ReadOriginal,
   topic: string,
   { headers = [], key, partition, timeMs, value }: NewRecord,
 ): Promise<ProducerRecord> {
+  const pairs: (readonly [string, Buffer | null])[] = [];
+  for (const [at, header] of headers.entries())
+    pairs.push([header.name, await bytesOf(asked, readOriginal, header.value, `headers.${at}`)]);
   const record = {
     topic,
-    key: await bytesOf(asked, key, "key"),
-    value: await bytesOf(asked, value, "value"),
-    headers: await Promise.all(
-      headers.map(async (header, at) => [header.name, await bytesOf(asked, header.value, `headers.${at}`)] as const),
-    ),
+    key: await bytesOf(asked, readOriginal, key, "key"),
+    value: await bytesOf(asked, readOriginal, value, "value"),
+    headers: pairs,
     ...(partition === undefined ? {} : { partition }),
     ...(timeMs === undefined ? {} : { timestamp: timeMs }),
   };
-  const bytes = (record.key?.length ?? 0) + (record.value?.length ?? 0);
+  const bytes = sizeOf(record);
   if (bytes > recordBytesMax)
     throw new ConsoleError(
       "LIMIT",
@@ -83,6 +112,11 @@ async function recordOf(
       "send it with `blum produce`",
     );
   return record;
+}
+
+function sizeOf({ headers, key, value }: ProducerRecord): number {
+  const parts = [key, value, ...(headers as readonly (readonly [string, unknown])[]).map(([, bytes]) => bytes)];
+  return (parts as (Buffer | null)[]).reduce((sum, part) => sum + (part?.length ?? 0), 0);
 }
 
 /** Writes a record as a line that `blum produce --input json` reads. */
@@ -110,17 +144,15 @@ export const planSend: Planner<"records.send"> = async (asked, { records, topic 
   if (described!.error !== null) throw described!.error;
   const made: ProducerRecord[] = [];
   const refused: ReturnType<typeof refusal>[] = [];
+  const readOriginal = originalsOf(asked);
   for (const record of records) {
     try {
-      made.push(await recordOf(asked, topic, record));
+      made.push(await recordOf(asked, readOriginal, topic, record));
     } catch (error) {
       refused.push(refusal(error, (error as { readonly field?: string }).field ?? null));
     }
   }
-  const size = made.reduce(
-    (sum, { key, value }) => sum + ((key as Buffer | null)?.length ?? 0) + ((value as Buffer | null)?.length ?? 0),
-    0,
-  );
+  const size = made.reduce((sum, record) => sum + sizeOf(record), 0);
   const isDeletion =
     made.some(({ value }) => value === null) && asked.view.topics.settingsOf(topic)?.isCompacted === true;
   const command =

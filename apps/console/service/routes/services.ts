@@ -5,7 +5,8 @@ import type { ConnectorDraft, ConnectorRow, SchemaCandidate } from "../../contra
 import { badRequest } from "../base/console-error.ts";
 import type { JsonText } from "../base/json-text.ts";
 import { RowVersions } from "../base/row-versions.ts";
-import { connectorForm, connectorPage, connectorRows, connectorTry, plugins } from "../connectors/connector-pages.ts";
+import { connectorForm, connectorTry, plugins } from "../connectors/connector-form.ts";
+import { connectorPage, connectorRows } from "../connectors/connector-pages.ts";
 import {
   type Asked,
   needed,
