@@ -6,6 +6,7 @@ export type * from "./connector-form.ts";
 export type * from "./connectors.ts";
 export type * from "./groups.ts";
 export type * from "./ksql.ts";
+export * from "./mark.ts";
 export type * from "./overview.ts";
 export type * from "./records.ts";
 export * from "./routes.ts";

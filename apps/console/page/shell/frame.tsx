@@ -2,6 +2,7 @@
 // dialog.
 import { Component, type ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { consoleName } from "../../contract/mark.ts";
 import { isLoginNeeded } from "../lib/api.ts";
 import { closeDialog, openDialog, openedDialog } from "../lib/dialogs.ts";
 import { useKeys } from "../lib/keys.ts";
@@ -70,7 +71,7 @@ function Main({ hasCluster }: { hasCluster: boolean }) {
   const place = path.join("/");
   const isFirst = useRef(true);
   useEffect(() => {
-    document.title = `${title} · Blumfeld`;
+    document.title = `${title} · ${consoleName}`;
     if (path.length > 0) rememberPage(title, location.hash);
     // Moves the focus to the new page, so that screen readers begin to read it. On the first page, they do that by themselves.
     if (

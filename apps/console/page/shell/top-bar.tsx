@@ -1,4 +1,5 @@
 // The bar on top: which cluster this is, the command palette, the time zone of the whole page, the user.
+import { consoleName, markUrl } from "../../contract/mark.ts";
 import { post, serviceAwaySince } from "../lib/api.ts";
 import { openDialog } from "../lib/dialogs.ts";
 import { density, theme, timeZone } from "../lib/preferences.ts";
@@ -21,9 +22,15 @@ export function TopBar() {
   const isMac = navigator.platform.startsWith("Mac");
   return (
     <header class={`top${isProduction ? " production" : ""}`}>
+      <a class="brand" href="#/" aria-label={consoleName}>
+        <img src={markUrl} width="26" height="26" alt="" />
+        <span>
+          Blumfeld <span class="muted">Console</span>
+        </span>
+      </a>
       <a class="cluster" href="#/" title={cluster === null ? undefined : `Cluster ${cluster.id}, ${cluster.bootstrap}`}>
         <span class={`dot${isWell ? "" : " away"}`} />
-        <span class="cut">{cluster === null ? "Blumfeld" : (cluster.label ?? cluster.bootstrap)}</span>
+        <span class="cut">{cluster === null ? "No cluster yet" : (cluster.label ?? cluster.bootstrap)}</span>
         {cluster?.environment && <span class={`badge ${isProduction ? "production" : ""}`}>{cluster.environment}</span>}
         {value?.isReadOnly && <span class="badge">read-only</span>}
       </a>

@@ -1,4 +1,5 @@
 // Tests the page's HTML: its beginning is sent before the cluster has answered, and nothing in the answers can become markup.
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { FirstAnswers } from "../../contract/index.ts";
 import { PageFiles } from "./page-files.ts";
@@ -19,4 +20,11 @@ test("the browser gets the script's name at once, and the first answers as text"
   expect(rest.match(/<(?!\/?(script|body|html)\b)/g)).toBeNull();
   const [, json = ""] = /<script type="application\/json" id="first-answers">(.*?)<\/script>/.exec(rest) ?? [];
   expect(JSON.parse(json)).toEqual(answers);
+});
+
+test("the tab's icon is the project's mark", async () => {
+  const parts = (files.index("n0", Promise.resolve(null)).body as AsyncIterable<string>)[Symbol.asyncIterator]();
+  const [, icon = ""] = /rel="icon" href="data:image\/svg\+xml,([^"]*)"/.exec((await parts.next()).value) ?? [];
+  const mark = readFileSync(new URL("../../../../docs/public/mark.svg", import.meta.url), "utf8");
+  expect(decodeURIComponent(icon)).toBe(mark.trim());
 });

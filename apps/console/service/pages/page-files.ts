@@ -3,7 +3,7 @@
 import { brotliDecompressSync } from "node:zlib";
 import { installedFile } from "@blumfeld/host/process";
 import { type Answer, answer } from "@blumfeld/service";
-import type { FirstAnswers } from "../../contract/index.ts";
+import { consoleName, type FirstAnswers, markUrl } from "../../contract/index.ts";
 import { ConsoleError } from "../base/console-error.ts";
 
 /**
@@ -41,7 +41,7 @@ export class PageFiles {
     const styles = manifest.styles.map((name) => `<link rel="stylesheet" href="${name}">`).join("");
     const beginning = `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1"><meta name="color-scheme" content="light dark">
-<title>Blumfeld</title><link rel="icon" href="data:,">${styles}<script type="module" async nonce="${nonce}" src="${manifest.script}"></script></head>
+<title>${consoleName}</title><link rel="icon" href="${markUrl}">${styles}<script type="module" async nonce="${nonce}" src="${manifest.script}"></script></head>
 <body><noscript>This page needs JavaScript.</noscript>
 `;
     async function* body(): AsyncGenerator<string> {
