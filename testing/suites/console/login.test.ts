@@ -47,8 +47,9 @@ describe("the console's page with a login", () => {
       await page.getByText("No records here").waitFor();
       await page.getByRole("button", { name: "Send record…" }).click();
       const value = page.getByLabel("Value", { exact: true });
-      await page.context().clearCookies();
+      // The login takes the focus as soon as any request is refused, so the text is typed before the session ends.
       await value.fill("written before the session ended");
+      await page.context().clearCookies();
       await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor();
       await logIn("own-secret");
       await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor({ state: "detached" });
