@@ -116,6 +116,11 @@ export class HttpServer {
     this.handler = handler;
   }
 
+  /** Handles a request that another server has received. */
+  take(request: IncomingMessage, response: ServerResponse): void {
+    this.handler(request, response);
+  }
+
   /** Also accepts HTTP/2: by ALPN with TLS, and else from clients that begin with it. Call this before `listen`. */
   acceptHttp2(): void {
     this.hasHttp2 = true;

@@ -15,6 +15,7 @@ import type { Owners } from "./rights/owners.ts";
 import type { Rights } from "./rights/rights.ts";
 import type { ServiceDefinitions } from "./settings/definition.ts";
 import type { HttpSettings } from "./settings/http-settings.ts";
+import type { SettingsSources } from "./settings/read-settings.ts";
 
 export interface Service<D extends ServiceDefinitions = ServiceDefinitions> {
   /** The name in commands such as `blum start --with registry` and `blum registry start`. */
@@ -112,6 +113,17 @@ export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinition
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  /** Empty, or the path below which this instance answers, such as `/clusters/test`. */
+  readonly basePath: string;
+  /**
+   * Starts a further instance with settings of its own, which answers below `path` on this one's listeners and stops
+   * with it. The environment's variables for settings do not apply to it. Call this while the service starts.
+   */
+  readonly startBelow: <E extends ServiceDefinitions>(
+    path: string,
+    service: Service<E>,
+    sources: Omit<SettingsSources, "environment"> & { readonly bootstrapServers?: string | undefined },
+  ) => Promise<void>;
   /** Stops the service. Call this if it has lost something that it cannot work without. */
   readonly fail: (error: unknown) => void;
   /** Stops the service because nobody needs it any more. Its program then ends without an error. */

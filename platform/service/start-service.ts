@@ -1,26 +1,26 @@
 // Starts and stops a service: settings, logger, metrics, addresses, and the service's own start. This is the same for a service that is a program of its own,
 // part of another program, or beside a broker.
 import { Admin, type ClientOptions } from "@blumfeld/client";
-import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
-import { problem, type Settings, SettingsRefused } from "@blumfeld/core/model/settings";
-import { parseSuperUsers } from "@blumfeld/core/security";
-import { HttpClient, type HttpFetch, HttpServer } from "@blumfeld/host/http";
+import { type Logger, mebibyte } from "@blumfeld/core/base";
+import type { Settings } from "@blumfeld/core/model/settings";
+import { type HttpHandler, HttpServer } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { TlsSource } from "@blumfeld/host/security";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { type BesideBroker, clientIdPrefixOf, removePredecessors } from "./beside-broker.ts";
 import { holdLock } from "./hold-lock.ts";
 import { errorBody, HttpError } from "./http/http-error.ts";
 import { HttpService } from "./http/http-service.ts";
-import { bind, certificateNames, listenersFrom, pageGuardFrom, tlsTextOf } from "./http/listeners.ts";
+import { bind, listenersFrom, pageGuardFrom } from "./http/listeners.ts";
 import { answer, type DeclaredRoute } from "./http/route.ts";
-import { type LoginMethod, type LoginParts, Logins } from "./login/logins.ts";
+import { type Below, refuseOwnListeners, sourcesBelow } from "./instance-below.ts";
+import { Logins } from "./login/logins.ts";
 import { Audit } from "./rights/audit.ts";
 import { Owners } from "./rights/owners.ts";
 import { Rights } from "./rights/rights.ts";
-import type { Service, ServiceContext, ServiceProtocol, StartedService } from "./service.ts";
+import type { Service, ServiceContext, StartedService } from "./service.ts";
+import { auditFrom, corsFrom, factsFrom, limitsFrom, loginFrom, peerFetchFrom } from "./service-parts.ts";
 import type { ServiceDefinitions } from "./settings/definition.ts";
 import { type HttpSettings, httpSettings } from "./settings/http-settings.ts";
 import { readSettings, type SettingsSources } from "./settings/read-settings.ts";
@@ -76,11 +76,6 @@ export interface RunningService extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** `headersMsMax`: how long a client may take to send a request's headers. `unreadMsMax`: how long it may read nothing of a response. */
-const headersMsMax = 10_000;
-const unreadMsMax = 60_000;
-const connectionCountMax = 10_000;
-const connectionCountPerPeerMax = 2_000;
 /** The most memory that unfinished answers of the cluster's brokers may take, for all Kafka clients of a service together. */
 const answerBytesMax = 4 * 1024 * mebibyte;
 
@@ -89,7 +84,15 @@ export async function startService<D extends ServiceDefinitions>(
   service: Service<D>,
   options: ServiceOptions,
 ): Promise<RunningService> {
-  const logger = (options.logger ?? silentLogger).child({ logger: service.name });
+  return (await startInstance(service, options, null)).running;
+}
+
+async function startInstance<D extends ServiceDefinitions>(
+  service: Service<D>,
+  options: ServiceOptions,
+  below: Below | null,
+): Promise<{ readonly running: RunningService; readonly server: HttpServer }> {
+  const logger = (options.logger ?? silentLogger).child({ logger: service.name, ...(below && { at: below.path }) });
   const { beside } = options;
   const read = readSettings(
     { ...service, definitions: { ...httpSettings, ...service.settings } },
@@ -98,6 +101,7 @@ export async function startService<D extends ServiceDefinitions>(
   for (const { message, name } of read.warnings) logger.warn({ setting: name }, message);
   const { settings } = read;
   const http = settings as unknown as Settings<HttpSettings>;
+  if (below !== null) refuseOwnListeners(http, below);
   // A service may have many Kafka clients, such as those of Connect's tasks. They all use this network, and so share its memory for the data that they receive.
   const network = new TcpNetwork({ receiveBytesMax: answerBytesMax });
   const prefix = beside === undefined ? null : clientIdPrefixOf(service.name, beside);
@@ -107,7 +111,7 @@ export async function startService<D extends ServiceDefinitions>(
   const ports = { clock: systemClock, timers: systemTimers, random: systemRandom, logger };
   const usualPort = usualPortOf(service, http);
   const place = placeOf(usualPort, options, olderPlaceOf(service, settings.unknown));
-  const listeners = listenersFrom(http, place, ports, service.protocol);
+  const listeners = below?.listeners ?? listenersFrom(http, place, ports, service.protocol);
   const metrics = options.metrics ?? new MetricRegistry();
   const closers: (() => Promise<unknown> | unknown)[] = [];
   const closeAll = closeOnce(closers, logger);
@@ -181,10 +185,12 @@ export async function startService<D extends ServiceDefinitions>(
     );
     metrics.gauge("blumfeld_http_connections", "Open connections of the service.", () => server.connectionCount);
     const otherPorts = http.get("listeners").length === 0 ? place.otherPorts : [];
-    const { remoteUrls, urls } = await bind(server, listeners, {
-      otherPorts,
-      setting: beside === undefined ? "listeners" : `${service.name}.listeners`,
-    });
+    const { remoteUrls, urls } =
+      below ??
+      (await bind(server, listeners, {
+        otherPorts,
+        setting: beside === undefined ? "listeners" : `${service.name}.listeners`,
+      }));
     if (prefix !== null && service.groupSetting !== undefined)
       removePredecessors(
         admin,
@@ -193,6 +199,15 @@ export async function startService<D extends ServiceDefinitions>(
       ).catch((err: unknown) =>
         logger.info({ err }, "members that an earlier process has left in the group stay until their sessions end"),
       );
+    const others = new Map<string, HttpHandler>();
+    const startBelow: ServiceContext["startBelow"] = async (path, other, sources) => {
+      const shared = { path, settings: http, listeners, urls, remoteUrls };
+      const own = { ...sourcesBelow(other, sources, shared, options), logger: options.logger, onFailure: fail };
+      const { running, server: taker } = await startInstance(other, own, shared);
+      // It closes last, when the server has no requests in flight for it.
+      closers.unshift(() => running.close());
+      others.set(path, (request, response) => taker.take(request, response));
+    };
     state.started = await service.start({
       ...ports,
       settings,
@@ -213,31 +228,22 @@ export async function startService<D extends ServiceDefinitions>(
       admin,
       loggers: options.loggers ?? null,
       meter: metrics,
+      basePath: below?.path ?? "",
+      startBelow,
       fail,
       end,
     });
     declareOwnRoutes(routes, metrics, () => state.started);
-    await routes.open();
+    await routes.open(others);
     logger.info({ urls }, `${service.title} is ready`);
     const takenPort = otherPorts.length > 0 && !urls[0]!.endsWith(`:${place.port}`) ? place.port : undefined;
     const facts = { name: service.name, url: urls[0]!, urls, remoteUrls, usualPort, takenPort, ...factsFrom(http) };
-    return { ...facts, routes: routes.routes, metrics, close, [Symbol.asyncDispose]: close };
+    return { server, running: { ...facts, routes: routes.routes, metrics, close, [Symbol.asyncDispose]: close } };
   } catch (error) {
     await close();
     throw error;
   }
 }
-
-const factsFrom = (settings: Settings<HttpSettings>): Pick<RunningService, "gracefulMs" | "hasLogin"> => ({
-  gracefulMs: settings.get("shutdown.graceful.ms"),
-  hasLogin:
-    settings.get("authentication.method") !== "NONE" || tlsTextOf(settings, "")("ssl.client.auth") === "required",
-});
-
-const auditFrom = (settings: Settings<HttpSettings>) => ({
-  isOn: settings.isGiven("blumfeld.audit.enable") ? settings.get("blumfeld.audit.enable") : null,
-  topic: settings.get("blumfeld.audit.topic"),
-});
 
 /** Returns a function that calls the closers in reverse order, each only once. If one fails, the others still run. */
 function closeOnce(closers: (() => Promise<unknown> | unknown)[], logger: Logger): () => Promise<void> {
@@ -297,76 +303,6 @@ function usualPortOf({ port, protocol }: Pick<Service, "port" | "protocol">, set
   // Only the services that replace one of Confluent's have the setting `port`.
   const given = Object.hasOwn(settings.definitions, "port") ? settings.formatValue("port" as never) : null;
   return given !== null ? Number(given) : hasKey && protocol !== undefined ? protocol.securePort : port;
-}
-
-function limitsFrom(settings: Settings<HttpSettings>, protocol: ServiceProtocol | undefined) {
-  const given = settings.isGiven("server.connection.limit") ? settings.get("server.connection.limit") : 0;
-  const connections = given === 0 ? (protocol?.connectionCountMax ?? connectionCountMax) : given;
-  return {
-    headersMsMax,
-    unreadMsMax,
-    connectionCountPerPeerMax: protocol === undefined ? connectionCountPerPeerMax : connections,
-    idleMsMax: settings.get("idle.timeout.ms"),
-    headerBytesMax: settings.get("max.request.header.size"),
-    connectionCountMax: connections,
-  };
-}
-
-function corsFrom(settings: Settings<HttpSettings>) {
-  const origins = settings.get("access.control.allow.origin") ?? "";
-  if (origins.trim() === "") return null;
-  return {
-    origins: origins.split(",").map((origin) => origin.trim()),
-    methods: settings.get("access.control.allow.methods") || "GET,POST,PUT,PATCH,DELETE,HEAD",
-    headers: settings.get("access.control.allow.headers") ?? "",
-  };
-}
-
-/** Reads from the settings how users log in to the service. Throws SettingsRefused if the service asks for logins that the cluster could not check. */
-function loginFrom(
-  settings: Settings<HttpSettings>,
-  cluster: ClientOptions,
-): Pick<LoginParts, "method" | "realm" | "mechanism" | "cluster" | "nameIn" | "nameClaim" | "superUsers"> {
-  const method = settings.get("authentication.method") as LoginMethod;
-  if (method !== "NONE" && cluster.sasl === undefined) {
-    const nextStep =
-      "let the service log in to the cluster itself, with security.protocol=SASL_SSL and sasl.jaas.config";
-    const complaint = "needs a cluster that checks logins, and the service connects without one";
-    throw new SettingsRefused([problem("authentication.method", method, complaint, nextStep)]);
-  }
-  const superUsers = parseSuperUsers(settings.get("super.users") ?? "");
-  if ("wrong" in superUsers)
-    throw new SettingsRefused([
-      problem("super.users", superUsers.wrong, "is not a principal", "write User:alice;User:bob"),
-    ]);
-  const own = cluster.sasl?.mechanism;
-  const isPassword = own === "PLAIN" || own === "SCRAM-SHA-256" || own === "SCRAM-SHA-512";
-  const mechanism = settings.get("blumfeld.authentication.mechanism") ?? (isPassword ? own : "SCRAM-SHA-512");
-  return {
-    method,
-    cluster,
-    mechanism: mechanism as LoginParts["mechanism"],
-    realm: settings.get("authentication.realm") ?? "",
-    superUsers,
-    nameClaim: settings.get("sasl.oauthbearer.sub.claim.name") ?? "sub",
-    nameIn: certificateNames(settings),
-  };
-}
-
-/**
- * Returns the `fetch` with which this instance sends requests to the other instances of the service. Throws SettingsRefused if a certificate file cannot be
- * used.
- */
-function peerFetchFrom(
-  settings: Settings<HttpSettings>,
-  parts: { readonly clock: Clock; readonly logger: Logger },
-): HttpFetch {
-  const names = ["ssl.keystore.location", "ssl.keystore.key", "ssl.truststore.location", "ssl.truststore.certificates"];
-  if (names.every((name) => !settings.isGiven(name as keyof HttpSettings & string))) return new HttpClient().fetch;
-  const text = tlsTextOf(settings, "");
-  const tls = TlsSource.from({ ...parts, text, side: "client", what: "the connection to other instances" });
-  if ("problem" in tls) throw new SettingsRefused([problem(tls.setting, null, tls.problem, tls.nextStep)]);
-  return new HttpClient({ tls: () => tls.now() }).fetch;
 }
 
 /** Declares the routes that every service has, unless the service has declared them itself. */

@@ -17,11 +17,20 @@ export interface Session {
   readonly principal: string | null;
   /** The cluster that the page shows; null while nobody is logged in. */
   readonly cluster: ClusterFacts | null;
+  /** All clusters at this address; empty if there is only one. */
+  readonly clusters: readonly ClusterLink[];
   readonly services: Services;
   /** What the user may do in the whole cluster. */
   readonly can: Permissions<ClusterAction>;
   /** Features that this cluster does not offer, such as share groups. In place of such a feature, the page shows the reason. */
   readonly missing: readonly MissingFeature[];
+}
+
+export interface ClusterLink {
+  readonly name: string;
+  /** The address of its page, relative to this one. */
+  readonly url: string;
+  readonly isShown: boolean;
 }
 
 export type ClusterAction =

@@ -2,9 +2,16 @@
 // cluster.
 
 import { version } from "@blumfeld/core/base";
-import { defineService, type ServiceContext, ServiceRefused } from "@blumfeld/service";
+import {
+  defineService,
+  type Service,
+  type ServiceContext,
+  ServiceRefused,
+  type StartedService,
+} from "@blumfeld/service";
 import { failureBody } from "./base/console-error.ts";
 import { Plans } from "./changing/plans.ts";
+import { type Siblings, startClusters } from "./clusters/several-clusters.ts";
 import { declareLogins } from "./login/login-routes.ts";
 import { providerOptions } from "./login/provider-options.ts";
 import { PageFiles } from "./pages/page-files.ts";
@@ -25,7 +32,7 @@ import { declareSql } from "./routes/sql.ts";
 
 type Context = ServiceContext<ConsoleSettings>;
 
-export const consoleService = defineService({
+export const consoleService: Service<ConsoleSettings> = defineService({
   name: "console",
   title: "Web console",
   port: 8080,
@@ -35,59 +42,67 @@ export const consoleService = defineService({
   listenerPrefix: "listeners.https.",
   settings: consoleSettings,
   errorBody: failureBody,
-  async start(context) {
-    const { http, settings } = context;
-    const provider = providerOptions(context);
-    const method = settings.get("authentication.method");
-    const isLoginNeeded = provider !== null || needsLogin(context);
-    http.guard(pageGuard({ hosts: settings.get(hostsSetting), isLoginNeeded }), { checksHost: true });
-    const takesPasswords = provider === null || method !== "BEARER";
-    const people = new People(context, {
-      isLoginNeeded,
-      sessionIdleMsMax: settings.get("blumfeld.session.idle.ms"),
-      takesPasswords,
-      takesTokens: provider !== null || method === "BEARER",
-      takesCertificates: knowsUsers(context),
-    });
-    const viewers = new Viewers(context, people, neighboursFrom(settings, context, isLoginNeeded));
-    const isReadOnly = settings.get("blumfeld.read.only");
-    const options: SessionOptions = {
-      version,
-      label: settings.get("blumfeld.cluster.label") || null,
-      environment: settings.get("blumfeld.cluster.environment") || null,
-      logins: { hasPassword: takesPasswords, hasProvider: provider !== null },
-      isReadOnly,
-    };
-    declareLogins(context, { people, viewers, options, provider });
-    declarePage(context, viewers, options);
-    const router = new Router(http, viewers, new Limits(), context.logger, isReadOnly);
-    declareReading(router);
-    declareRecords(router, new Downloads(context));
-    declareServices(router);
-    const endQueries = declareSql(router, context);
-    const plans = new Plans(context, settings.get("blumfeld.change.delay.ms"));
-    router.post("/api/plan", (asked) => plans.make(asked));
-    router.lines("/api/apply", (asked) => plans.apply(asked));
-    const watching = endWhenIdle(context, viewers, settings.get("blumfeld.idle.end.ms"));
-    return {
-      async close() {
-        watching?.cancel();
-        await endQueries();
-        await viewers.close();
-      },
-    };
-  },
+  start: (context) => startClusters(context, consoleService, startOne),
 });
+
+async function startOne(context: Context, { idleChecks, links }: Siblings): Promise<StartedService> {
+  const { http, settings } = context;
+  const provider = providerOptions(context);
+  const method = settings.get("authentication.method");
+  const isLoginNeeded = provider !== null || needsLogin(context);
+  http.guard(pageGuard({ hosts: settings.get(hostsSetting), isLoginNeeded }), { checksHost: true });
+  const takesPasswords = provider === null || method !== "BEARER";
+  const people = new People(context, {
+    isLoginNeeded,
+    sessionIdleMsMax: settings.get("blumfeld.session.idle.ms"),
+    takesPasswords,
+    takesTokens: provider !== null || method === "BEARER",
+    takesCertificates: knowsUsers(context),
+  });
+  const viewers = new Viewers(context, people, neighboursFrom(settings, context, isLoginNeeded));
+  const isReadOnly = settings.get("blumfeld.read.only");
+  const options: SessionOptions = {
+    version,
+    label: settings.get("blumfeld.cluster.label") || null,
+    environment: settings.get("blumfeld.cluster.environment") || null,
+    logins: { hasPassword: takesPasswords, hasProvider: provider !== null },
+    isReadOnly,
+    clusters: links,
+  };
+  declareLogins(context, { people, viewers, options, provider });
+  declarePage(context, viewers, options);
+  const router = new Router(http, viewers, new Limits(), context.logger, isReadOnly);
+  declareReading(router);
+  declareRecords(router, new Downloads(context));
+  declareServices(router);
+  const endQueries = declareSql(router, context);
+  const plans = new Plans(context, settings.get("blumfeld.change.delay.ms"));
+  router.post("/api/plan", (asked) => plans.make(asked));
+  router.lines("/api/apply", (asked) => plans.apply(asked));
+  idleChecks.push((idleMs) => viewers.isIdle(idleMs));
+  const watching = endWhenIdle(context, idleChecks, settings.get("blumfeld.idle.end.ms"));
+  return {
+    async close() {
+      watching?.cancel();
+      await endQueries();
+      await viewers.close();
+    },
+  };
+}
 
 /** How many times during `idleMs` the console checks whether somebody still uses it. */
 const looksPerIdleTime = 10;
 
 /** Ends the console when nobody has used it for `idleMs`; 0: never. */
-function endWhenIdle({ end, timers }: Context, viewers: Viewers, idleMs: number): { cancel(): void } | null {
+function endWhenIdle(
+  { end, timers }: Context,
+  checks: Siblings["idleChecks"],
+  idleMs: number,
+): { cancel(): void } | null {
   if (idleMs === 0) return null;
   let timer = timers.after(0, look);
   function look(): void {
-    if (viewers.isIdle(idleMs)) end();
+    if (checks.every((isIdle) => isIdle(idleMs))) end();
     else timer = timers.after(idleMs / looksPerIdleTime, look);
   }
   return { cancel: () => timer.cancel() };

@@ -11,6 +11,7 @@ import { sendAnswer, wholeAnswer } from "./answers.ts";
 import { ArrivingBody } from "./arriving-body.ts";
 import { AskedRequest, pathOf, type Sender } from "./asked-request.ts";
 import { BodyReader, bodyBytesMax, parseJson } from "./body.ts";
+import { byPath } from "./by-path.ts";
 import { type Cors, corsHeaders, isPreflight } from "./cors.ts";
 import { ForeignPages } from "./foreign-page.ts";
 import { HttpError, httpErrorOf } from "./http-error.ts";
@@ -202,8 +203,8 @@ export class HttpService {
     return this.#methodsOf.has(path);
   }
 
-  /** Starts to handle the server's requests. No route can be declared after this. */
-  async open(): Promise<void> {
+  /** Starts to handle the server's requests, but those below the paths of `others`. No route can be declared after this. */
+  async open(others: ReadonlyMap<string, HttpHandler> = new Map()): Promise<void> {
     for (const [url, allowed] of this.#methodsOf) {
       const others = methods.filter((method) => !allowed.includes(method));
       const headers = { allow: allowed.join(", ") };
@@ -223,14 +224,15 @@ export class HttpService {
     await this.#app.ready();
     const { clock, server } = this.#parts;
     if (this.#hasWebSockets) server.handleUpgrades(this.#handler);
-    server.handle((request, response) => {
+    const handle: HttpHandler = (request, response) => {
       const kept = this.#kept.find(request);
       if (kept === null || !this.#pages.guard.acceptsHost(request.headers.host))
         return this.#handler(request, response);
       const startedMs = clock.monotonicMs();
       sendKept(response, kept);
       kept.note(request, clock.monotonicMs() - startedMs);
-    });
+    };
+    server.handle(byPath(others, handle));
   }
 
   close(): Promise<void> {

@@ -2,6 +2,9 @@
 // this is forgotten when the page is closed.
 import { createStore, type Store } from "./store.ts";
 
+/** Topics and pages are remembered for each cluster of a console that has several. */
+const ofCluster = /\/clusters\/([^/]+)\/$/.exec(globalThis.location?.pathname ?? "")?.[1]?.concat(".") ?? "";
+
 function remembered<T extends string>(name: string, initial: T): Store<T> {
   const key = `blumfeld.${name}`;
   const store = createStore<T>((read(key) as T | null) ?? initial);
@@ -39,7 +42,7 @@ export const density = remembered<"normal" | "dense">("density", "normal");
 export const letterKeys = remembered<"on" | "off">("letters", "on");
 /** Whether somebody has watched the new records of a topic in this browser. The overview of an empty cluster lists this as one of the first steps to take. */
 export const hasFollowed = remembered<"no" | "yes">("followed", "no");
-const starredText = remembered<string>("starred", "");
+const starredText = remembered<string>(`${ofCluster}starred`, "");
 
 export function starredTopics(): ReadonlySet<string> {
   return new Set(starredText.get().split(",").filter(Boolean));
@@ -54,7 +57,7 @@ export function toggleStar(topic: string): void {
 export const starred = starredText;
 
 /** The pages that were opened last, the newest first, as lines of the form `title\taddress`. */
-const recentText = remembered<string>("recent", "");
+const recentText = remembered<string>(`${ofCluster}recent`, "");
 
 export function recentPages(): { title: string; hash: string }[] {
   return recentText

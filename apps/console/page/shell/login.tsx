@@ -6,11 +6,13 @@ import { session, takeSession } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { FailureNotice } from "../parts/notice.tsx";
+import { OtherClusters } from "./clusters.tsx";
 
 export function LoginDialog() {
   const [failure, setFailure] = useState<Failure | null>(null);
   const [isTrying, setTrying] = useState(false);
-  const { hasPassword = true, hasProvider = false } = useStore(session).value?.logins ?? {};
+  const { clusters = [], logins } = useStore(session).value ?? {};
+  const { hasPassword = true, hasProvider = false } = logins ?? {};
   const goToProvider = async (): Promise<void> => {
     setTrying(true);
     try {
@@ -33,7 +35,7 @@ export function LoginDialog() {
   };
   return (
     <Dialog
-      title="Log in to the cluster"
+      title={`Log in to ${clusters.find(({ isShown }) => isShown)?.name ?? "the cluster"}`}
       onClose={null}
       footer={
         <>
@@ -70,6 +72,7 @@ export function LoginDialog() {
           </>
         )}
         {failure !== null && failure.code !== "LOGIN_NEEDED" && <FailureNotice failure={failure} />}
+        <OtherClusters />
       </form>
     </Dialog>
   );

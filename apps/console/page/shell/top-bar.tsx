@@ -8,6 +8,7 @@ import { useStore } from "../lib/store.ts";
 import { zoneLabel } from "../lib/time.ts";
 import { Icon } from "../parts/icons.tsx";
 import { Menu, type MenuItem } from "../parts/menu.tsx";
+import { ClusterMenu } from "./clusters.tsx";
 import { KeysHelp } from "./help.tsx";
 import { openPalette } from "./palette.tsx";
 import { ZoneDialog } from "./zone.tsx";
@@ -34,6 +35,7 @@ export function TopBar() {
         {cluster?.environment && <span class={`badge ${isProduction ? "production" : ""}`}>{cluster.environment}</span>}
         {value?.isReadOnly && <span class="badge">read-only</span>}
       </a>
+      <ClusterMenu />
       <button type="button" class="search-button" onClick={openPalette}>
         <Icon name="find" />
         <span class="words grow cut">Search, or say what to do</span>

@@ -18,7 +18,7 @@ export interface LoginParts {
   readonly provider: ProviderOptions | null;
 }
 
-type Context = Pick<ServiceContext, "clock" | "http" | "logger" | "logInWithToken">;
+type Context = Pick<ServiceContext, "basePath" | "clock" | "http" | "logger" | "logInWithToken">;
 
 const callbackPath = "api/oidc/callback";
 /** This cookie binds a login to the browser that has begun it. It must come along when the provider sends the browser back. */
@@ -55,7 +55,7 @@ export function declareLogins(context: Context, parts: LoginParts): void {
     const session = people.sessions.find(request.headers.cookie);
     const cookie = people.sessions.end(request.headers.cookie);
     if (session !== null) request.identify(session.user);
-    const providerUrl = (await session?.login.logOut?.(pageUrlOf(request, parts.provider))) ?? null;
+    const providerUrl = (await session?.login.logOut?.(pageUrlOf(request, parts.provider, context.basePath))) ?? null;
     const body: LoggedOut = { ...loginNeeded(options, clock.wallMs()), providerUrl };
     return jsonAnswer(body, request.headers, { "set-cookie": cookie });
   });
@@ -72,7 +72,9 @@ function declareProvider(context: Context, { people, provider: options }: LoginP
   };
   context.http.route("POST", "/api/oidc/login", { isOpen: true, isChange: false, body: "json" }, async (request) => {
     requireEncryption(request);
-    const { attempt, url } = await (await provider()).begin(pageUrlOf(request, options) + callbackPath);
+    const { attempt, url } = await (await provider()).begin(
+      pageUrlOf(request, options, context.basePath) + callbackPath,
+    );
     const { hash } = (request.body ?? {}) as { readonly hash?: unknown };
     const kept = { ...attempt, hash: typeof hash === "string" && hash.length <= 2_000 ? hash : "" };
     const value = Buffer.from(JSON.stringify(kept)).toString("base64url");
@@ -83,7 +85,7 @@ function declareProvider(context: Context, { people, provider: options }: LoginP
     try {
       const known = await provider();
       const { hash, ...attempt } = attemptIn(request.headers.cookie);
-      const url = new URL(`${pageUrlOf(request, options)}${callbackPath}?${request.query}`);
+      const url = new URL(`${pageUrlOf(request, options, context.basePath)}${callbackPath}?${request.query}`);
       const { cookie } = await people.begin(request, await known.finish(url, attempt));
       // A browser does not send the session's cookie after a redirect that another site has begun, so a page leads on.
       const next = escaped(`../../${hash.startsWith("#") ? hash : ""}`);
@@ -119,9 +121,10 @@ function attemptIn(cookies: string | undefined): Attempt & { readonly hash: stri
 }
 
 /** The provider accepts only the addresses that are registered with it, so the request's own may be taken. */
-function pageUrlOf({ headers, origin }: HttpRequest, options: ProviderOptions | null): string {
+function pageUrlOf({ headers, origin }: HttpRequest, options: ProviderOptions | null, basePath = ""): string {
   return (
-    options?.pageUrl ?? `${headers["x-forwarded-proto"] === "https" ? origin.replace(/^http:/, "https:") : origin}/`
+    options?.pageUrl ??
+    `${headers["x-forwarded-proto"] === "https" ? origin.replace(/^http:/, "https:") : origin}${basePath}/`
   );
 }
 

@@ -26,7 +26,7 @@ export interface Found {
   readonly session: string;
 }
 
-type Parts = Pick<ServiceContext, "clock" | "random" | "logIn" | "logInWithPassword" | "logInWithToken">;
+type Parts = Pick<ServiceContext, "basePath" | "clock" | "random" | "logIn" | "logInWithPassword" | "logInWithToken">;
 
 export const isUnauthorized = (error: unknown): boolean => error instanceof HttpError && error.status === 401;
 
@@ -43,7 +43,7 @@ export class People {
   constructor(parts: Parts, options: PeopleOptions) {
     this.#parts = parts;
     this.#options = options;
-    this.sessions = new Sessions(parts, options.sessionIdleMsMax);
+    this.sessions = new Sessions(parts, options.sessionIdleMsMax, parts.basePath);
   }
 
   /** Throws a ConsoleError with `LOGIN_NEEDED` if the request has no valid login. `ended` gets the user of a session that ends. */

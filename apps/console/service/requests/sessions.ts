@@ -19,23 +19,26 @@ export interface Session {
 }
 
 /** Because the name begins with `__Host-`, browsers accept the cookie only with `Secure`, for this host alone and for the whole site. */
-const cookieName = "__Host-blumfeld";
+const cookiePrefix = "__Host-blumfeld";
 const sessionsMax = 1_000;
 const idBytes = 32;
 
 export class Sessions {
   readonly #ports: { readonly clock: Clock; readonly random: Random };
   readonly #idleMsMax: number;
+  readonly #cookieName: string;
   readonly #sessions = new Map<string, Session>();
 
-  constructor(ports: { readonly clock: Clock; readonly random: Random }, idleMsMax: number) {
+  /** `basePath` tells the cookies of several clusters at one address apart. */
+  constructor(ports: { readonly clock: Clock; readonly random: Random }, idleMsMax: number, basePath = "") {
+    this.#cookieName = cookiePrefix + basePath.replaceAll("/", "-");
     this.#ports = ports;
     this.#idleMsMax = idleMsMax;
   }
 
   /** Returns the session that a request's cookie names; null if there is none or it has ended. */
   find(cookies: string | undefined): Session | null {
-    const id = cookieIn(cookies, cookieName);
+    const id = cookieIn(cookies, this.#cookieName);
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
     const nowMs = this.#ports.clock.monotonicMs();
@@ -58,7 +61,7 @@ export class Sessions {
     const id = Buffer.from(this.#ports.random.bytes(idBytes)).toString("base64url");
     this.#sessions.set(id, { id, user, login, usedMs: this.#ports.clock.monotonicMs() });
     if (this.#sessions.size > sessionsMax) this.#sessions.delete(this.#sessions.keys().next().value!);
-    return { id, cookie: cookieHeader(id, "") };
+    return { id, cookie: this.#cookie(id, "") };
   }
 
   endAllOf(user: User): void {
@@ -67,14 +70,15 @@ export class Sessions {
 
   /** Ends the session, and returns the HTTP header that makes the browser forget its cookie. */
   end(cookies: string | undefined): string {
-    const id = cookieIn(cookies, cookieName);
+    const id = cookieIn(cookies, this.#cookieName);
     if (id !== null) this.#sessions.delete(id);
-    return cookieHeader("", "; Max-Age=0");
+    return this.#cookie("", "; Max-Age=0");
+  }
+
+  #cookie(id: string, more: string): string {
+    return `${this.#cookieName}=${id}; Path=/; Secure; HttpOnly; SameSite=Strict${more}`;
   }
 }
-
-const cookieHeader = (id: string, more: string): string =>
-  `${cookieName}=${id}; Path=/; Secure; HttpOnly; SameSite=Strict${more}`;
 
 export function cookieIn(cookies: string | undefined, name: string): string | null {
   for (const cookie of (cookies ?? "").split(";")) {

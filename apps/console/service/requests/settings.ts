@@ -22,6 +22,10 @@ export const consoleSettings = defineServiceSettings({
     string("", high),
     "What the cluster is for, such as `production` or `test`. The page shows it on top, production in red.",
   ),
+  "blumfeld.clusters": setting(
+    list([], high, distinct),
+    "Further clusters, as `NAME=FILE` or `NAME=HOST:PORT`. The file has that cluster's settings for the console: its brokers, login and services.",
+  ),
   "blumfeld.read.only": setting(
     bool(false, high),
     "Whether the console refuses every change, whatever permissions its users have.",

@@ -12,6 +12,7 @@ export interface SessionOptions {
   readonly environment: string | null;
   readonly logins: Session["logins"];
   readonly isReadOnly: boolean;
+  readonly clusters: Session["clusters"];
 }
 
 interface Software {
@@ -36,7 +37,7 @@ const operations = {
   seeCluster: "describe",
 } as const;
 
-export const loginNeeded = ({ isReadOnly, logins, version }: SessionOptions, nowMs: number): Session => ({
+export const loginNeeded = ({ clusters, isReadOnly, logins, version }: SessionOptions, nowMs: number): Session => ({
   nowMs,
   consoleVersion: version,
   isLoginNeeded: true,
@@ -44,6 +45,7 @@ export const loginNeeded = ({ isReadOnly, logins, version }: SessionOptions, now
   isReadOnly,
   principal: null,
   cluster: null,
+  clusters,
   services: { registry: null, connect: null, sql: null, ksql: null, rest: null, mqtt: null },
   can: Object.fromEntries(Object.keys(operations).map((action) => [action, unknownPermission])) as Session["can"],
   missing: [],
@@ -85,6 +87,7 @@ export async function sessionPage(
       awaySinceMs: view.awaySinceMs,
       brokerCount: value?.nodes.length ?? 0,
     },
+    clusters: options.clusters,
     services: {
       registry: service(registry),
       connect: service(connect),
