@@ -127,6 +127,25 @@ export interface RecordRow extends Place {
   readonly mark: string | null;
   /** The first three places in the record where the filter's text was found. */
   readonly hits: readonly Hit[];
+  /** What the record says about a row of a database. Only Debezium's change events have it. */
+  readonly change?: RecordChange;
+}
+
+export interface RecordChange {
+  readonly operation: "insert" | "update" | "delete" | "snapshot" | "truncate";
+  readonly table: string | null;
+  /** Whether the event has the row as it was. An update without it lists all fields, changed or not. */
+  readonly hasBefore: boolean;
+  /** The first of the fields that differ, and how many differ. */
+  readonly fields: readonly ChangedField[];
+  readonly fieldCount: number;
+}
+
+export interface ChangedField {
+  readonly name: string;
+  /** The field as JSON, which ends with `…` if it was cut off. Null: that state of the row does not have it. */
+  readonly before: string | null;
+  readonly after: string | null;
 }
 
 export interface RecordTransaction {
@@ -151,6 +170,11 @@ export interface Shown {
   readonly schema: ShownSchema | null;
   /** Why the bytes could not be decoded as the user has asked, or as their schema says. `text` then shows the bytes. */
   readonly trouble: string | null;
+  /**
+   * The JSON as people read it, if that differs from `text`: without Connect's envelope and the names of a union's
+   * branches, with decimals as numbers and dates in ISO 8601. It is cut off like `text`.
+   */
+  readonly readable?: string;
 }
 
 /** `json`: the text is JSON exactly as it was written, with all digits. `bytes`: pairs of hexadecimal digits with spaces between them. */
@@ -211,11 +235,20 @@ export interface EndLine {
   readonly kind: "end";
   /** Where the next request goes on, in the same direction. */
   readonly position: Position;
-  /** True if everything was read. Only then does an answer without records mean that there are none. */
+  /** True if nothing is left to read. That there are no more records follows only if nothing was `unsearched`. */
   readonly isComplete: boolean;
+  /** The records that this answer has passed without knowing whether they fit the filter. Absent if there are none. */
+  readonly unsearched?: readonly Unsearched[];
   readonly reason: "all" | "limit" | "time" | "bytes" | "waited";
   /** For a page that shows new records as they are written: how many offsets there still are from `position` to the end of the partitions. */
   readonly newer: number;
+}
+
+/** Records of a topic that could not be searched, all for one reason. `partition` and `offset` are those of the first. */
+export interface Unsearched extends Place {
+  readonly offset: number;
+  readonly count: number;
+  readonly reason: string;
 }
 
 /**

@@ -1,5 +1,6 @@
 // Requests to the console's service. Every failure becomes a `RequestFailed` with a sentence for the user.
 import {
+  type BrokenLine,
   type Failure,
   type GetRoutes,
   type LineRoutes,
@@ -121,7 +122,19 @@ export async function post<Path extends keyof PostRoutes>(
   return (await response.json()) as PostRoutes[Path]["answer"];
 }
 
-/** Yields the lines of an answer as they arrive, several at a time. Leaving the loop early closes the request. */
+/** Yields the lines unless one says that the response has failed. Then it yields those before it, and throws. */
+function* untilFailed<Line>(texts: readonly string[]): Generator<Line[]> {
+  const all = texts.filter(Boolean).map((line) => JSON.parse(line) as Line | BrokenLine);
+  const last = all.at(-1) as BrokenLine | undefined;
+  const hasFailed = last?.kind === "failed";
+  yield (hasFailed ? all.slice(0, -1) : all) as Line[];
+  if (hasFailed) throw new RequestFailed(last.error);
+}
+
+/**
+ * Yields the lines of an answer as they arrive, several at a time. Leaving the loop early closes the request. Throws a
+ * `RequestFailed` also if the answer fails after its first lines.
+ */
 export async function* lines<Path extends keyof LineRoutes>(
   path: Path,
   body: LineRoutes[Path]["body"],
@@ -140,9 +153,9 @@ export async function* lines<Path extends keyof LineRoutes>(
       if (end < 0) continue;
       const complete = rest.slice(0, end).split("\n");
       rest = rest.slice(end + 1);
-      yield complete.filter(Boolean).map((line) => JSON.parse(line) as LineRoutes[Path]["line"]);
+      yield* untilFailed<LineRoutes[Path]["line"]>(complete);
     }
-    if (rest.trim() !== "") yield [JSON.parse(rest) as LineRoutes[Path]["line"]];
+    if (rest.trim() !== "") yield* untilFailed<LineRoutes[Path]["line"]>([rest]);
   } finally {
     await reader.cancel().catch(() => {});
   }

@@ -1,5 +1,6 @@
 // What this browser remembers for its user: colours, time zone, density, starred topics, pages opened lately. If the browser's storage is forbidden or full,
 // this is forgotten when the page is closed.
+import { formatAddress, parseAddress } from "./address.ts";
 import { createStore, type Store } from "./store.ts";
 
 /** Topics and pages are remembered for each cluster of a console that has several. */
@@ -70,8 +71,24 @@ export function recentPages(): { title: string; hash: string }[] {
     });
 }
 
-export function rememberPage(title: string, hash: string): void {
-  const others = recentPages().filter((page) => page.hash !== hash);
-  const lines = [{ title: title.replace(/[\t\n]/g, " "), hash }, ...others].slice(0, 8);
-  recentText.set(lines.map((page) => `${page.title}\t${page.hash}`).join("\n"));
+/** The parameters that say which thing a page shows. All others, such as filters, may have private text. */
+const namingParameters = ["id", "name", "subject", "topics"];
+
+function withoutFilters(hash: string): string {
+  const { path, query } = parseAddress(hash);
+  const names = path[0] === "topics" ? [] : namingParameters;
+  return formatAddress(path, Object.fromEntries(names.map((name) => [name, query[name]])));
 }
+
+function keepPages(pages: readonly { title: string; hash: string }[]): void {
+  const lines = pages.map(({ title, hash }) => `${title.replace(/[\t\n]/g, " ")}\t${withoutFilters(hash)}`);
+  const text = [...new Set(lines)].slice(0, 8).join("\n");
+  if (text !== recentText.get()) recentText.set(text);
+}
+
+export function rememberPage(title: string, hash: string): void {
+  keepPages([{ title, hash }, ...recentPages()]);
+}
+
+// Older versions of the page have stored filters.
+keepPages(recentPages());

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { clockTime, duration, fullTime, instantsOf, shortTime } from "./time.ts";
+import { clockTime, dayUnlessToday, doubledMark, duration, fullTime, instantsOf, shortTime } from "./time.ts";
 import { readTime } from "./time-input.ts";
 
 const now = Date.parse("2026-12-23T15:30:00Z");
@@ -14,6 +14,15 @@ test("times are shown in the chosen zone", () => {
   expect(shortTime(at - 86_400_000, zone, now)).toBe("yesterday 15:03");
   expect(clockTime(9e18, zone)).toBe("9000000000000000000");
   expect(fullTime(-1, "UTC", now)).toBe("Wed 31 Dec 1969 23:59:59.999");
+});
+
+test("a list tells days apart, and the hour that a clock shows twice", () => {
+  const days = ["2026-12-22T23:30Z", "2026-12-22T22:30Z", "2025-12-23T12:00Z"];
+  expect(days.map((at) => dayUnlessToday(Date.parse(at), zone, now))).toEqual(["", "22 Dec", "23 Dec 2025"]);
+  const hours = ["2026-10-24T23:59:59Z", "2026-10-25T00:30Z", "2026-10-25T01:30:00.999Z", "2026-10-25T02:00Z"];
+  expect(hours.map((at) => doubledMark(Date.parse(at), "Europe/Prague"))).toEqual(["", " UTC+2", " UTC+1", ""]);
+  expect(doubledMark(Date.parse("2026-11-01T04:00Z"), "America/St_Johns")).toBe(" UTC−2:30");
+  expect([doubledMark(9e18, zone), dayUnlessToday(9e18, zone)]).toEqual(["", ""]);
 });
 
 test("durations have one unit", () => {

@@ -79,16 +79,36 @@ export function dayText(at: number, zone: string, now = Date.now()): string {
   return `${wall.weekday} ${wall.day} ${months[wall.month - 1]}${year}`;
 }
 
+/** Tells apart the two times that a clock shows twice when summer time ends: ` UTC+2`. Empty for all other times. */
+export function doubledMark(at: number, zone: string): string {
+  if (!isDate(Math.abs(at) + 2 * 86_400_000) || zone === "UTC") return "";
+  const wall = wallTime(at, zone);
+  if (instantsOf(wall, zone).length < 2) return "";
+  const asUtc = Date.UTC(wall.year, wall.month - 1, wall.day, wall.hour, wall.minute, wall.second);
+  const minutes = Math.round((asUtc - at) / 60_000);
+  const [hours, rest] = [Math.floor(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
+  return ` UTC${minutes < 0 ? "−" : "+"}${hours}${rest === 0 ? "" : `:${two(rest)}`}`;
+}
+
+/** The day for a row of a list: empty for today, and otherwise `23 Dec`, with the year if it is not this one. */
+export function dayUnlessToday(at: number, zone: string, now = Date.now()): string {
+  if (!isDate(at)) return "";
+  const day = dayText(at, zone, now);
+  return day === dayText(now, zone, now) ? "" : day.slice(day.indexOf(" ") + 1);
+}
+
 /** Writes the day and the time as `Wed 23 Dec 14:03:07.123`. */
 export function fullTime(at: number, zone: string, now = Date.now()): string {
-  return isDate(at) ? `${dayText(at, zone, now)} ${clockTime(at, zone)}` : `${at} ms since 1970`;
+  return isDate(at)
+    ? `${dayText(at, zone, now)} ${clockTime(at, zone)}${doubledMark(at, zone)}`
+    : `${at} ms since 1970`;
 }
 
 /** Writes a time of today as `14:03`, one of yesterday as `yesterday 14:03`, and an earlier one with its day. */
 export function shortTime(at: number, zone: string, now = Date.now()): string {
   if (!isDate(at)) return String(at);
   const wall = wallTime(at, zone);
-  const clock = `${two(wall.hour)}:${two(wall.minute)}`;
+  const clock = `${two(wall.hour)}:${two(wall.minute)}${doubledMark(at, zone)}`;
   const day = dayText(at, zone, now);
   if (day === dayText(now, zone, now)) return clock;
   if (day === dayText(now - 86_400_000, zone, now)) return `yesterday ${clock}`;

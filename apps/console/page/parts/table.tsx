@@ -17,6 +17,8 @@ export interface Column<Row> {
   readonly priority?: 1 | 2 | 3;
   readonly isSorted?: boolean;
   readonly cell: (row: Row, index: number) => ComponentChildren;
+  /** What a row shows across this column and all that follow, in place of their cells. Undefined for other rows. */
+  readonly rest?: (row: Row) => ComponentChildren | undefined;
 }
 
 export interface Sort {
@@ -105,11 +107,7 @@ export function Table<Row>(props: TableProps<Row>) {
               data-row={index}
               class={`opens ${isSelected?.(row) ? "selected" : ""} ${rowClass?.(row) ?? ""}`}
             >
-              {columns.map((column) => (
-                <td key={column.id} class={column.isRight ? "right" : undefined}>
-                  {column.cell(row, index)}
-                </td>
-              ))}
+              {cellsOf(columns, row, index)}
             </tr>
           );
         })}
@@ -117,6 +115,26 @@ export function Table<Row>(props: TableProps<Row>) {
       </tbody>
     </table>
   );
+}
+
+function cellsOf<Row>(columns: readonly Column<Row>[], row: Row, index: number): ComponentChildren[] {
+  const cells: ComponentChildren[] = [];
+  for (const [at, column] of columns.entries()) {
+    const rest = column.rest?.(row);
+    if (rest !== undefined)
+      return [
+        ...cells,
+        <td key="rest" colSpan={columns.length - at}>
+          {rest}
+        </td>,
+      ];
+    cells.push(
+      <td key={column.id} class={column.isRight ? "right" : undefined}>
+        {column.cell(row, index)}
+      </td>,
+    );
+  }
+  return cells;
 }
 
 function Head<Row>({ column, sort, onSort }: { column: Column<Row>; sort?: Sort; onSort?: (sort: Sort) => void }) {

@@ -1,10 +1,10 @@
 // Follows the records that are written to a topic. When the page has drawn the records that it got, it asks for the next ones. Following pauses while the user
 // has pressed "Pause" or the tab is hidden, and then goes on where it was. If records arrive faster than they can be
 // drawn, some are left out, and the page says how many.
-import type { EndLine, Failure, Position } from "../../contract/index.ts";
+import type { EndLine, Failure, Position, Unsearched } from "../../contract/index.ts";
 import { failureOf, isAborted, lines, serviceNow } from "../lib/api.ts";
 import { createStore, type Store } from "../lib/store.ts";
-import type { Query } from "./reader.ts";
+import { type Query, withUnsearched } from "./reader.ts";
 import { PassedOffsets, type Row, rowsOfLines } from "./rows.ts";
 
 export interface FollowState {
@@ -15,6 +15,7 @@ export interface FollowState {
   readonly newer: number;
   readonly shown: number;
   readonly passed: number;
+  readonly unsearched: readonly Unsearched[];
   readonly failure: Failure | null;
 }
 
@@ -38,7 +39,15 @@ export class RecordFollower {
   constructor(query: Query, position: Position | null, rows: readonly Row[]) {
     this.#query = { ...query, back: false, from: "newest" };
     this.#position = position ?? undefined;
-    this.state = createStore<FollowState>({ rows, isHeld: false, newer: 0, shown: 0, passed: 0, failure: null });
+    this.state = createStore<FollowState>({
+      rows,
+      isHeld: false,
+      newer: 0,
+      shown: 0,
+      passed: 0,
+      unsearched: [],
+      failure: null,
+    });
     this.#passed.take([...rows].reverse());
     document.addEventListener("visibilitychange", () => this.#wake?.(), { signal: this.#ended.signal });
     void this.#run();
@@ -78,12 +87,15 @@ export class RecordFollower {
   }
 
   async #next(): Promise<void> {
-    const { rows, end } = await this.#ask({ limit: 500, waitMs: 1000 });
+    const { rows, end, failure } = await this.#ask({ limit: 500, waitMs: 1000 });
     // The user has pressed "Pause" while this request was in flight. So the list stays as it is, and the same records are asked for again later.
     if (end === null || this.state.get().isHeld) return;
     this.#position = end.position;
     this.#add(rows, 0);
-    if (end.newer > aheadMax) await this.#jump();
+    if (failure !== null || end.unsearched !== undefined)
+      this.#set({ failure, unsearched: withUnsearched(this.state.get().unsearched, end) });
+    // With a filter, the offsets that are still to be read say nothing about how many rows they make.
+    if (end.newer > aheadMax && (this.#query.filter === undefined || end.reason === "limit")) await this.#jump();
   }
 
   /** Jumps to the newest records. The records before them are skipped and counted. */
@@ -121,20 +133,24 @@ export class RecordFollower {
     if (end !== null && this.state.get().isHeld) this.#set({ newer: end.newer + (end.reason === "limit" ? 1 : 0) });
   }
 
-  async #ask(options: { limit: number; waitMs?: number }): Promise<{ rows: Row[]; end: EndLine | null }> {
+  async #ask(options: {
+    limit: number;
+    waitMs?: number;
+  }): Promise<{ rows: Row[]; end: EndLine | null; failure: Failure | null }> {
     const rows: Row[] = [];
     let end: EndLine | null = null;
-    let hasFailure = false;
+    let failure: Failure | null = null;
     const request = { ...this.#query, ...options, position: this.#position };
     for await (const batch of lines("api/records", request, this.#ended.signal)) {
       rows.push(...rowsOfLines(batch));
       for (const line of batch) {
         if (line.kind === "end") end = line;
-        if (line.kind === "failure") hasFailure = true;
+        if (line.kind === "failure")
+          failure = { ...line.error, message: `Partition ${line.partition} cannot be read: ${line.error.message}` };
       }
     }
-    this.#failed = hasFailure && rows.length === 0 ? this.#failed + 1 : 0;
-    return { rows, end };
+    this.#failed = failure !== null && rows.length === 0 ? this.#failed + 1 : 0;
+    return { rows, end, failure };
   }
 
   #sleep(ms: number): Promise<void> {

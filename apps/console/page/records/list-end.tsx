@@ -2,7 +2,7 @@
 import type { Permission } from "../../contract/index.ts";
 import { openDialog } from "../lib/dialogs.ts";
 import { changeQuery } from "../lib/navigation.ts";
-import { bytes, count, many } from "../lib/numbers.ts";
+import { bytes, count } from "../lib/numbers.ts";
 import { timeZone } from "../lib/preferences.ts";
 import { useStore } from "../lib/store.ts";
 import { shortTime } from "../lib/time.ts";
@@ -10,6 +10,7 @@ import { Button } from "../parts/button.tsx";
 import { Meter } from "../parts/charts.tsx";
 import { Empty, Waiting } from "../parts/notice.tsx";
 import { type ReaderState, type RecordReader, rowsMax } from "./reader.ts";
+import { searchAnswer } from "./search-notes.tsx";
 import { SendRecord } from "./send-record.tsx";
 
 interface ListEndProps {
@@ -88,18 +89,7 @@ function SearchEnd({ reader, state }: { reader: RecordReader; state: ReaderState
       ? ""
       : `${reader.query.back ? "back" : "up"} to ${shortTime(reached, zone)}`;
   const total = plan?.topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0) ?? 0;
-  const answer =
-    found > 0
-      ? `${many(found, "record")} found`
-      : isComplete
-        ? reader.isResumed
-          ? "Nothing more found: the rest was read"
-          : "Nothing found: everything was read"
-        : isReading
-          ? "Searching …"
-          : reader.isResumed
-            ? "This search was stopped before"
-            : "No hit so far";
+  const answer = searchAnswer(reader, state, found);
   const facts = isComplete
     ? []
     : [until, total > 0 && `${bytes(total)} to read`, plan?.isSlow && isReading && "each record has to be decoded"];

@@ -112,6 +112,24 @@ test("a repeated answer may end sooner than the one that broke off", async () =>
   expect(reader.state.get().rows.map(({ id }) => id)).toEqual([7, 6, 5, 4].map((offset) => `orders 0@${offset}`));
 });
 
+test("an answer that fails after its first lines shows them and the failure", async () => {
+  const error = { code: "BAD_REQUEST", message: "too many steps", nextStep: null };
+  answered([plan(10), record(9), { kind: "failed", error }], [plan(10)]);
+  const reader = new RecordReader({ topics: ["orders"], back: true, filter: { text: "x" } });
+  await reader.more();
+  expect(reader.state.get()).toMatchObject({ failure: error, isComplete: false, rows: [{ id: "orders 0@9" }] });
+  await reader.more();
+  expect(reader.state.get().failure?.message).toContain("broke off");
+});
+
+test("what the answers of a search could not search is added up", async () => {
+  const unsearched = [{ topic: "orders", partition: 0, offset: 3, count: 2, reason: "the batch is damaged" }];
+  answered([plan(10), { ...end("time", "a"), unsearched }], [plan(5), { ...end("all", "b"), unsearched }]);
+  const reader = new RecordReader({ topics: ["orders"], back: true, filter: { text: "x" } });
+  await reader.more();
+  expect(reader.state.get().unsearched).toEqual([{ ...unsearched[0], count: 4 }]);
+});
+
 test("a search that was stopped before the page was loaded waits, and goes on where it was", async () => {
   const asked = answered([plan(5), record(3), end("all", "end")]);
   const reader = new RecordReader({ topics: ["orders"], back: true, filter: { text: "x" } }, undefined, "there");

@@ -8,6 +8,7 @@ import type {
   Position,
   RecordsLine,
   RecordsRequest,
+  Unsearched,
 } from "../../contract/index.ts";
 import { failureOf, isAborted, lines } from "../lib/api.ts";
 import { createStore, type Store } from "../lib/store.ts";
@@ -33,6 +34,8 @@ export interface ReaderState {
   readonly progress: SearchProgress | null;
   /** Partitions that could not be read. */
   readonly troubles: readonly FailureLine[];
+  /** Records of which the search cannot tell whether they fit. */
+  readonly unsearched: readonly Unsearched[];
   readonly failure: Failure | null;
   /** The position from which the next records of the list are read. */
   readonly position: Position | null;
@@ -58,6 +61,7 @@ const empty: ReaderState = {
   plan: null,
   progress: null,
   troubles: [],
+  unsearched: [],
   failure: null,
   position: null,
 };
@@ -145,7 +149,8 @@ export class RecordReader {
         // This answer is complete, so its rows will not come again, and their ids can be forgotten. An earlier answer that broke off may have had rows that are
         // not in this one. Their ids stay, because a later answer will have these rows.
         if (end !== null) for (const id of answered) this.#unsettled.delete(id);
-        if (end === null || end.isComplete || found >= wanted) break;
+        if (end === null) throw new Error("The response broke off before its end");
+        if (end.isComplete || found >= wanted) break;
         if (end.reason === "all") {
           // All that is left are partitions that cannot be read now. They are tried again after a pause.
           const waitMs = triesAfterMs[tries++];
@@ -189,6 +194,7 @@ export class RecordReader {
         end = line;
         next.position = line.position;
         next.isComplete = line.isComplete;
+        next.unsearched = withUnsearched(old.unsearched, line);
         this.#searched = next.progress ?? old.progress;
       }
     }
@@ -219,6 +225,7 @@ export class RecordReader {
         rows.push(...rowsOfLines(batch));
         for (const line of batch) if (line.kind === "end") end = line;
       }
+      if (end !== null) this.#set({ unsearched: withUnsearched(this.state.get().unsearched, end) });
       position = end?.position ?? position;
       this.#before = position;
     } while (rows.length === 0 && end?.reason === "time" && performance.now() - startedAt < searchMsMax);
@@ -234,6 +241,22 @@ export class RecordReader {
   #set(change: Partial<ReaderState>): void {
     this.state.set({ ...this.state.get(), ...change });
   }
+}
+
+const reasonsMax = 100;
+
+/** Adds what an answer could not search to what the earlier ones could not. */
+export function withUnsearched(before: readonly Unsearched[], { unsearched = [] }: EndLine): readonly Unsearched[] {
+  if (unsearched.length === 0) return before;
+  const all = [...before];
+  for (const one of unsearched) {
+    const same = all.findIndex(({ reason, topic }) => reason === one.reason && topic === one.topic);
+    const at = same < 0 && all.length > reasonsMax ? reasonsMax : same;
+    const known = all[at];
+    if (known === undefined) all.push(one);
+    else all[at] = { ...known, count: known.count + one.count, reason: same < 0 ? "other reasons" : one.reason };
+  }
+  return all;
 }
 
 /** Resolves after `ms` milliseconds. Rejects if the signal aborts before that. */

@@ -20,6 +20,7 @@ import { placeOf } from "./rows.ts";
 import { sameKey } from "./same-key.ts";
 import { SendRecord } from "./send-record.tsx";
 import { ShownPart, wholeText } from "./shown-part.tsx";
+import { ChangeTable } from "./value-cells.tsx";
 
 interface RecordPanelProps {
   topic: string;
@@ -96,6 +97,7 @@ export function RecordPanel({ topic, partition, offset, isCompacted, canWrite, o
       {page !== undefined && (
         <div class="stack" key={placeOf(place)}>
           <Facts page={page} hasTopic={!isBeside} />
+          {page.record.change !== undefined && <ChangeTable change={page.record.change} />}
           <ShownPart
             place={place}
             part="key"

@@ -1,4 +1,6 @@
 // The list of records. Times, partitions and offsets are exact; keys and values are one line each. Below 640 pixels a row has two lines.
+import type { ComponentChildren } from "preact";
+import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { RecordRow } from "../../contract/index.ts";
 import { formatAddress } from "../lib/address.ts";
 import { narrow, useMedia } from "../lib/media.ts";
@@ -6,16 +8,23 @@ import { address } from "../lib/navigation.ts";
 import { count } from "../lib/numbers.ts";
 import { timeZone } from "../lib/preferences.ts";
 import { useStore } from "../lib/store.ts";
-import { clockTime, dayText, fullTime } from "../lib/time.ts";
+import { clockTime, dayText, dayUnlessToday, doubledMark, fullTime } from "../lib/time.ts";
 import { type Column, Table } from "../parts/table.tsx";
 import { ValueLine } from "../parts/value.tsx";
+import { type FieldColumn, fieldsOf, fieldText, fitting, type Layout, pixelsOf } from "./field-columns.ts";
 import { placeOf, type Row } from "./rows.ts";
+import { chosenColumns, useWidth } from "./use-columns.tsx";
+import { ChangeLine, FieldValue, KeyLine, keyFields, Operation } from "./value-cells.tsx";
 
 interface RecordTableProps {
   rows: readonly Row[];
   isCompacted: boolean;
   /** Whether the list has records of several topics. Each row then names its topic, and opens on that topic's page. */
   hasTopics?: boolean;
+  /** Which columns the values get. Null: one, with the values as they are written. */
+  layout?: Layout | null;
+  /** Called with the names of the fields that have a column. */
+  onFields?: (names: readonly string[]) => void;
   open?: string;
   onEnd?: () => void;
   endKey?: unknown;
@@ -28,10 +37,17 @@ const gapWords = {
   damaged: "damaged",
 } as const;
 
-export function RecordTable({ rows, isCompacted, hasTopics = false, open, onEnd, endKey }: RecordTableProps) {
+const cellOf = (draw: (record: RecordRow) => ComponentChildren) => (row: Row) =>
+  row.kind === "record" && draw(row.record);
+
+export function RecordTable(props: RecordTableProps) {
+  const { rows, isCompacted, hasTopics = false, layout = { kind: "plain" }, open, onEnd, endKey } = props;
   const zone = useStore(timeZone);
   const isNarrow = useMedia(narrow);
   const { path, query } = useStore(address);
+  const box = useRef<HTMLDivElement>(null);
+  const width = useWidth(box);
+  const isRaw = layout === null;
   const none = isCompacted ? "no value: deletes its key" : "no value";
   const hrefOfRecord = (record: RecordRow): string => {
     const kept: Record<string, string | true> = {};
@@ -40,95 +56,87 @@ export function RecordTable({ rows, isCompacted, hasTopics = false, open, onEnd,
     return formatAddress(hasTopics ? ["topics", record.topic] : path, { ...kept, open: placeOf(record) });
   };
 
-  const all: Column<Row>[] = [
-    {
-      id: "time",
-      title: "Time",
-      width: "128px",
-      cell: (row) =>
-        row.kind === "record" && <Opener record={row.record} href={hrefOfRecord(row.record)} zone={zone} />,
-    },
-    ...(hasTopics
-      ? [{ id: "topic", title: "Topic", width: "14%", cell: (row: Row) => row.kind === "record" && row.record.topic }]
-      : []),
+  const opener = (record: RecordRow) => <Opener record={record} href={hrefOfRecord(record)} zone={zone} />;
+  const key = (record: RecordRow) => <KeyLine shown={record.key} isPlain={isRaw} />;
+  const value = (record: RecordRow) => (
+    <>
+      <Marks record={record} />
+      {record.change === undefined || isRaw ? (
+        <ValueLine shown={record.value} none={none} isAsWritten={isRaw} />
+      ) : (
+        <>
+          <Operation change={record.change} /> <ChangeLine change={record.change} keyShown={record.key} />
+        </>
+      )}
+    </>
+  );
+
+  const timePixels = useTimePixels(rows, zone);
+  const sized = layout !== null && layout.kind !== "plain";
+  const keyPixels = useMemo(() => (sized ? keyPixelsOf(rows) : 0), [layout]);
+  const offsetPixels = sized ? 92 : 108;
+  const left = width - timePixels - 52 - offsetPixels - keyPixels;
+  const fields =
+    layout?.kind === "fields" && !isNarrow
+      ? (chosenColumns(layout.columns, query.cols) ?? fitting(layout.columns, left))
+      : [];
+  const names = fields.map(({ name }) => name);
+  useEffect(() => props.onFields?.(names), [JSON.stringify(names)]);
+
+  const all: (Column<Row> | false)[] = [
+    { id: "time", title: "Time", width: `${timePixels}px`, cell: cellOf(opener) },
+    hasTopics && { id: "topic", title: "Topic", width: "14%", cell: cellOf(({ topic }) => topic) },
     {
       id: "partition",
       title: "Part.",
       width: "52px",
       isRight: true,
       priority: 2,
-      cell: (row) => row.kind === "record" && row.record.partition,
+      cell: cellOf((one) => one.partition),
     },
     {
       id: "offset",
       title: "Offset",
-      width: "108px",
+      width: `${offsetPixels}px`,
       isRight: true,
       priority: 2,
-      cell: (row) => row.kind === "record" && count(row.record.offset),
+      cell: cellOf(({ offset }) => count(offset)),
     },
-    ...(hasTopics
-      ? [
-          {
-            id: "hit",
-            title: "Found in",
-            width: "10%",
-            priority: 3 as const,
-            cell: (row: Row) => row.kind === "record" && <span class="muted">{hitText(row.record)}</span>,
-          },
-        ]
-      : []),
-    {
-      id: "key",
-      title: "Key",
-      width: hasTopics ? "14%" : "20%",
-      cell: (row) => row.kind === "record" && <ValueLine shown={row.record.key} none="no key" />,
+    hasTopics && {
+      id: "hit",
+      title: "Found in",
+      width: "10%",
+      priority: 3,
+      cell: cellOf((record) => <span class="muted">{hitText(record)}</span>),
     },
-    {
-      id: "value",
-      title: "Value",
-      cell: (row) =>
-        row.kind === "record" && (
-          <>
-            <Marks record={row.record} />
-            <ValueLine shown={row.record.value} none={none} />
-          </>
-        ),
-    },
+    { id: "key", title: "Key", width: sized ? `${keyPixels}px` : hasTopics ? "14%" : "20%", cell: cellOf(key) },
+    ...fieldColumns(fields, left, value),
+    fields.length === 0 && { id: "value", title: layout?.kind === "changes" ? "Change" : "Value", cell: cellOf(value) },
   ];
-  const twoLines: Column<Row>[] = [
-    {
-      id: "record",
-      title: "Records",
-      cell: (row) =>
-        row.kind === "record" && (
-          <div class="two-lines">
-            <div class="row">
-              <Opener record={row.record} href={hrefOfRecord(row.record)} zone={zone} />
-              <span class="muted push cut">
-                {hasTopics && `${row.record.topic} `}
-                {row.record.partition} @ {count(row.record.offset)}
-              </span>
-            </div>
-            <div class="row">
-              <span class="cut short-key">
-                <ValueLine shown={row.record.key} none="no key" />
-              </span>
-              <span class="cut grow">
-                <Marks record={row.record} />
-                <ValueLine shown={row.record.value} none={none} />
-              </span>
-            </div>
-          </div>
-        ),
-    },
-  ];
+  const twoLines: Column<Row> = {
+    id: "record",
+    title: "Records",
+    cell: cellOf((record) => (
+      <div class="two-lines">
+        <div class="row">
+          {opener(record)}
+          <span class="muted push cut">
+            {hasTopics && `${record.topic} `}
+            {record.partition} @ {count(record.offset)}
+          </span>
+        </div>
+        <div class="row">
+          <span class="cut short-key">{key(record)}</span>
+          <span class="cut grow">{value(record)}</span>
+        </div>
+      </div>
+    )),
+  };
 
-  if (rows.length === 0) return null;
-  return (
+  const table = rows.length > 0 && (
     <Table
       caption="Records"
-      columns={isNarrow ? twoLines : all}
+      columns={isNarrow ? [twoLines] : all.filter((column) => column !== false)}
       rows={rows}
       keyOf={(row) => row.id}
       rowHeight={isNarrow ? 60 : undefined}
@@ -151,6 +159,82 @@ export function RecordTable({ rows, isCompacted, hasTopics = false, open, onEnd,
       }}
     />
   );
+  return <div ref={box}>{table}</div>;
+}
+
+/** The columns for fields, which share `pixels`. A record without fields shows `whole` across all of them. */
+function fieldColumns(
+  fields: readonly FieldColumn[],
+  pixels: number,
+  whole: (record: RecordRow) => ComponentChildren,
+): Column<Row>[] {
+  const needed = fields.reduce((sum, { chars }) => sum + pixelsOf(chars), 0);
+  const scale = Math.min(1.5, Math.max(0, pixels) / needed);
+  const hasFields = ({ mark, transaction, value }: RecordRow): boolean => {
+    const isPlain = mark === null && transaction?.state !== "open" && transaction?.state !== "aborted";
+    return isPlain && fields.some(({ name }) => fieldsOf(value)?.byName.has(name));
+  };
+  const columns = fields.map(
+    ({ chars, isNumber, name }, at): Column<Row> => ({
+      id: `field ${name}`,
+      title: name,
+      width: `${Math.floor(pixelsOf(chars) * scale)}px`,
+      isRight: isNumber,
+      rest:
+        at > 0 ? undefined : (row) => (row.kind !== "record" || hasFields(row.record) ? undefined : whole(row.record)),
+      cell: cellOf(({ value }) => {
+        const { byName, isWhole } = fieldsOf(value)!;
+        const json = byName.get(name);
+        if (json !== undefined) return <FieldValue json={json} />;
+        return (
+          !isWhole && (
+            <span class="muted" title="Open the record to see the rest">
+              …
+            </span>
+          )
+        );
+      }),
+    }),
+  );
+  // This column takes the width that is left, so that the others keep theirs.
+  const last: Column<Row> = {
+    id: "end",
+    title: "Transaction",
+    isTitleHidden: true,
+    cell: cellOf((record) => <Marks record={record} />),
+  };
+  return fields.length === 0 ? [] : [...columns, last];
+}
+
+function keyPixelsOf(rows: readonly Row[]): number {
+  const lengths = rows.slice(0, 100).map((row) => {
+    if (row.kind !== "record") return 0;
+    const { key } = row.record;
+    const pairs = keyFields(key)?.map(([name, json]) => `${name} ${fieldText(json)}`);
+    return (pairs?.join("  ") ?? key?.readable ?? key?.text ?? "").length + 1;
+  });
+  return pixelsOf(Math.min(26, Math.max(6, ...lengths)));
+}
+
+/** The width of the column of times. It grows when a row needs a day, a year or a zone. */
+function useTimePixels(rows: readonly Row[], zone: string): number {
+  // Days and doubled hours begin at full quarters of an hour, so each quarter is looked at once.
+  const quarterMs = 900_000;
+  const seen = useMemo(
+    () => ({ quarters: new Set<number>(), chars: 0 }),
+    [zone, rows.length === 0, Math.floor(Date.now() / quarterMs)],
+  );
+  useMemo(() => {
+    for (const row of rows) {
+      if (row.kind !== "record") continue;
+      const { timeMs } = row.record;
+      const quarter = Math.floor(timeMs / quarterMs);
+      if (seen.quarters.has(quarter)) continue;
+      seen.quarters.add(quarter);
+      seen.chars = Math.max(seen.chars, (dayUnlessToday(timeMs, zone) + doubledMark(timeMs, zone)).length);
+    }
+  }, [rows, seen]);
+  return 128 + Math.ceil(seen.chars * 7.8);
 }
 
 /** The places in a record where the searched text stands, such as `value.orderId`. */
@@ -162,9 +246,12 @@ function hitText({ hits }: RecordRow): string {
 }
 
 function Opener({ record, href, zone }: { record: RecordRow; href: string; zone: string }) {
+  const [day, mark] = [dayUnlessToday(record.timeMs, zone), doubledMark(record.timeMs, zone)];
   return (
     <a class="opener" href={href} title={fullTime(record.timeMs, zone)}>
+      {day !== "" && <span class="day">{day} </span>}
       {clockTime(record.timeMs, zone)}
+      {mark !== "" && <span class="day">{mark}</span>}
       {record.isClockBack && (
         <span class="warn" title="This record's time is before that of the record before it">
           {" "}
@@ -189,7 +276,7 @@ function Marks({ record }: { record: RecordRow }) {
   return null;
 }
 
-/** The day, or the days, that the records of a list are from. The rows themselves show only the time of the day. */
+/** The day, or the days, that the records of a list are from. */
 export function daysOf(rows: readonly Row[], zone: string): string {
   const records = rows.filter((row) => row.kind === "record");
   const first = records[0]?.record.timeMs;

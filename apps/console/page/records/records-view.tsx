@@ -20,8 +20,10 @@ import { type ReaderState, RecordReader, sentHere } from "./reader.ts";
 import { RecordPanel } from "./record-panel.tsx";
 import { daysOf, RecordTable } from "./record-table.tsx";
 import { inOrderOfTime, placeOf, type Row, readPlace } from "./rows.ts";
+import { FilterReading, UnsearchedNotice } from "./search-notes.tsx";
 import { TimeStrip } from "./time-strip.tsx";
 import { goToTime, noPlace, Toolbar } from "./toolbar.tsx";
+import { ColumnsMenu, useLayout } from "./use-columns.tsx";
 import { useReader } from "./use-reader.ts";
 import { viewQuery } from "./view-query.ts";
 
@@ -30,6 +32,24 @@ interface RecordsViewProps {
   topicId: string | undefined;
   isCompacted: boolean;
   canWrite: Permission | null;
+}
+
+/** The id that each topic had when its records were last shown. While a topic is deleted, its list is not shown at all. */
+const shownIds = new Map<string, string>();
+const shownIdsMax = 100;
+
+/** Whether the topic was deleted and created again. `readAgain` is called when that is noticed. */
+function useIsRecreated(topic: string, id: string | undefined, isRefused: boolean, readAgain: () => void): boolean {
+  const [isRecreated, setRecreated] = useState(false);
+  useEffect(() => {
+    const before = shownIds.get(topic);
+    if (shownIds.size >= shownIdsMax) shownIds.clear();
+    if (id) shownIds.set(topic, id);
+    if (!isRefused && (!id || before === undefined || before === id)) return;
+    setRecreated(true);
+    readAgain();
+  }, [id, isRefused]);
+  return isRecreated;
 }
 
 export function RecordsView({ topic, topicId, isCompacted, canWrite }: RecordsViewProps) {
@@ -69,6 +89,13 @@ export function RecordsView({ topic, topicId, isCompacted, canWrite }: RecordsVi
     [reader, state.rows],
   );
   const rows = follower.state?.rows ?? found;
+  const layout = useLayout(rows, reader);
+  const isRaw = search.raw !== undefined;
+  const [shownFields, setShownFields] = useState<readonly string[]>([]);
+  // A link names its topic's id, and its page says by itself that this is another topic.
+  const isLinked = query.topicId !== undefined || position !== undefined || search.stopped !== undefined;
+  const isRefused = !isLinked && (follower.state?.failure ?? state.failure)?.code === "ANOTHER_TOPIC";
+  const isRecreated = useIsRecreated(topic, topicId, isRefused, () => setTurn((old) => old + 1));
   const open = readPlace(search.open);
   const places = useRef<Row[]>([]);
   places.current = rows.filter((row) => row.kind === "record");
@@ -120,7 +147,13 @@ export function RecordsView({ topic, topicId, isCompacted, canWrite }: RecordsVi
         shown={timesOf(rows)}
         onChoose={(atMs) => changeQuery({ ...noPlace, from: new Date(atMs).toISOString(), back: true })}
       />
-      <Toolbar query={query} address={search} copyLink={copyLink} />
+      <Toolbar query={query} address={search} copyLink={copyLink}>
+        <ColumnsMenu layout={layout} shown={shownFields} isRaw={isRaw} />
+      </Toolbar>
+      <FilterReading filter={query.filter} />
+      {isRecreated && (
+        <Notice level="warn">{topic} was deleted and created again. These are the records of the new topic.</Notice>
+      )}
       {error !== null && <Notice level="bad">{error}</Notice>}
       {isFollowing && <FollowBar follower={follower} />}
       <div class={open === null ? "" : "beside"}>
@@ -131,11 +164,14 @@ export function RecordsView({ topic, topicId, isCompacted, canWrite }: RecordsVi
           <RecordTable
             rows={rows}
             isCompacted={isCompacted}
+            layout={isRaw ? null : layout}
+            onFields={setShownFields}
             open={search.open}
             onEnd={isFollowing ? undefined : () => void reader.more()}
             endKey={state.isReading}
           />
           <Troubles state={state} retry={() => void reader.more()} />
+          <UnsearchedNotice unsearched={follower.state?.unsearched ?? state.unsearched} />
           {!isFollowing && (
             <ListEnd reader={reader} state={state} topic={topic} canWrite={canWrite} days={daysOf(rows, zone)} />
           )}

@@ -26,12 +26,15 @@ export async function sameKey(record: RecordRow, isLater: boolean): Promise<Reco
     for await (const batch of lines("api/records", request)) {
       for (const line of batch) {
         if (line.kind === "record") return line.record;
+        if (line.kind === "failure") throw new RequestFailed(line.error);
+        const passed = line.kind === "end" ? line.unsearched?.[0] : undefined;
+        if (passed !== undefined) throw new Error(`Offset ${passed.offset} cannot be searched: ${passed.reason}`);
         if (line.kind === "end" && line.isComplete) return null;
         if (line.kind === "end") position = line.position;
       }
     }
   }
-  return null;
+  throw new Error(`No record with this key within ${askedMax} seconds of searching. Use the filter to search on`);
 }
 
 export function base64(bytes: Uint8Array): string {

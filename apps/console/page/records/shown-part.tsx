@@ -70,6 +70,7 @@ export async function wholeText(place: PartPlace & { part: "key" | "value"; deco
 
 export function ShownPart({ place, part, shown, none, others, decode, onDecode, actions }: ShownPartProps) {
   const [more, setMore] = useState<{ text: string; nextAt: number | null } | null>(null);
+  const [isAsWritten, setAsWritten] = useState(false);
   const title = part === "key" ? "Key" : "Value";
   if (shown === null)
     return (
@@ -81,7 +82,8 @@ export function ShownPart({ place, part, shown, none, others, decode, onDecode, 
       </section>
     );
 
-  const text = more === null ? shown.text : more.text;
+  const isReadable = shown.readable !== undefined && !isAsWritten && more === null;
+  const text = more?.text ?? (isReadable ? shown.readable! : shown.text);
   const isCut = more === null ? shown.isCut : more.nextAt !== null;
   const showMore = async (): Promise<void> => {
     try {
@@ -112,7 +114,7 @@ export function ShownPart({ place, part, shown, none, others, decode, onDecode, 
         <span class="muted small">{bytes(shown.bytes)}</span>
         <span class="row push tight-row">
           {actions}
-          <CopyButton of={part} text={shown.isCut ? () => wholeText({ ...place, part, decode }) : shown.text} />
+          <CopyButton of={part} text={shown.isCut ? () => wholeText({ ...place, part, decode }) : text} />
           {part === "value" && (
             <a class="button quiet small" href={fileLink} download>
               Save
@@ -138,6 +140,14 @@ export function ShownPart({ place, part, shown, none, others, decode, onDecode, 
             text
           )}
         </Scrolls>
+      )}
+      {shown.readable !== undefined && more === null && (
+        <p class="muted small">
+          {isReadable ? "Shown with the types of its schema." : "Shown as written."}{" "}
+          <button type="button" class="link" onClick={() => setAsWritten(isReadable)}>
+            {isReadable ? "Show as written" : "Show with its types"}
+          </button>
+        </p>
       )}
       {isCut && (
         <button type="button" class="button small" onClick={() => void showMore()}>

@@ -1,4 +1,5 @@
 // The toolbar above the records: the filter, where to begin, which partitions, and buttons that copy a link or save a file.
+import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { DownloadRequest } from "../../contract/index.ts";
 import { failureOf, post } from "../lib/api.ts";
@@ -38,9 +39,11 @@ interface ToolbarProps {
   query: Query;
   address: Readonly<Record<string, string>>;
   copyLink: () => void;
+  /** More controls, which stand before those for links and files. */
+  children?: ComponentChildren;
 }
 
-export function Toolbar({ query, address, copyLink }: ToolbarProps) {
+export function Toolbar({ query, address, copyLink, children }: ToolbarProps) {
   const zone = useStore(timeZone);
   const { from } = query;
   const begins = address.at
@@ -59,7 +62,7 @@ export function Toolbar({ query, address, copyLink }: ToolbarProps) {
         label="Filter records"
         placeholder="Text, or value.total > 100"
         value={address.q ?? ""}
-        onCommit={(q) => changeQuery({ q, at: undefined, stopped: undefined, open: undefined })}
+        onCommit={(q) => changeQuery({ q, as: undefined, at: undefined, stopped: undefined, open: undefined })}
         isFilter
       />
       <Menu
@@ -86,6 +89,7 @@ export function Toolbar({ query, address, copyLink }: ToolbarProps) {
         onCommit={(p) => changeQuery({ p, at: undefined, stopped: undefined, open: undefined })}
       />
       <span class="row push">
+        {children}
         <button type="button" class="button quiet" title="Copy a link to these records (y)" onClick={copyLink}>
           <Icon name="link" /> <span class="words">Copy link</span>
         </button>

@@ -1,5 +1,6 @@
 // Makes the request for a topic's records from the address of the page that shows them.
-import type { Decoding, Filter, From } from "../../contract/index.ts";
+import type { Decoding, From } from "../../contract/index.ts";
+import { readFilter } from "./filter-text.ts";
 import type { Query } from "./reader.ts";
 
 export interface ViewQuery {
@@ -7,16 +8,6 @@ export interface ViewQuery {
   readonly position: string | undefined;
   /** What is wrong with the partitions in the address; null if nothing is. */
   readonly error: string | null;
-}
-
-/** A filter is an expression if it compares or names a part of the record; else it is text to look for. */
-export function readFilter(text: string): Filter | undefined {
-  const trimmed = text.trim();
-  if (trimmed === "") return undefined;
-  const isExpression =
-    /^!?\(*\s*(key|value|headers|partition|offset|timestamp|size|topic)\b\s*([.[]|[=!<>]=?|$)/.test(trimmed) &&
-    /[=!<>]|\.\w+\(|^!/.test(trimmed);
-  return isExpression ? { expression: trimmed } : { text: trimmed };
 }
 
 /** Reads a list of partitions such as `7` or `0-3,7`. Null if the text is no such list. */
@@ -55,7 +46,7 @@ export function viewQuery(topic: string, address: Readonly<Record<string, string
       partitions: partitions ?? undefined,
       from,
       back,
-      filter: readFilter(address.q ?? ""),
+      filter: readFilter(address.q ?? "", address.as),
       decode: key || value ? { [topic]: { key, value } } : undefined,
       withMarks: address.marks !== undefined || undefined,
     },

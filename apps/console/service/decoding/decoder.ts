@@ -1,13 +1,18 @@
 // Decodes records as the page shows them. Each key, value and header is decoded by its own content, since one topic may mix formats. What cannot be decoded is
 // shown as bytes, with the reason.
 import type { Decoding, HeaderRow, RecordRow, Shown, ShownSchema } from "../../contract/index.ts";
-import { asBytes, asText, type Decoded, guessed, plainDecodings } from "./plain-forms.ts";
+import { changeEventIn, changeOf } from "./changes.ts";
+import { connectValue, mayBeEnvelope } from "./connect-values.ts";
+import { asBytes, asText, type Decoded, guessed, jsonTrouble, plainDecodings } from "./plain-forms.ts";
 import type { RawPart, RawRecord } from "./raw-record.ts";
 import { namedSchema, type Schemas } from "./schemas.ts";
+import { meantText, parseDigits } from "./typed-values.ts";
 
 export interface DecodedPart extends Decoded {
   readonly schema: ShownSchema | null;
   readonly trouble: string | null;
+  /** True if the trouble may pass, because the registry has not given the schema. */
+  readonly isSchemaAway?: boolean;
 }
 
 export interface Choices {
@@ -18,8 +23,14 @@ export interface Choices {
 /** How many characters of a key, value or header a list shows. */
 export const rowCharsMax = 1_024;
 const headerCountMax = 50;
+/** How much of a change event a row of a list has, and how much the open record. */
+export const rowLimits = { chars: rowCharsMax, headers: headerCountMax, fields: 16, fieldChars: 100 };
 /** Kafka's own topics whose records the console can decode. */
-const kafkaTopics: ReadonlySet<string> = new Set(["__consumer_offsets", "__transaction_state", "__share_group_state"]);
+export const kafkaTopics: ReadonlySet<string> = new Set([
+  "__consumer_offsets",
+  "__transaction_state",
+  "__share_group_state",
+]);
 
 export class Decoder {
   /** The schemas of the Schema Registry; null without a registry. */
@@ -90,22 +101,40 @@ export class Decoder {
           : choice === "kafka"
             ? "the topic is not one of Kafka's own"
             : null;
-      return plain(guessed(bytes, part, isWhole), trouble);
+      const found = guessed(bytes, part, isWhole);
+      return plain(found, trouble ?? (found.form === "text" && isWhole ? jsonTrouble(found.text) : null));
     }
     if (this.#schemas === null)
       return plain(asBytes(bytes), `it may be of schema ${named.id}, and no Schema Registry is configured`);
     if (!isWhole) return plain(asBytes(bytes), "it is too large to be decoded in a list; open it");
     const subject = subjectOf(record, part);
-    if (!this.#schemas.has(named.id, subject))
-      return plain(asBytes(bytes), this.#schemas.failureFor(named.id, subject));
+    // An integer of 8 bytes begins like the id of a schema.
+    const mayBeInteger = part === "key" && length === 8 && choice === "auto";
+    if (!this.#schemas.has(named.id, subject)) {
+      const { isUnknown = false, reason = `schema ${named.id} is not loaded` } =
+        this.#schemas.failureFor(named.id, subject) ?? {};
+      if (isUnknown && mayBeInteger) return plain(guessed(bytes, part, true));
+      return { ...plain(asBytes(bytes), reason), isSchemaAway: !isUnknown };
+    }
     try {
       return { ...this.#schemas.decode(bytes, named, subject), trouble: null };
     } catch (error) {
-      return plain(guessed(bytes, part, isWhole), `it does not fit schema ${named.id}: ${(error as Error).message}`);
+      const trouble = `it does not fit schema ${named.id}: ${(error as Error).message}`;
+      return plain(guessed(bytes, part, isWhole), mayBeInteger ? null : trouble);
     }
   }
 
-  row(record: RawRecord, choices: Choices, isClockBack: boolean, hits: RecordRow["hits"] = []): RecordRow {
+  row(
+    record: RawRecord,
+    choices: Choices,
+    isClockBack: boolean,
+    hits: RecordRow["hits"] = [],
+    limits = rowLimits,
+  ): RecordRow {
+    const value = this.part(record, "value", choices.value);
+    const event = value?.form === "json" && value.text.includes('"op"') ? changeEventIn(meaningOf(value)) : null;
+    const shortened = (text: string): string =>
+      text.length > limits.fieldChars ? `${cut(text, limits.fieldChars)}…` : text;
     return {
       topic: record.topic,
       partition: record.partition,
@@ -113,14 +142,15 @@ export class Decoder {
       timeMs: record.timeMs,
       timeBy: record.isAppendTime ? "broker" : "producer",
       isClockBack,
-      key: shownPart(this.part(record, "key", choices.key), record.key, rowCharsMax),
-      value: shownPart(this.part(record, "value", choices.value), record.value, rowCharsMax),
-      headers: record.headers.slice(0, headerCountMax).map((header) => headerRow(header, rowCharsMax)),
+      key: shownPart(this.part(record, "key", choices.key), record.key, limits.chars),
+      value: shownPart(value, record.value, limits.chars),
+      headers: record.headers.slice(0, limits.headers).map((header) => headerRow(header, limits.chars)),
       transaction: record.isTransactional
         ? { state: record.transactionState, producerId: String(record.producerId) }
         : null,
       mark: record.mark,
       hits,
+      change: event === null ? undefined : changeOf(event, limits.fields, shortened),
     };
   }
 
@@ -145,18 +175,43 @@ export class Decoder {
   }
 }
 
-export function headerRow({ name, value }: RawRecord["headers"][number], charsMax: number): HeaderRow {
+const meanings = new WeakMap<Decoded, unknown>();
+
+/** A key or value as an expression sees it: parsed JSON with the types of its schema, a number, or text. */
+export function meaningOf(decoded: Decoded): unknown {
+  if (decoded.form !== "json") return decoded.value();
+  if (meanings.has(decoded)) return meanings.get(decoded);
+  try {
+    const meaning = (decoded.interpret ?? connectValue)(parseDigits(decoded.text));
+    if (decoded.interpret !== undefined || mayBeEnvelope(decoded.text)) meanings.set(decoded, meaning);
+    return meaning;
+  } catch {
+    return decoded.text;
+  }
+}
+
+/** See `Shown.readable`. */
+export function readableText(decoded: Decoded): string | undefined {
+  if (decoded.form !== "json" || (decoded.interpret === undefined && !mayBeEnvelope(decoded.text))) return undefined;
+  const meaning = meaningOf(decoded);
+  const text = meaning === decoded.text ? decoded.text : meantText(meaning);
+  return text === decoded.text ? undefined : text;
+}
+
+function headerRow({ name, value }: RawRecord["headers"][number], charsMax: number): HeaderRow {
   if (value === null) return { name, value: null };
   const decoded = guessed(value.bytes, "header", value.bytes.length === value.length);
   return { name, value: shownPart({ ...decoded, schema: null, trouble: null }, value, charsMax) };
 }
 
 /** Makes what the page shows of a decoded key, value or header: its text, cut to `charsMax` characters, and how it was decoded. */
-export function shownPart(decoded: DecodedPart | null, raw: RawPart | null, charsMax: number): Shown | null {
+function shownPart(decoded: DecodedPart | null, raw: RawPart | null, charsMax: number): Shown | null {
   if (decoded === null || raw === null) return null;
   const { form, schema, text, trouble } = decoded;
   const isCut = text.length > charsMax || raw.bytes.length < raw.length;
-  return { text: cut(text, charsMax), form, bytes: raw.length, isCut, schema, trouble };
+  const whole = readableText(decoded);
+  const readable = whole && cut(whole, charsMax);
+  return { text: cut(text, charsMax), form, bytes: raw.length, isCut, schema, trouble, readable };
 }
 
 /** Cuts a text, but never through the middle of a character that consists of two UTF-16 code units. */

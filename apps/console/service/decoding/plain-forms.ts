@@ -1,16 +1,20 @@
 // Decodes keys and values that need no schema: text, JSON, MessagePack, CBOR, the fields of Protobuf, numbers, UUIDs and bytes.
 import { isUtf8 } from "node:buffer";
 import { hyphenated } from "@blumfeld/core/base";
+import { JsonCursor } from "@blumfeld/core/json";
 import type { Decoding, ShownForm } from "../../contract/index.ts";
 import { cborText } from "./cbor.ts";
 import { messagePackText } from "./messagepack.ts";
 import { protobufText } from "./protobuf-fields.ts";
+import type { Interpreter } from "./typed-values.ts";
 
 /** A key, value or header that was decoded. `text` is shown; `value` returns what filters work with, such as a number instead of its digits. */
 export interface Decoded {
   readonly text: string;
   readonly form: ShownForm;
   readonly value: () => unknown;
+  /** For JSON that was decoded by a schema: what the schema says about its fields. */
+  readonly interpret?: Interpreter;
 }
 
 /** Control characters that do not occur in text for people. Bytes with one of them are not shown as text. */
@@ -97,5 +101,20 @@ function isJsonLike(text: string, isWhole: boolean): boolean {
     return true;
   } catch {
     return false;
+  }
+}
+
+/** What is wrong with a text that begins like JSON and is none. Null for other texts. */
+export function jsonTrouble(text: string): string | null {
+  if (!/^\s*(\[\s*)?\{\s*"|^\s*\[\s*("|-?[\d.]+\s*,)/.test(text)) return null;
+  try {
+    const cursor = new JsonCursor(text);
+    cursor.skip();
+    cursor.end();
+    return null;
+  } catch {
+    const outside = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?/gs, "");
+    const isOpen = outside.split(/[{[]/).length > outside.split(/[}\]]/).length;
+    return isOpen ? "invalid JSON: it is cut off before its end" : "invalid JSON";
   }
 }

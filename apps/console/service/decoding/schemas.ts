@@ -9,10 +9,20 @@ import type { Decoded } from "./plain-forms.ts";
 import { valueText } from "./value-text.ts";
 
 interface Loaded {
-  readonly schema: Schema;
+  /** The texts of the schema and of its references, as `searchable` writes them. */
+  readonly words: string;
   readonly shown: Omit<ShownSchema, "id">;
   readonly decode: (payload: Buffer, headerRest: Buffer | null) => Decoded;
 }
+
+export interface SchemaFailure {
+  readonly reason: string;
+  /** Whether the registry has answered that it has no such schema. The bytes then only happen to begin like an id. */
+  readonly isUnknown: boolean;
+}
+
+/** Writes names so that `order_id` in a schema and `orderId` in Protobuf's JSON are the same. */
+export const searchable = (text: string): string => text.toLowerCase().replaceAll("_", "");
 
 export type SchemaId = number | string;
 
@@ -34,7 +44,7 @@ export class Schemas {
   readonly #client: RegistryClient;
   readonly #nowMs: () => number;
   readonly #loaded = new Map<string, Loaded>();
-  readonly #failed = new Map<string, { readonly reason: string; readonly atMs: number }>();
+  readonly #failed = new Map<string, SchemaFailure & { readonly atMs: number }>();
   readonly #loading = new Map<string, Promise<void>>();
 
   constructor(client: RegistryClient, nowMs: () => number) {
@@ -58,14 +68,14 @@ export class Schemas {
     return this.#loaded.has(keyOf(id, subject));
   }
 
-  failureFor(id: SchemaId, subject: string): string | null {
+  failureFor(id: SchemaId, subject: string): SchemaFailure | null {
     const failed = this.#failed.get(keyOf(id, subject));
-    return failed === undefined || this.#nowMs() - failed.atMs > retryMs ? null : failed.reason;
+    return failed === undefined || this.#nowMs() - failed.atMs > retryMs ? null : failed;
   }
 
   /** The schema's text. A search looks there for names that records do not contain as text, such as those of enum values. */
   findSchemaText(id: SchemaId, subject: string): string | null {
-    return this.#loaded.get(keyOf(id, subject))?.schema.text ?? null;
+    return this.#loaded.get(keyOf(id, subject))?.words ?? null;
   }
 
   /** Decodes the bytes after the schema's id. Throws if they do not fit the schema up to their last byte. The schema must be loaded. */
@@ -84,20 +94,24 @@ export class Schemas {
       refuseRules(stored, "read");
       const resolved = await this.#client.resolve(stored.references);
       // The code for the schema formats takes much memory, so it is loaded with the first schema.
-      const { schemaFormats } = await import("@blumfeld/schemas");
+      const [{ schemaFormats }, values] = await Promise.all([
+        import("@blumfeld/schemas"),
+        import("./schema-values.ts"),
+      ]);
       const schema = schemaFormats[stored.type].parse(stored.text, resolved, { isNew: false });
       const versions = await this.#versionsOf(id, subject);
       if (this.#loaded.size >= keptMax) this.#loaded.clear();
       this.#loaded.set(key, {
-        schema,
-        decode: decoderOf(schema),
+        words: searchable([schema, ...resolved].map(({ text }) => text).join("\n")),
+        decode: decoderOf(schema, values),
         shown: { type: typeNames[stored.type], ...versions },
       });
       this.#failed.delete(key);
     } catch (error) {
       const { message } = failureOf(error);
       if (this.#failed.size >= keptMax) this.#failed.clear();
-      this.#failed.set(key, { reason: `schema ${id} cannot be had: ${message}`, atMs: this.#nowMs() });
+      const isUnknown = (error as { readonly status?: unknown }).status === 404;
+      this.#failed.set(key, { isUnknown, reason: `schema ${id} cannot be had: ${message}`, atMs: this.#nowMs() });
     }
   }
 
@@ -130,20 +144,21 @@ export class Schemas {
 const typeNames = { AVRO: "avro", PROTOBUF: "protobuf", JSON: "json-schema" } as const;
 const keyOf = (id: SchemaId, subject: string): string => (typeof id === "string" ? id : `${id} ${subject}`);
 
-function decoderOf(schema: Schema): Loaded["decode"] {
+function decoderOf(schema: Schema, values: typeof import("./schema-values.ts")): Loaded["decode"] {
   if (schema.type === "PROTOBUF") {
     const protobuf = schema as ProtobufSchema;
     return (payload, headerRest) => {
       const { end, indexes } = readIndexes(headerRest ?? payload);
-      const text = protobuf
-        .jsonForm(protobuf.messageName(indexes))
-        .decode(headerRest === null ? payload.subarray(end) : payload);
-      return { text, form: "json", value: () => text };
+      const name = protobuf.messageName(indexes);
+      const text = protobuf.jsonForm(name).decode(headerRest === null ? payload.subarray(end) : payload);
+      const interpret = (json: unknown): unknown => values.protobufValue(json, protobuf.messageType(name));
+      return { text, form: "json", value: () => text, interpret };
     };
   }
   if (schema.type === "AVRO") {
     const avro = schema as AvroSchema;
     const codec = avro.codec();
+    const interpret = (json: unknown): unknown => values.avroValue(json, avro.root);
     return (payload) => {
       // If an Avro schema is nothing but `bytes`, Confluent's serializers write the bytes without their length.
       if (avro.root.kind === "bytes") {
@@ -152,7 +167,7 @@ function decoderOf(schema: Schema): Loaded["decode"] {
       }
       codec.check(payload);
       const text = valueText(codec.decode(payload));
-      return { text, form: "json", value: () => text };
+      return { text, form: "json", value: () => text, interpret };
     };
   }
   return (payload) => {

@@ -1,7 +1,22 @@
 // Evaluates the expression of a filter on a record. The expression never runs as JavaScript: it can only do what the code below offers, in a limited number of
 // steps. So it is safe to open a stranger's link that contains an expression.
+import { type Node, namesIn, parseExpression, partsOf } from "../../contract/expression-syntax.ts";
 import { badRequest } from "../base/console-error.ts";
-import { type Node, parseExpression } from "./expression-syntax.ts";
+import { changeEventIn } from "../decoding/changes.ts";
+import { isMembers, Moment, meantBy, numberIn, Typed } from "../decoding/typed-values.ts";
+import {
+  arithmetic,
+  atMs,
+  isNumeric,
+  isSame,
+  isTrue,
+  numberOf,
+  order,
+  Several,
+  somePair,
+  textOf,
+  toDouble,
+} from "./comparison.ts";
 
 /** How many steps an expression may take for one record. */
 export const stepsMax = 100_000;
@@ -11,76 +26,77 @@ const textCharsMax = 1_000_000;
 export type Scope = Readonly<Record<string, () => unknown>>;
 
 export interface Expression {
-  /** Whether the record fits. Fields that it does not have are undefined, so that a topic with different kinds of records can be searched. */
-  fits(scope: Scope): boolean;
+  /**
+   * Whether the record fits. Fields that it does not have are undefined, so that a topic with different kinds of
+   * records can be searched. `onDoubt` is called if a comparison has no answer, so that the record may fit after all.
+   */
+  fits(scope: Scope, onDoubt?: (reason: string) => void): boolean;
   readonly names: ReadonlySet<string>;
 }
 
 export function compileExpression(text: string, known: readonly string[]): Expression {
-  const root = parseExpression(text);
-  const names = new Set<string>();
-  collectNames(root, new Set(), names);
+  let root: Node;
+  try {
+    root = parseExpression(text);
+  } catch (error) {
+    throw badRequest((error as Error).message, 'write it like value.total > 100 && key == "a"');
+  }
+  checkCalls(root);
+  const names = new Set(namesIn(root));
   for (const name of names)
     if (!known.includes(name))
-      throw badRequest(`the expression uses ${name}, which records do not have`, `use ${known.join(", ")}`);
-  return { names, fits: (scope) => isTrue(new Evaluation(scope).evaluate(root)) };
+      throw badRequest(
+        `the expression uses ${name}, which records do not have`,
+        `write "${name}" for a string and value.${name} for a field, or use ${known.join(", ")}`,
+      );
+  return { names, fits: (scope, onDoubt) => isTrue(new Evaluation(scope, onDoubt).evaluate(root)) };
 }
 
-function collectNames(node: Node, own: ReadonlySet<string>, names: Set<string>): void {
-  const visit = (inner: Node): void => collectNames(inner, own, names);
-  switch (node.kind) {
-    case "name":
-      if (!own.has(node.name)) names.add(node.name);
-      return;
-    case "each":
-      return collectNames(node.body, new Set([...own, node.name]), names);
-    case "call":
-      if (node.of !== null) visit(node.of);
-      if (node.of === null ? !(node.name in functions) : !(node.name in methods))
-        throw badRequest(
-          `the expression calls ${node.name}, which does not exist`,
-          `use ${Object.keys(methods).join(", ")}`,
-        );
-      return node.args.forEach(visit);
-    case "member":
-      visit(node.of);
-      return visit(node.name);
-    case "unary":
-      return visit(node.of);
-    case "binary":
-      visit(node.left);
-      return visit(node.right);
-    case "choice":
-      return [node.test, node.yes, node.no].forEach(visit);
-    case "list":
-      return node.items.forEach(visit);
-  }
+function checkCalls(node: Node): void {
+  partsOf(node).forEach(checkCalls);
+  if (node.kind !== "call") return;
+  const known = node.of === null ? functions : methods;
+  if (!(node.name in known))
+    throw badRequest(`the expression calls ${node.name}, which does not exist`, `use ${Object.keys(known).join(", ")}`);
+  const [first] = node.args;
+  if (known[node.name] === functions.time && first?.kind === "constant" && !(timeOf(first.value) instanceof Moment))
+    throw badRequest(`${JSON.stringify(first.value)} is not a valid time`, 'write it like time("2026-12-22T14:03Z")');
+}
+
+function timeOf(given: unknown): unknown {
+  const value = meantBy(given);
+  if (value instanceof Moment) return value;
+  return atMs(isNumeric(value) ? toDouble(value) : Date.parse(textOf(value)));
 }
 
 type Each = (item: unknown) => unknown;
 type Method = (of: unknown, args: readonly unknown[], each: Each | null) => unknown;
 
-const textual = (work: (text: string, args: readonly unknown[]) => unknown): Method => {
-  return (of, args) => (typeof of === "string" ? work(of, args) : undefined);
+/** Makes a method of strings. Numbers, dates and objects have it too, and count as their text. */
+const textual = (work: (text: string, argument: string) => unknown): Method => {
+  return (of, [argument]) => (of === undefined || of === null ? undefined : work(textOf(of), textOf(argument)));
 };
+const hasText = textual((text, wanted) => text.includes(wanted));
+const textIndex = textual((text, wanted) => text.indexOf(wanted));
+const integerOf = (value: unknown): number => toDouble(numberOf(value) ?? Number.NaN);
 const listed = (work: (items: readonly unknown[], each: Each) => unknown): Method => {
   return (of, _, each) => (Array.isArray(of) && each !== null ? work(of, each) : undefined);
 };
 
 const methods: Readonly<Record<string, Method>> = {
   __proto__: null as never,
-  includes: (of, [wanted]) =>
-    Array.isArray(of) ? of.some((item) => isSame(item, wanted)) : typeof of === "string" && of.includes(String(wanted)),
-  startsWith: textual((text, [start]) => text.startsWith(String(start))),
-  endsWith: textual((text, [end]) => text.endsWith(String(end))),
+  includes: (of, args) => (Array.isArray(of) ? of.some((item) => isSame(item, args[0])) : hasText(of, args, null)),
+  startsWith: textual((text, start) => text.startsWith(start)),
+  endsWith: textual((text, end) => text.endsWith(end)),
   toLowerCase: textual((text) => text.toLowerCase()),
   toUpperCase: textual((text) => text.toUpperCase()),
   trim: textual((text) => text.trim()),
-  indexOf: textual((text, [wanted]) => text.indexOf(String(wanted))),
-  slice: (of, [from, to]) =>
-    typeof of === "string" || Array.isArray(of)
-      ? of.slice(Number(from ?? 0), to === undefined ? undefined : Number(to))
-      : undefined,
+  indexOf: (of, args) =>
+    Array.isArray(of) ? of.findIndex((item) => isSame(item, args[0])) : textIndex(of, args, null),
+  slice: (of, [from = 0, to]) =>
+    of === undefined || of === null
+      ? undefined
+      : (Array.isArray(of) ? of : textOf(of)).slice(integerOf(from), to === undefined ? undefined : integerOf(to)),
   some: listed((items, each) => items.some((item) => isTrue(each(item)))),
   every: listed((items, each) => items.every((item) => isTrue(each(item)))),
   filter: listed((items, each) => items.filter((item) => isTrue(each(item)))),
@@ -90,18 +106,20 @@ const methods: Readonly<Record<string, Method>> = {
 
 const functions: Readonly<Record<string, (value: unknown) => unknown>> = {
   __proto__: null as never,
-  /** The milliseconds since 1970 of a time such as "2026-12-22T14:03Z". */
-  time: (value) => Date.parse(String(value)),
-  Number: (value) => (typeof value === "bigint" ? value : Number(value)),
-  String: (value) => (typeof value === "object" && value !== null ? "" : String(value)),
+  time: timeOf,
+  Number: (value) =>
+    numberOf(value) ?? (typeof meantBy(value) === "object" && value !== null ? Number.NaN : Number(meantBy(value))),
+  String: textOf,
 };
 
 class Evaluation {
   readonly #scope: Scope;
   readonly #own = new Map<string, unknown>();
+  readonly #onDoubt: ((reason: string) => void) | undefined;
   #steps = 0;
 
-  constructor(scope: Scope) {
+  constructor(scope: Scope, onDoubt?: (reason: string) => void) {
+    this.#onDoubt = onDoubt;
     this.#scope = scope;
   }
 
@@ -111,6 +129,8 @@ class Evaluation {
     switch (node.kind) {
       case "constant":
         return node.value;
+      case "number":
+        return numberIn(node.digits) ?? Number(node.digits);
       case "name":
         return this.#own.has(node.name) ? this.#own.get(node.name) : this.#scope[node.name]?.();
       case "member":
@@ -135,7 +155,11 @@ class Evaluation {
     const target = this.evaluate(of);
     const [first] = args;
     const each = first?.kind === "each" ? this.#each(first) : null;
-    return methods[name]!(target, each === null ? args.map((arg) => this.evaluate(arg)) : [], each);
+    const given = each === null ? args.map((arg) => this.evaluate(arg)) : [];
+    const call = (one: unknown): unknown => methods[name]!(meantBy(one), given, each);
+    if (!(target instanceof Several)) return call(target);
+    const results = target.all.map(call);
+    return results.includes(true) || new Several(results);
   }
 
   #each({ body, name }: Extract<Node, { kind: "each" }>): Each {
@@ -153,19 +177,19 @@ class Evaluation {
     const one = this.evaluate(left);
     if (operator === "&&") return isTrue(one) ? this.evaluate(right) : one;
     if (operator === "||") return isTrue(one) ? one : this.evaluate(right);
-    if (operator === "??") return one ?? this.evaluate(right);
+    if (operator === "??") return (meantBy(one) ?? null) === null ? this.evaluate(right) : one;
     const other = this.evaluate(right);
     switch (operator) {
       case "==":
       case "===":
-        return isSame(one, other);
+        return isSame(one, other, operator === "===");
       case "!=":
       case "!==":
-        return !isSame(one, other);
+        return !isSame(one, other, operator === "!==");
       case "in":
-        return Array.isArray(other) ? other.some((item) => isSame(one, item)) : hasMember(other, one);
+        return isIn(one, other);
       case "+":
-        if (typeof one === "string" || typeof other === "string") return joined(one, other);
+        if (typeof meantBy(one) === "string" || typeof meantBy(other) === "string") return joined(one, other);
         return arithmetic(operator, one, other);
       case "-":
       case "*":
@@ -173,79 +197,63 @@ class Evaluation {
       case "%":
         return arithmetic(operator, one, other);
       default:
-        return isOrdered(operator, one, other);
+        return somePair(one, other, (first, second) => this.#isOrdered(operator, first, second, [left, right]));
     }
+  }
+
+  #isOrdered(operator: string, one: unknown, other: unknown, nodes: readonly Node[]): boolean {
+    // A limit in quotes is a string, and a plain number is neither before nor after it.
+    const isQuoted = nodes.some((node) => node.kind === "constant" && typeof node.value === "string");
+    const found = isQuoted && [one, other].some(isNumeric) ? Number.NaN : order(one, other);
+    if (Number.isNaN(found) && [one, other].every((value) => (meantBy(value) ?? null) !== null))
+      this.#onDoubt?.(`${kindOf(one)} cannot be compared with ${kindOf(other)}`);
+    if (operator === "<") return found < 0;
+    if (operator === "<=") return found <= 0;
+    return operator === ">" ? found > 0 : found >= 0;
   }
 }
 
-const isNumber = (value: unknown): value is number | bigint => typeof value === "number" || typeof value === "bigint";
-
-const isTrue = (value: unknown): boolean => Boolean(value);
-
-/** Compares by value: `1 == 1.0`, `null == undefined`, and a text never equals a number. */
-function isSame(one: unknown, other: unknown): boolean {
-  // biome-ignore lint/suspicious/noDoubleEquals: compares a number with a bigint exactly
-  if (isNumber(one) && isNumber(other)) return one == other;
-  return one === other || (one ?? null) === (other ?? null);
+function kindOf(given: unknown): string {
+  const value = meantBy(given);
+  if (isNumeric(value)) return Number.isNaN(value) ? "NaN" : "a number";
+  if (value instanceof Moment) return "a time";
+  return Array.isArray(value) ? "a list" : isMembers(value) ? "an object" : `a ${typeof value}`;
 }
 
-function isOrdered(operator: string, one: unknown, other: unknown): boolean {
-  const areComparable = (isNumber(one) && isNumber(other)) || (typeof one === "string" && typeof other === "string");
-  if (!areComparable) return false;
-  const [left, right] = [one as number, other as number];
-  if (operator === "<") return left < right;
-  if (operator === "<=") return left <= right;
-  return operator === ">" ? left > right : left >= right;
+function isIn(one: unknown, other: unknown): boolean {
+  const whole = meantBy(other);
+  if (Array.isArray(whole)) return whole.some((item) => isSame(one, item));
+  return typeof whole === "string" ? whole.includes(textOf(one)) : memberOf(other, one) !== undefined;
 }
 
 function joined(one: unknown, other: unknown): string {
-  const text = `${functions.String!(one)}${functions.String!(other)}`;
+  const text = `${textOf(one)}${textOf(other)}`;
   if (text.length > textCharsMax)
     throw badRequest(`the expression makes a string of more than ${textCharsMax} characters`);
   return text;
 }
 
-const wholeResults: Readonly<Record<string, (one: bigint, other: bigint) => bigint>> = {
-  "+": (one, other) => one + other,
-  "-": (one, other) => one - other,
-  "*": (one, other) => one * other,
-  "%": (one, other) => one % other,
-};
+const unary = (operator: string, value: unknown): unknown =>
+  operator === "!" ? !isTrue(value) : arithmetic(operator, 0, numberOf(value));
 
-/** Applies an arithmetic operator to two values. Results that are integers stay exact, whatever their size. All others are as in JavaScript. */
-function arithmetic(operator: string, one: unknown, other: unknown): unknown {
-  if (!isNumber(one) || !isNumber(other)) return Number.NaN;
-  const [left, right] = [Number(one), Number(other)];
-  const plain = { "+": left + right, "-": left - right, "*": left * right, "/": left / right, "%": left % right }[
-    operator
-  ]!;
-  const isWhole = (value: number | bigint): boolean => typeof value === "bigint" || Number.isInteger(value);
-  const isExact = typeof one === "number" && typeof other === "number" && Number.isSafeInteger(plain);
-  if (isExact || operator === "/" || !isWhole(one) || !isWhole(other) || (operator === "%" && right === 0))
-    return plain;
-  // The result is too large for a double. Computing it exactly would only take memory.
-  if (!Number.isFinite(plain)) return plain;
-  return narrowed(wholeResults[operator]!(BigInt(one), BigInt(other)));
-}
-
-const narrowed = (value: bigint): number | bigint => (Number.isSafeInteger(Number(value)) ? Number(value) : value);
-
-function unary(operator: string, value: unknown): unknown {
-  if (operator === "!") return !isTrue(value);
-  if (!isNumber(value)) return Number.NaN;
-  return operator === "-" ? -value : value;
-}
-
-/** Returns a member of a value. Only members of the record itself can be reached, and the length and the items of texts and lists. */
+/**
+ * Returns a member of a value. Only members of the record itself can be reached, and the length and the items of
+ * strings and lists. A change event also has the fields of its row.
+ */
 function memberOf(of: unknown, name: unknown): unknown {
+  if (of instanceof Typed) {
+    const meant = memberOf(of.meant, name);
+    return meant === undefined ? memberOf(of.written, name) : meant;
+  }
+  if (of instanceof Moment) return memberOf(of.text, name);
   if (typeof of === "string" || Array.isArray(of)) {
     if (name === "length") return of.length;
-    const index = Number(name);
-    return Number.isInteger(index) ? of[index < 0 ? of.length + index : index] : undefined;
+    const index = integerOf(name);
+    return Number.isInteger(index) ? of.at(index) : undefined;
   }
-  return hasMember(of, name) ? (of as Record<string, unknown>)[String(name)] : undefined;
-}
-
-function hasMember(of: unknown, name: unknown): boolean {
-  return typeof of === "object" && of !== null && Object.hasOwn(of, String(name));
+  if (!isMembers(of)) return undefined;
+  const field = textOf(name);
+  if (Object.hasOwn(of, field)) return of[field];
+  const event = changeEventIn(of);
+  return event === null ? undefined : memberOf(event.after === null ? of.before : of.after, name);
 }

@@ -12,7 +12,7 @@ import { browse } from "./browse.ts";
 import { readRecord } from "./one-record.ts";
 import { checkedRequest, type Reading } from "./records-answer.ts";
 import { type Scope, type ScopedPartition, scopeOf } from "./scope.ts";
-import { search } from "./search.ts";
+import { damagedReason, search } from "./search.ts";
 
 interface Named {
   readonly request: DownloadRequest;
@@ -126,7 +126,11 @@ async function* records(
     const options = { isBack, filter, signal, choicesOf: (topic: string) => request.decode?.[topic] ?? {} };
     for await (const one of search(view.admin, partitions, options, new Map())) {
       if (one.kind === "failure") throw unreadable(one.partition, one.error);
-      if (one.kind === "piece" && one.damagedOffset !== null) throw damaged(one.partition, one.damagedOffset);
+      if (one.kind === "passed" && one.passed.isUnread) {
+        const { offset, reason: message } = one.passed;
+        if (message === damagedReason) throw damaged(one.partition, offset);
+        throw unreadable(one.partition, { code: "SERVICE_AWAY", message, nextStep: null });
+      }
       if (one.kind !== "found") continue;
       yield one.found.record;
       if (++count >= limit) return;

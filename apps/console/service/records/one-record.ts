@@ -4,7 +4,7 @@ import { cursorHeaders } from "@blumfeld/core/model";
 import { type Answer, answer } from "@blumfeld/service";
 import type { Decoding, RecordPage, TextPage } from "../../contract/index.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
-import { cut, type Decoder, headerRow, shownPart } from "../decoding/decoder.ts";
+import { cut, type Decoder } from "../decoding/decoder.ts";
 import { plainDecodings } from "../decoding/plain-forms.ts";
 import { type RawRecord, rawRecord } from "../decoding/raw-record.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -18,6 +18,7 @@ export interface RecordPlace {
 export type PartName = "key" | "value" | "header";
 
 const textCharsMax = 65_536;
+const pageLimits = { chars: textCharsMax, headers: Number.POSITIVE_INFINITY, fields: 500, fieldChars: 1_000 };
 const wholeBytesMax = 256 * 1024 * 1024;
 const decodings = [...Object.keys(plainDecodings), "schema", "kafka", "auto"] as Decoding[];
 
@@ -57,7 +58,6 @@ export async function recordPage(
   const read = await readRecord(view, place, signal);
   const record = (await isInOpenTransaction(view, read)) ? { ...read, transactionState: "open" as const } : read;
   await decoder.prepare([record]);
-  const row = decoder.row(record, choices, false);
   const [topic] = await view.admin.describeTopics([place.topic], { timeoutMs: 5_000 });
   const { groups, topics } = view;
   const readBy = (groups.listed.value?.groups ?? []).flatMap(({ groupId: group }) => {
@@ -69,12 +69,7 @@ export async function recordPage(
   const others = (part: "key" | "value"): Decoding[] =>
     record[part] === null ? [] : decodings.filter((decoding) => isPossible(decoder, record, part, decoding));
   return {
-    record: {
-      ...row,
-      key: shownPart(decoder.part(record, "key", choices.key), record.key, textCharsMax),
-      value: shownPart(decoder.part(record, "value", choices.value), record.value, textCharsMax),
-      headers: record.headers.map((header) => headerRow(header, textCharsMax)),
-    },
+    record: decoder.row(record, choices, false, [], pageLimits),
     topicId: topic!.id,
     isCompacted: topics.settingsOf(place.topic)?.isCompacted ?? null,
     others: { key: others("key"), value: others("value") },

@@ -2,6 +2,8 @@
 // answer the next request.
 //
 //   1!orders!3DNd-d7iQ0q2fSlxUBw5Yw!a5,b7,-     format, then for each topic its name, its id, and the offsets in base 36; `-`: not known yet
+//
+// If a partition did not begin at 0 when reading began, its first offset follows after a dot: `a5.3`.
 import { badRequest } from "../base/console-error.ts";
 
 export interface TopicPosition {
@@ -12,17 +14,21 @@ export interface TopicPosition {
    * answer.
    */
   readonly offsets: readonly (number | null)[];
+  /** Where each partition began. If it begins later now, records were deleted before a reader got back to them. */
+  readonly firsts?: readonly number[];
 }
 
 const format = "1";
 const charsMax = 1_000_000;
-const offsetForm = /^(-|[0-9a-z]{1,11})$/;
+const offsetForm = /^(-|[0-9a-z]{1,11}(\.[0-9a-z]{1,11})?)$/;
+
+const firstText = (first = 0): string => (first === 0 ? "" : `.${first.toString(36)}`);
 
 export function positionText(topics: readonly TopicPosition[]): string {
-  const parts = topics.flatMap(({ id, offsets, topic }) => [
+  const parts = topics.flatMap(({ firsts, id, offsets, topic }) => [
     topic,
     id,
-    offsets.map((offset) => (offset === null ? "-" : offset.toString(36))).join(","),
+    offsets.map((offset, at) => (offset === null ? "-" : offset.toString(36) + firstText(firsts?.[at]))).join(","),
   ]);
   return [format, ...parts].join("!");
 }
@@ -40,7 +46,8 @@ export function parsePosition(text: string): TopicPosition[] {
       if (one !== "-" && !Number.isSafeInteger(offset)) throw refused;
       return one === "-" ? null : offset;
     });
-    topics.push({ topic, id, offsets });
+    const firsts = list.split(",").map((one) => Number.parseInt(one.split(".")[1] ?? "0", 36));
+    topics.push(list.includes(".") ? { topic, id, offsets, firsts } : { topic, id, offsets });
   }
   return topics;
 }

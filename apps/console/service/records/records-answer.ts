@@ -1,5 +1,5 @@
 // The answer of `api/records`: what will be read, then records, gaps and progress, and at last the position to go on from.
-import type { ProgressLine, RecordsLine, RecordsRequest } from "../../contract/index.ts";
+import type { ProgressLine, RecordsLine, RecordsRequest, Unsearched } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import type { Choices, Decoder } from "../decoding/decoder.ts";
 import { RecordFilter } from "../filters/record-filter.ts";
@@ -56,13 +56,20 @@ export async function* recordLines(reading: Reading, request: RecordsRequest): A
   const start = scope.position();
   yield { kind: "plan", topics: plannedTopics(scope, request.back === true), start, isSlow: filter.isSlow };
   for (const { error, partition, topic } of scope.failures) yield { kind: "failure", topic, partition, error };
-  if (filter.isEmpty) for (const gap of scope.deleted) yield { kind: "gap", ...gap, why: "deleted" };
+  const unsearched = new Map<string, Unsearched>();
+  function* tell(deleted: Scope["deleted"]): Generator<RecordsLine> {
+    for (const { from, partition, to, topic } of deleted)
+      if (filter.isEmpty) yield { kind: "gap", topic, partition, from, to, why: "deleted" };
+      else note(unsearched, { topic, partition, offset: from, count: to - from, reason: "deleted meanwhile" });
+  }
+  yield* tell(scope.deleted);
   yield null;
   const isOver = (): boolean => clock.monotonicMs() - startedMs >= answerMsMax;
   const answer = filter.isEmpty
     ? browsed(reading, request, scope, isOver)
-    : searched(reading, request, scope, filter, isOver);
+    : searched(reading, request, scope, filter, isOver, unsearched);
   const reason = yield* answer;
+  yield* tell(scope.takeDeletedBehind());
   const isBack = request.back === true;
   const isEnded = ({ end, position, stop }: ScopedPartition): boolean =>
     isBack ? position <= stop : position >= Math.min(stop, end);
@@ -74,7 +81,18 @@ export async function* recordLines(reading: Reading, request: RecordsRequest): A
     isComplete,
     reason: isComplete && reason !== "waited" ? "all" : reason,
     newer,
+    unsearched: unsearched.size === 0 ? undefined : [...unsearched.values()],
   };
+}
+
+/** A reason may name a schema's id or a place in a value, so their number needs a bound. */
+const reasonsMax = 20;
+
+function note(all: Map<string, Unsearched>, one: Unsearched): void {
+  const isRoom = all.size < reasonsMax || all.has(`${one.topic} ${one.reason}`);
+  const reason = isRoom ? one.reason : "other reasons";
+  const known = all.get(`${one.topic} ${reason}`);
+  all.set(`${one.topic} ${reason}`, { ...(known ?? one), reason, count: (known?.count ?? 0) + one.count });
 }
 
 type Reason = "all" | "limit" | "time" | "bytes" | "waited";
@@ -93,7 +111,8 @@ async function* browsed(
     yield line;
     if (line.kind !== "record") continue;
     count++;
-    chars += (line.record.key?.text.length ?? 0) + (line.record.value?.text.length ?? 0) + 300;
+    const { key, value } = line.record;
+    chars += (key?.text.length ?? 0) + (value?.text.length ?? 0) + (value?.readable?.length ?? 0) + 300;
     if (count >= limit) return "limit";
     if (chars >= answerCharsMax) return "bytes";
     if (isOver()) return "time";
@@ -118,6 +137,7 @@ async function* searched(
   scope: Scope,
   filter: RecordFilter,
   isOver: () => boolean,
+  unsearched: Map<string, Unsearched>,
 ): AsyncGenerator<RecordsLine | null, Reason> {
   const { back: isBack = false, limit = recordsDefault } = request;
   const choicesOf = (topic: string): Choices => request.decode?.[topic] ?? {};
@@ -134,7 +154,10 @@ async function* searched(
   for await (const one of search(view.admin, scope.partitions, { isBack, filter, choicesOf, signal }, reached)) {
     const { partition, topic } = one.partition;
     if (one.kind === "failure") yield { kind: "failure", topic, partition, error: one.error };
-    else if (one.kind === "found") {
+    else if (one.kind === "passed") {
+      const { count: passed, offset, reason } = one.passed;
+      note(unsearched, { topic, partition, offset, count: passed, reason });
+    } else if (one.kind === "found") {
       const { hits, record } = one.found;
       yield { kind: "record", record: decoder.row(record, choicesOf(topic), false, hits) };
       found.set(topic, (found.get(topic) ?? 0) + 1);

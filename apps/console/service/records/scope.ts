@@ -36,6 +36,8 @@ export interface Scope {
   readonly failures: readonly (Place & { readonly error: Failure })[];
   /** Ranges of offsets that were asked for, but whose records the partition no longer has. */
   readonly deleted: readonly (Place & { readonly from: number; readonly to: number })[];
+  /** When reading backwards: what was deleted since reading began, from partitions whose beginning is now reached. */
+  takeDeletedBehind(): Scope["deleted"];
   /** How far each partition has been read, as a text. The client sends this text with its next request, which continues there. */
   position(): string;
 }
@@ -76,6 +78,7 @@ export async function scopeOf(view: ClusterView, request: RecordsRequest): Promi
   const failures: (Place & { error: Failure })[] = [];
   const deleted: Scope["deleted"][number][] = [];
   const partitions: ScopedPartition[] = [];
+  const behind = new Map<ScopedPartition, Scope["deleted"][number]>();
   for (const [at, { of, partition, topic }] of places.entries()) {
     const [first, end] = [firsts[at]!, ends[at]!];
     if (typeof first !== "number" || typeof end !== "number") {
@@ -93,14 +96,23 @@ export async function scopeOf(view: ClusterView, request: RecordsRequest): Promi
     const begin = positions[at] ?? (typeof start === "number" && start >= 0 ? start : end);
     const position = Math.min(Math.max(begin, first), end);
     if (!isBack && begin < first) deleted.push({ topic, partition, from: begin, to: first });
-    partitions.push({ of, topic, partition, first, end, stop: Math.min(Math.max(stop, first), end), position });
+    const one = { of, topic, partition, first, end, stop: Math.min(Math.max(stop, first), end), position };
+    partitions.push(one);
+    const firstBefore = positions[at] === null ? first : (given.get(topic)!.firsts?.[partition] ?? 0);
+    if (isBack && one.stop === first && firstBefore < Math.min(begin, first))
+      behind.set(one, { topic, partition, from: firstBefore, to: Math.min(begin, first) });
   }
   return {
     topics,
     partitions,
     failures,
     deleted,
-    position: () => positionText(positionsNow(topics, partitions, given)),
+    takeDeletedBehind() {
+      const reached = [...behind].filter(([{ first, position }]) => position <= first);
+      for (const [one] of reached) behind.delete(one);
+      return reached.map(([, range]) => range);
+    },
+    position: () => positionText(positionsNow(topics, partitions, given, (one) => behind.get(one)?.from ?? one.first)),
   };
 }
 
@@ -115,16 +127,19 @@ function positionsNow(
   topics: readonly ScopedTopic[],
   partitions: readonly ScopedPartition[],
   given: ReadonlyMap<string, TopicPosition>,
+  firstOf: (partition: ScopedPartition) => number,
 ): TopicPosition[] {
-  const now = new Map(partitions.map(({ partition, position, topic }) => [`${topic}-${partition}`, position]));
-  return topics.map(({ id, name, partitionCount }) => ({
-    topic: name,
-    id,
-    offsets: Array.from(
-      { length: partitionCount },
-      (_, partition) => now.get(`${name}-${partition}`) ?? given.get(name)?.offsets[partition] ?? null,
-    ),
-  }));
+  const now = new Map(partitions.map((one) => [`${one.topic}-${one.partition}`, one]));
+  return topics.map(({ id, name, partitionCount }) => {
+    const own = Array.from({ length: partitionCount }, (_, partition) => now.get(`${name}-${partition}`));
+    const before = given.get(name);
+    return {
+      topic: name,
+      id,
+      offsets: own.map((one, at) => one?.position ?? before?.offsets[at] ?? null),
+      firsts: own.map((one, at) => (one === undefined ? (before?.firsts?.[at] ?? 0) : firstOf(one))),
+    };
+  });
 }
 
 /** Looks up an offset in each partition, such as that of the first record from a certain time on. Where that fails, returns the reason. */
@@ -166,12 +181,14 @@ async function topicsOf(view: ClusterView, { position, topics: asked }: RecordsR
   }
   const known = view.topics.described.value?.topics;
   const missing = [...names].filter((name) => known?.has(name) !== true);
-  const described = new Map(
-    (missing.length === 0 ? [] : await view.admin.describeTopics(missing, { timeoutMs: 10_000 })).map((topic) => [
-      topic.name,
-      topic,
-    ]),
-  );
+  // The list may be some seconds old. A topic that is read alone is looked up, to notice if it was created again.
+  const current =
+    missing.length > 0
+      ? await view.admin.describeTopics(missing, { timeoutMs: 10_000 })
+      : names.size === 1
+        ? await view.admin.describeTopics([...names], { timeoutMs: 1_000 }).catch(() => [])
+        : [];
+  const described = new Map(current.map((topic) => [topic.name, topic]));
   return [...names].map((name) => {
     const live = described.get(name);
     if (live !== undefined && live.error !== null) throw live.error;

@@ -5,7 +5,7 @@ import type { Admin } from "@blumfeld/client";
 import type { Failure } from "../../contract/index.ts";
 import { failureOf } from "../base/console-error.ts";
 import type { Choices } from "../decoding/decoder.ts";
-import type { Found, RecordFilter } from "../filters/record-filter.ts";
+import type { Found, Passed, RecordFilter } from "../filters/record-filter.ts";
 import { damagedPlace } from "./entries.ts";
 import type { ScopedPartition } from "./scope.ts";
 
@@ -19,14 +19,16 @@ export interface SearchOptions {
 export type Searched =
   | { readonly kind: "found"; readonly found: Found; readonly partition: ScopedPartition }
   | { readonly kind: "failure"; readonly partition: ScopedPartition; readonly error: Failure }
-  /** A piece of a partition was searched. `records` and `bytes` say how much that was. `damagedOffset`: see `Piece`. */
+  | { readonly kind: "passed"; readonly passed: Passed; readonly partition: ScopedPartition }
+  /** A piece of a partition was searched. `records` and `bytes` say how much that was. */
   | {
       readonly kind: "piece";
       readonly partition: ScopedPartition;
       readonly records: number;
       readonly bytes: number;
-      readonly damagedOffset: number | null;
     };
+
+export const damagedReason = "the batch is damaged";
 
 interface Lane {
   readonly partition: ScopedPartition;
@@ -72,6 +74,11 @@ export async function* search(
         continue;
       }
       for (const found of isBack ? piece.found.reverse() : piece.found) {
+        if (!("record" in found)) {
+          partition.position = isBack ? found.offset : found.offset + found.count;
+          yield { kind: "passed", passed: found, partition };
+          continue;
+        }
         partition.position = isBack ? found.record.offset : found.record.offset + 1;
         yield { kind: "found", found, partition };
       }
@@ -80,27 +87,19 @@ export async function* search(
         lane.reachedMs = piece.timeMs;
         reached.set(partition, piece.timeMs);
       }
-      yield {
-        kind: "piece",
-        partition,
-        records: piece.records,
-        bytes: piece.bytes,
-        damagedOffset: piece.damagedOffset,
-      };
+      yield { kind: "piece", partition, records: piece.records, bytes: piece.bytes };
     }
     lanes = lanes.filter(isOpen);
   }
 }
 
 interface Piece {
-  readonly found: Found[];
+  readonly found: (Found | Passed)[];
   /** The position in the partition from which the search goes on after this piece. */
   readonly end: number;
   readonly timeMs: number | null;
   readonly records: number;
   readonly bytes: number;
-  /** The offset of the first batch that was skipped because it is damaged; null if there was none. */
-  readonly damagedOffset: number | null;
   readonly error: Failure | null;
 }
 
@@ -135,10 +134,9 @@ async function readPiece(
   { from, isWhole, to }: Bounds,
   { choicesOf, filter, isBack, signal }: SearchOptions,
 ): Promise<Piece> {
-  const found: Found[] = [];
+  const found: (Found | Passed)[] = [];
   let [records, bytes, at] = [0, 0, from];
   let timeMs: number | null = null;
-  let damagedOffset: number | null = null;
   const choices = choicesOf(topic);
   do {
     const [part] = await admin.readLogs([{ topic, partition, offset: at, bytesMax: pieceBytes }], {
@@ -147,11 +145,10 @@ async function readPiece(
     });
     const damage = damagedPlace(part!.error);
     if (part!.error !== null && damage === null)
-      return { found: [], end: from, timeMs: null, records, bytes, damagedOffset, error: failureOf(part!.error) };
-    if (damage !== null && damage.offset < to) damagedOffset ??= damage.offset;
+      return { found: [], end: from, timeMs: null, records, bytes, error: failureOf(part!.error) };
     for (const batch of part!.batches) {
       if (batch.view.baseOffset >= to) break;
-      for (const one of await filter.in(batch, from, to, choices)) found.push(one);
+      for (const one of await filter.in(batch, at, to, choices)) found.push(one);
       records += batch.view.recordCount;
       bytes += batch.view.sizeBytes;
       // The timestamps in a piece need not be in order. The partition counts as searched up to the latest of them or, when searching back, down to the
@@ -160,9 +157,14 @@ async function readPiece(
       if (batchMs >= 0)
         timeMs = timeMs === null ? batchMs : isBack ? Math.min(timeMs, batchMs) : Math.max(timeMs, batchMs);
     }
+    if (damage !== null && damage.offset < to) {
+      const offset = Math.max(from, damage.offset);
+      const count = Math.max(1, Math.min(to, damage.nextOffset) - offset);
+      found.push({ offset, count, reason: damagedReason, isUnread: true });
+    }
     const next = damage?.nextOffset ?? part!.nextOffset;
     // If the answer does not lead to a later offset, there are no more records before `to`.
     at = next > at ? next : to;
   } while (isWhole && at < to && !signal.aborted);
-  return { found, end: Math.min(at, to), timeMs, records, bytes, damagedOffset, error: null };
+  return { found, end: Math.min(at, to), timeMs, records, bytes, error: null };
 }

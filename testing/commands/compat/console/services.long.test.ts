@@ -46,7 +46,7 @@ describe("schemas and connectors in the console", { timeout: testMsMax }, () => 
   });
 
   test("check 45: the form for an Avro schema has fields for a union and a default, and names a wrong value at its field", async () => {
-    const { page } = await lab().open("#/topics/orders");
+    const { page } = await lab().open("#/topics/orders?raw");
     await page.getByRole("button", { name: "Send record…" }).click();
     const sheet = page.getByRole("dialog");
     const send = sheet.getByRole("button", { name: "Send", exact: true });

@@ -29,7 +29,7 @@ export function ChangesPage() {
         <h1>Changes</h1>
         <span class="facts">
           {value !== undefined &&
-            `${many(value.changes.length, "change")} since ${fullTime(value.sinceMs, zone).slice(0, -7)}`}
+            `${many(value.changes.length, "change")} since ${fullTime(value.sinceMs, zone).replace(/:\d\d\.\d+/, "")}`}
         </span>
         <select
           class="field span"

@@ -13,12 +13,13 @@ import { readTime } from "../../lib/time-input.ts";
 import { Meter } from "../../parts/charts.tsx";
 import { Combobox } from "../../parts/combobox.tsx";
 import { Empty, FailureNotice, Notice } from "../../parts/notice.tsx";
+import { readFilter } from "../../records/filter-text.ts";
 import type { SearchedTopic } from "../../records/progress.ts";
 import { type ReaderState, RecordReader } from "../../records/reader.ts";
 import { RecordTable } from "../../records/record-table.tsx";
 import { inOrderOfTime } from "../../records/rows.ts";
+import { FilterReading, searchAnswer, UnsearchedNotice } from "../../records/search-notes.tsx";
 import { useReader } from "../../records/use-reader.ts";
-import { readFilter } from "../../records/view-query.ts";
 
 export function FindPage() {
   const { stopped, ...query } = useStore(address).query;
@@ -112,7 +113,11 @@ function Search({ query, stopped }: { query: Readonly<Record<string, string>>; s
       .map((name) => name.trim())
       .filter(Boolean);
     const untilMs = query.from ? Date.parse(query.from) : undefined;
-    return new RecordReader({ topics, back: true, untilMs, filter: readFilter(query.q ?? "") }, undefined, stopped);
+    return new RecordReader(
+      { topics, back: true, untilMs, filter: readFilter(query.q ?? "", query.as) },
+      undefined,
+      stopped,
+    );
   });
   const state = useStore(reader.state);
   useEffect(() => {
@@ -123,6 +128,7 @@ function Search({ query, stopped }: { query: Readonly<Record<string, string>>; s
   const rows = useMemo(() => inOrderOfTime(state.rows, true), [state.rows]);
   return (
     <div class="stack">
+      <FilterReading filter={reader.query.filter} />
       <Progress reader={reader} state={state} found={rows.length} />
       {state.failure !== null && <FailureNotice failure={state.failure} retry={() => void reader.goOn()} />}
       {state.troubles.length > 0 && (
@@ -135,6 +141,7 @@ function Search({ query, stopped }: { query: Readonly<Record<string, string>>; s
           {state.troubles.length > 3 && ` and ${state.troubles.length - 3} more`}
         </Notice>
       )}
+      <UnsearchedNotice unsearched={state.unsearched} />
       {rows.length > 0 && <RecordTable rows={rows} isCompacted={false} hasTopics onEnd={() => void reader.more()} />}
     </div>
   );
@@ -149,18 +156,7 @@ function Progress({ reader, state, found }: { reader: RecordReader; state: Reade
   const total = plan?.topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0) ?? 0;
   const reached = (topic: SearchedTopic): string =>
     topic.share >= 1 ? "all of it" : topic.reachedMs === null ? "" : `back to ${shortTime(topic.reachedMs, zone)}`;
-  const answer =
-    found > 0
-      ? `${many(found, "record")} found`
-      : isComplete
-        ? reader.isResumed
-          ? "Nothing more found: the rest was read"
-          : "Nothing found: everything was read"
-        : isReading
-          ? "Searching …"
-          : reader.isResumed
-            ? "This search was stopped before"
-            : "No hit so far";
+  const answer = searchAnswer(reader, state, found);
   return (
     <section class="card search-progress">
       <div class="row wrap">
@@ -182,7 +178,7 @@ function Progress({ reader, state, found }: { reader: RecordReader; state: Reade
           </button>
         )}
       </div>
-      {pause !== null && pause !== "user" && (
+      {(pause === "time" || pause === "bytes") && (
         <p class="muted">Stopped by itself after {pause === "time" ? "30 seconds" : "5 GB"}.</p>
       )}
       {!isComplete && topics.length > 0 && (

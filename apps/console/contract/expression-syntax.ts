@@ -1,8 +1,11 @@
-// Parses the expressions of filters. They are JavaScript without assignments, without functions that change anything, and without access to anything but the
-// record.
+// Parses the expressions of filters. They are JavaScript without assignments, without functions that change anything,
+// and without access to anything but the record. The service runs them, and the page tells them from text.
 import { expressionError, type Token, tokensOf } from "./expression-tokens.ts";
 
+export const recordNames = ["key", "value", "headers", "offset", "partition", "timestamp", "topic", "size"];
+
 export type Node =
+  | { readonly kind: "number"; readonly digits: string }
   | { readonly kind: "constant"; readonly value: unknown }
   | { readonly kind: "name"; readonly name: string }
   | { readonly kind: "member"; readonly of: Node; readonly name: Node }
@@ -41,7 +44,7 @@ const words: ReadonlyMap<string, unknown> = new Map<string, unknown>([
 ]);
 const depthMax = 100;
 
-/** Throws a ConsoleError that names the place of the mistake. */
+/** Throws a SyntaxError that names the place of the mistake. */
 export function parseExpression(expression: string): Node {
   return new Parser(tokensOf(expression)).whole();
 }
@@ -82,7 +85,8 @@ class Parser {
     let left = this.#unary();
     for (;;) {
       const { kind, value } = this.#next;
-      const precedence = kind === "mark" || value === "in" ? precedences[String(value)] : undefined;
+      const precedence =
+        kind === "mark" || (kind === "name" && value === "in") ? precedences[String(value)] : undefined;
       if (precedence === undefined || precedence <= precedenceMin) return left;
       this.#at++;
       left = { kind: "binary", operator: String(value), left, right: this.#binary(precedence) };
@@ -127,7 +131,8 @@ class Parser {
   #primary(): Node {
     const token = this.#next;
     this.#at++;
-    if (token.kind === "number" || token.kind === "text") return { kind: "constant", value: token.value };
+    if (token.kind === "number") return { kind: "number", digits: token.value };
+    if (token.kind === "text") return { kind: "constant", value: token.value };
     if (token.kind === "name") {
       if (words.has(token.value)) return { kind: "constant", value: words.get(token.value) };
       if (this.#takes("=>")) return { kind: "each", name: token.value, body: this.#choice() };
@@ -176,4 +181,33 @@ class Parser {
       at,
     );
   }
+}
+
+/** The nodes directly inside a node. */
+export function partsOf(node: Node): readonly Node[] {
+  switch (node.kind) {
+    case "member":
+      return [node.of, node.name];
+    case "call":
+      return node.of === null ? node.args : [node.of, ...node.args];
+    case "unary":
+      return [node.of];
+    case "binary":
+      return [node.left, node.right];
+    case "choice":
+      return [node.test, node.yes, node.no];
+    case "list":
+      return node.items;
+    case "each":
+      return [node.body];
+    default:
+      return [];
+  }
+}
+
+/** The names that an expression uses, without the parameters of its own functions. */
+export function namesIn(node: Node): string[] {
+  if (node.kind === "name") return [node.name];
+  const names = partsOf(node).flatMap(namesIn);
+  return node.kind === "each" ? names.filter((name) => name !== node.name) : names;
 }

@@ -1,8 +1,7 @@
 // Splits an expression into its tokens.
-import { badRequest } from "../base/console-error.ts";
 
 export type Token =
-  | { readonly kind: "number"; readonly value: number | bigint; readonly at: number }
+  | { readonly kind: "number"; readonly value: string; readonly at: number }
   | { readonly kind: "text"; readonly value: string; readonly at: number }
   | { readonly kind: "name"; readonly value: string; readonly at: number }
   | { readonly kind: "mark"; readonly value: string; readonly at: number }
@@ -11,11 +10,11 @@ export type Token =
 export const expressionCharsMax = 4_000;
 
 const token =
-  /\s*(?:(\d+(?:_\d+)*(?:\.\d+)?(?:[eE][+-]?\d+)?)|("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|([\p{L}_$][\p{L}\p{N}_$]*)|(===|!==|==|!=|<=|>=|=>|&&|\|\||\?\?|\?\.|[-+*/%<>!?:.,()[\]]))/uy;
+  /\s*(?:((?:\d+(?:_\d+)*(?:\.\d+)?|(?<![\p{L}\p{N}_$)\]])\.\d+)(?:[eE][+-]?\d+)?)|("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|([\p{L}_$][\p{L}\p{N}_$]*)|(===|!==|==|!=|<=|>=|=>|&&|\|\||\?\?|\?\.|[-+*/%<>!?:.,()[\]]))/uy;
 
 export function tokensOf(expression: string): Token[] {
   if (expression.length > expressionCharsMax)
-    throw badRequest(`the expression has ${expression.length} characters; ${expressionCharsMax} are allowed`);
+    throw new SyntaxError(`the expression has ${expression.length} characters; ${expressionCharsMax} are allowed`);
   const tokens: Token[] = [];
   for (let position = 0; ; ) {
     token.lastIndex = position;
@@ -29,7 +28,7 @@ export function tokensOf(expression: string): Token[] {
     const [whole, number, text, name, mark] = found;
     const at = position + (whole.length - whole.trimStart().length);
     position += whole.length;
-    if (number !== undefined) tokens.push({ kind: "number", value: numberOf(number.replaceAll("_", "")), at });
+    if (number !== undefined) tokens.push({ kind: "number", value: number.replaceAll("_", ""), at });
     else if (text !== undefined) tokens.push({ kind: "text", value: unquoteString(text), at });
     else if (name !== undefined) tokens.push({ kind: "name", value: name, at });
     else tokens.push({ kind: "mark", value: mark!, at });
@@ -37,16 +36,7 @@ export function tokensOf(expression: string): Token[] {
 }
 
 export const expressionError = (message: string, at: number): Error =>
-  badRequest(
-    `the expression cannot be read at character ${at + 1}: ${message}`,
-    'write it like value.total > 100 && key == "a"',
-  );
-
-/** Integers beyond 2^53 are bigints, so that they keep their digits. */
-function numberOf(digits: string): number | bigint {
-  const number = Number(digits);
-  return Number.isSafeInteger(number) || !/^\d+$/.test(digits) ? number : BigInt(digits);
-}
+  new SyntaxError(`the expression cannot be read at character ${at + 1}: ${message}`);
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", f: "\f", 0: "\0" };
 
