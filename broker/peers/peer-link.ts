@@ -15,6 +15,7 @@ import {
   limits,
   mebibyte,
   type Network,
+  version as ownVersion,
   type Random,
   type TimerHandle,
   type Timers,
@@ -215,7 +216,7 @@ export class PeerLink {
         this.end("unreachable", "the node did not report its supported API versions");
     });
     const ask = (version: number, isAgain: boolean): void => {
-      const body = { clientSoftwareName: "blumfeld", clientSoftwareVersion: "0.1.0" };
+      const body = { clientSoftwareName: "blumfeld", clientSoftwareVersion: ownVersion };
       const resolve = (answer: ResponseOf<ApiKey>): void => {
         const { apiKeys, errorCode } = answer as ApiVersionsResponse;
         const own = apiKeys.find(({ apiKey }) => apiKey === ApiKey.ApiVersions);

@@ -1,6 +1,6 @@
 // Changes the voters at the leader (KIP-853), one change at a time. A change takes effect as soon as its record is appended; the next one waits until
 // that record is committed. A new voter must be reachable and have caught up.
-import { type TimerHandle, type Uuid, uuidZero } from "../../base/index.ts";
+import { type TimerHandle, type Uuid, uuidZero, version } from "../../base/index.ts";
 import { ApiKey, ErrorCode } from "../../protocol/index.ts";
 import type { Voter, VoterChangeAnswer, VoterEndpoint } from "../base/metadata-quorum.ts";
 import { voterControlRecords } from "../base/snapshot-writer.ts";
@@ -85,7 +85,7 @@ export class VoterChanges {
       core.ask(
         voter,
         ApiKey.ApiVersions,
-        { clientSoftwareName: "blumfeld", clientSoftwareVersion: "0.1.0" },
+        { clientSoftwareName: "blumfeld", clientSoftwareVersion: version },
         ({ errorCode, supportedFeatures }) => {
           if (this.pending !== change) return;
           const range = supportedFeatures.find(({ name }) => name === kraftVersionFeature);

@@ -1,5 +1,6 @@
 // The sinks for Elasticsearch 7 and later, and for OpenSearch. Both write in the same way; they differ in the names and defaults of their settings.
 import { defineSink, type SinkTask } from "@blumfeld/connect";
+import { version } from "@blumfeld/core/base";
 import { sameTasks } from "../base/same-tasks.ts";
 import { elasticsearchOptions, openSearchOptions, problemsOf, type SearchSinkOptions } from "./options.ts";
 import { elasticsearchSettings, openSearchSettings } from "./settings.ts";
@@ -14,7 +15,7 @@ export const elasticsearchSink = defineSink({
   kind: "sink",
   name: "ElasticsearchSink",
   otherNames: ["io.confluent.connect.elasticsearch.ElasticsearchSinkConnector"],
-  version: "0.1.0",
+  version,
   settings: elasticsearchSettings,
   validate: (settings, config) => problemsOf(settings, config),
   takesUnparsedJson: true,
@@ -43,7 +44,7 @@ export const openSearchSink = defineSink({
     "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector",
     "io.aiven.kafka.connect.opensearch.OpenSearchSinkConnector",
   ],
-  version: "0.1.0",
+  version,
   settings: openSearchSettings,
   validate: (settings, config) => problemsOf(settings, config),
   takesUnparsedJson: true,

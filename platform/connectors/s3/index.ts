@@ -1,5 +1,6 @@
 // The S3 sink, which writes topics to objects, and the S3 source, which reads them back.
 import { defineSink } from "@blumfeld/connect";
+import { version } from "@blumfeld/core/base";
 import { sameTasks } from "../base/same-tasks.ts";
 import { bucketPlaces, placeFrom } from "./place.ts";
 import { planFrom, sinkProblems } from "./sink/plan-from-settings.ts";
@@ -9,7 +10,7 @@ export const s3Sink = defineSink({
   kind: "sink",
   name: "S3Sink",
   otherNames: ["io.confluent.connect.s3.S3SinkConnector"],
-  version: "0.1.0",
+  version,
   settings: sinkSettings,
   validate: (settings, config) => sinkProblems(settings, config),
   places: bucketPlaces,

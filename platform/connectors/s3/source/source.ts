@@ -1,5 +1,6 @@
 // The S3 source: its settings, and how the objects are divided among its tasks.
 import { type Config, type ConfigProblem, defineSource, javaRegExp, type SettingsOf } from "@blumfeld/connect";
+import { version } from "@blumfeld/core/base";
 import { placeFrom as bucketFrom, bucketPlaces, placeProblems } from "../place.ts";
 import { readerFor, type SourceFormat, sourceFormats } from "./formats.ts";
 import { backupNames, genericNames, type ObjectNames } from "./object-names.ts";
@@ -12,7 +13,7 @@ export const s3Source = defineSource({
   kind: "source",
   name: "S3Source",
   otherNames: ["io.confluent.connect.s3.source.S3SourceConnector"],
-  version: "0.1.0",
+  version,
   settings: sourceSettings,
   validate: (settings, config) => problemsOf(settings, config),
   places: bucketPlaces,
