@@ -39,21 +39,26 @@ export function measureProcess(registry: MetricRegistry): () => void {
     registry.gauge("process_max_fds", "Maximum number of open files and sockets.", () => openFilesMax);
   }
   const delay = monitorEventLoopDelay({ resolution: 20 });
-  delay.enable();
+  // Sampling wakes an idle process 50 times a second, so it begins with the first reading.
   // Node.js measures the time between two samples, which includes the sampling interval of 20 ms. Only what exceeds it is the event loop's delay.
   const secondsOf = (nanoseconds: number): number => Math.max(0, nanoseconds / 1e9 - 0.02);
   registry.gauge(
     "nodejs_eventloop_lag_p99_seconds",
-    "99th percentile of the event loop's delay since the last reading.",
+    "99th percentile of the event loop's delay since the last reading; 0 at the first.",
     () => {
+      delay.enable();
       const seconds = secondsOf(delay.percentile(99));
       return Number.isFinite(seconds) ? seconds : 0;
     },
   );
-  registry.gauge("nodejs_eventloop_lag_max_seconds", "Longest delay of the event loop since the last reading.", () => {
-    const seconds = secondsOf(delay.max);
-    delay.reset();
-    return Number.isFinite(seconds) ? seconds : 0;
-  });
+  registry.gauge(
+    "nodejs_eventloop_lag_max_seconds",
+    "Longest delay of the event loop since the last reading; 0 at the first.",
+    () => {
+      const seconds = secondsOf(delay.max);
+      delay.reset();
+      return Number.isFinite(seconds) ? seconds : 0;
+    },
+  );
   return () => delay.disable();
 }

@@ -31,6 +31,8 @@ export class MessageFeed {
   constructor(options: MessageFeedOptions) {
     this.#options = options;
     this.#consumer = new Consumer({
+      // A new record ends the wait at once, so a long one only saves CPU time.
+      fetchWaitMsMax: 2_500,
       ...options.client,
       metadataAgeMsMax: partitionCheckMsOf(options.client),
       autoOffsetReset: "earliest",

@@ -46,6 +46,9 @@ export interface TopicTableOptions extends CompactedTopic {
 
 const waitingWritesMaxDefault = 10_000;
 
+/** A table is idle most of the time. A new record ends the wait at once. */
+const fetchWaitMsMax = 2_500;
+
 export class TopicTable implements AsyncDisposable {
   readonly #consumer: Consumer;
   readonly #reader: TopicReader;
@@ -69,7 +72,12 @@ export class TopicTable implements AsyncDisposable {
     const partitionCount = await ensureCompactedTopic(admin, options, logger).finally(() => admin.close());
     // "none": if records that were already applied are lost in an election or deleted, the consumer must throw an error, and not continue as if nothing had
     // happened.
-    const consumer = new Consumer({ ...client, autoOffsetReset: "none", isolationLevel: "read_committed" });
+    const consumer = new Consumer({
+      fetchWaitMsMax,
+      ...client,
+      autoOffsetReset: "none",
+      isolationLevel: "read_committed",
+    });
     const reader = new TopicReader(consumer, {
       topic,
       partitionCount,
