@@ -11,6 +11,7 @@ import { ksqlFunctionsDocument } from "./ksql-functions.ts";
 import { metricsDocument } from "./metrics.ts";
 import { servicesDocument } from "./services.ts";
 import { sqlFunctionsDocument } from "./sql-functions.ts";
+import { sqlOptionsDocument } from "./sql-options.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const docs = join(root, "docs");
@@ -24,6 +25,7 @@ const documents: Readonly<Record<string, string>> = {
   "metrics.md": metricsDocument(root),
   "services.md": await servicesDocument(),
   "sql/functions.md": sqlFunctionsDocument(),
+  "sql/options.md": await sqlOptionsDocument(),
 };
 
 const wrong = Object.entries(documents).filter(([name, text]) => {

@@ -77,10 +77,13 @@ export function dependencyFindings(files: readonly SourceFile[]): Finding[] {
 
 /**
  * The JavaScript programs in testing/ run in projects of their own, in which their runners install other clients. Those
- * in bin/ only start the bundle in dist/.
+ * in bin/ only start the bundle in dist/, and VitePress's settings import what tools/site/package.json installs.
  */
 function isChecked(path: string): boolean {
-  return (isTypeScript(path) && !isGenerated(path)) || (path.endsWith(".mjs") && !/^testing\/|\/bin\//.test(path));
+  return (
+    (isTypeScript(path) && !isGenerated(path)) ||
+    (path.endsWith(".mjs") && !/^testing\/|\/(bin|\.vitepress)\//.test(path))
+  );
 }
 
 function unusedIn(own: Workspace, all: readonly Workspace[]): Finding[] {

@@ -11,7 +11,8 @@ export interface ProjectFacts {
 export function projectFindings(files: readonly SourceFile[], facts: ProjectFacts): Finding[] {
   const findFileText = (path: string): string | null => files.find((file) => file.path === path)?.text ?? null;
   return [
-    ...lockFindings(findFileText("package-lock.json")),
+    ...lockFindings("package-lock.json", findFileText("package-lock.json")),
+    ...files.flatMap(({ path, text }) => (path.endsWith("/package-lock.json") ? lockFindings(path, text) : [])),
     ...readmeFindings(findFileText("README.md")),
     ...documentedFindings(
       "docs/configuration.md",
@@ -24,8 +25,7 @@ export function projectFindings(files: readonly SourceFile[], facts: ProjectFact
   ];
 }
 
-function lockFindings(text: string | null): Finding[] {
-  const file = "package-lock.json";
+function lockFindings(file: string, text: string | null): Finding[] {
   if (text === null) return [{ file, line: 0, rule: "lock", message: "is missing: npm ci needs it" }];
   return text.split("\n").flatMap((line, index) =>
     /"resolved": "(https?|git|ssh)/.test(line)

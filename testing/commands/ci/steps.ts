@@ -21,9 +21,9 @@ export const stages: Readonly<Record<string, readonly Step[]>> = {
       isAlone: true,
     },
   ],
-  // `released` is the longest of these five steps and waits much, so the others run beside it.
+  // `released` is the longest of these six steps and waits much, so the others run beside it.
   promises: ["released", "surface -- --check"].map(npmRun),
-  source: ["lint", "typecheck", "codegen:check"].map(npmRun),
+  source: ["docs", "lint", "typecheck", "codegen:check"].map(npmRun),
   system: [{ ...npmRun("test:system"), isAlone: true }],
 };
 

@@ -1,0 +1,48 @@
+// The site's sidebar. It follows the front page: a group for each heading there, with the pages that it links to. A
+// folder's pages stand below its first page, in the order in which that page links to them.
+import { dirname, join } from "node:path/posix";
+import { titleOf } from "./pages.ts";
+
+export interface Item {
+  readonly text: string;
+  readonly link?: string;
+  readonly collapsed?: boolean;
+  readonly items?: readonly Item[];
+}
+
+/** The folders whose first page lies beside them. */
+const folders: Readonly<Record<string, string>> = {
+  "cli.md": "cli",
+  "packages.md": "reference",
+  "console.md": "console",
+};
+
+/** Every page of the manual is in it once. The repository's other files are not. */
+export function sidebarOf(pages: ReadonlyMap<string, string>): Item[] {
+  const left = new Set([...pages.keys()].filter((page) => page !== "index.md" && !page.startsWith("source/")));
+
+  function itemOf(page: string, text = titleOf(pages.get(page)!)): Item[] {
+    if (!left.delete(page)) return [];
+    const link = `/${page.replace(/(index)?\.md$/, "")}`;
+    const folder = page.endsWith("/index.md") ? dirname(page) : folders[page];
+    const linked = linksOf(pages.get(page)!).map(({ target }) => join(dirname(page), target));
+    const below = folder === undefined ? [] : [...linked, ...left].filter((each) => each.startsWith(`${folder}/`));
+    const items = below.filter((each) => left.has(each)).flatMap((each) => itemOf(each));
+    return [items.length === 0 ? { text, link } : { text, link, collapsed: true, items }];
+  }
+
+  const groups = pages.get("index.md")!.split(/^## /m).slice(1);
+  const sidebar = groups.map((group) => ({
+    text: group.slice(0, group.indexOf("\n")),
+    items: linksOf(group).flatMap(({ target, text }) => (left.has(target) ? itemOf(target, text) : [])),
+  }));
+  sidebar.push({ text: "Other pages", items: [...left].flatMap((page) => itemOf(page)) });
+  return sidebar.filter(({ items }) => items.length > 0);
+}
+
+function linksOf(markdown: string): { text: string; target: string }[] {
+  return Array.from(markdown.matchAll(/\[([^\]]+)\]\(\.\/([^)#]+)\)/g), ([, text, target]) => ({
+    text: text!.replaceAll("`", ""),
+    target: target!,
+  }));
+}
