@@ -133,7 +133,7 @@ export class ServiceProcesses {
   #announceDemo(): void {
     const url = this.addressOf("console")?.() ?? undefined;
     if (this.#flags.json === true) return this.#io.out(`${JSON.stringify({ demo: true, url })}\n`);
-    const watch = url === undefined ? "`blum consume orders`" : colors.green(url);
+    const watch = url === undefined ? "`blum consume orders`" : colors.green(`${url}/#/pipeline`);
     this.#io.out(
       `\nThe demo runs: ${watch}\nOne consumer group falls behind, and a payment is a dead letter. Can you find them?\n`,
     );

@@ -1,5 +1,6 @@
 // GET api/connectors, GET api/connector: the connectors of Kafka Connect.
 import type { Part, Permission } from "./common.ts";
+import type { Lag } from "./pipeline.ts";
 
 /** A row of the list of connectors; its key is `name`. */
 export interface ConnectorRow {
@@ -9,11 +10,14 @@ export interface ConnectorRow {
   readonly state: ConnectorState;
   readonly tasks: number;
   readonly failedTasks: number;
+  /** The topics that it reads or writes: those that its settings name or match, and those that its worker has seen it write. */
   readonly topics: readonly string[];
   /** The first line of the error that has stopped the connector or one of its tasks; null if none has failed. */
   readonly error: string | null;
   /** How many records a sink connector still has to read. */
   readonly behind: number | null;
+  /** Records a second. For a source: all that are written to its topics. */
+  readonly rate: number | null;
 }
 
 export type ConnectorState = "RUNNING" | "PAUSED" | "STOPPED" | "FAILED" | "UNASSIGNED" | "RESTARTING";
@@ -21,6 +25,9 @@ export type ConnectorState = "RUNNING" | "PAUSED" | "STOPPED" | "FAILED" | "UNAS
 /** The answer of `GET api/connector?name=`: one connector with its tasks, configuration and offsets. */
 export interface ConnectorPage {
   readonly row: ConnectorRow;
+  /** Those of `row.topics` that exist and that the user may see, with the records that are written to them each second. */
+  readonly topics: readonly { readonly name: string; readonly rate: number | null }[];
+  readonly lag: Lag | null;
   /** The principal with whose rights the connector runs. Null if the worker names none. */
   readonly owner: string | null;
   readonly tasks: readonly {

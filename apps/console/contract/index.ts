@@ -8,6 +8,7 @@ export type * from "./groups.ts";
 export type * from "./ksql.ts";
 export * from "./mark.ts";
 export type * from "./overview.ts";
+export type * from "./pipeline.ts";
 export type * from "./records.ts";
 export * from "./routes.ts";
 export type * from "./schemas.ts";

@@ -1,6 +1,7 @@
 // GET api/overview, GET api/checks, GET api/picture and POST api/changes: problems that need attention, and what has changed in the cluster.
 import type { Part, Thing } from "./common.ts";
 import type { GroupRow } from "./groups.ts";
+import type { Subject } from "./pipeline.ts";
 
 export interface Overview {
   /** Problems that need somebody's attention, the worst first. */
@@ -24,14 +25,14 @@ export interface Overview {
   readonly firstSteps: { readonly hasTopic: boolean; readonly hasRecord: boolean; readonly hasReader: boolean } | null;
 }
 
-/** The result of one check. The checks are those of `blum doctor`, and the console's own checks of groups and connectors. */
+/** The result of one check. The checks are those of `blum doctor`, and the console's own checks of groups, connectors, jobs and queries. */
 export interface Finding {
   readonly level: "ok" | "warning" | "problem";
   /** What was checked, in one or two words. */
   readonly check: string;
   readonly text: string;
   readonly nextStep: string | null;
-  readonly about: Thing | null;
+  readonly about: Subject | null;
 }
 
 /** `GET api/checks`: the results of all checks, also of those that have found nothing wrong. */

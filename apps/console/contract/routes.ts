@@ -11,6 +11,7 @@ import type { ConnectorPage, ConnectorRow } from "./connectors.ts";
 import type { GroupPage, GroupRow } from "./groups.ts";
 import type { KsqlQueryList, KsqlQueryPage } from "./ksql.ts";
 import type { Changes, Checks, Overview, Picture } from "./overview.ts";
+import type { Pipeline } from "./pipeline.ts";
 import type {
   Decoding,
   Download,
@@ -45,6 +46,7 @@ interface RecordPlace {
 export interface GetRoutes {
   readonly "api/session": { readonly query: object; readonly answer: Session };
   readonly "api/overview": { readonly query: object; readonly answer: Overview };
+  readonly "api/pipeline": { readonly query: object; readonly answer: Pipeline };
   readonly "api/checks": { readonly query: object; readonly answer: Checks };
   readonly "api/picture": { readonly query: object; readonly answer: Picture };
   readonly "api/changes": { readonly query: { readonly since: number }; readonly answer: Changes };

@@ -72,6 +72,8 @@ export type JobState = "RUNNING" | "RESTARTING" | "FINISHED" | "CANCELED" | "FAI
 export interface JobRow {
   readonly id: string;
   readonly name: string;
+  /** The name to show. For a job without `pipeline.name`, it is made of its tables: `orders → revenue`. */
+  readonly title: string;
   readonly state: JobState;
   readonly startedMs: number;
   /** When the job ended; null while it runs. */

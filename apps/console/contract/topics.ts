@@ -1,5 +1,6 @@
 // GET api/topics, GET api/topic: the list of topics, and one topic with all details.
 import type { Failure, Part, Permissions, Place } from "./common.ts";
+import type { TopicUser, Use, UserName } from "./pipeline.ts";
 import type { Setting } from "./settings.ts";
 
 /** A row of the list of topics; its key is `name`. Fields that were not read yet, or cannot be read, are null. */
@@ -25,6 +26,12 @@ export interface TopicRow {
   /** The first three groups, by name, that have committed offsets for the topic. `readerCount` is the number of all such groups. */
   readonly readers: readonly string[] | null;
   readonly readerCount: number | null;
+  /** The first three of those who use the topic: groups, connectors, jobs, queries and services. Readers come first. */
+  readonly users: readonly (UserName & { readonly use: Use })[] | null;
+  /** The number of all its users. Null if none is known, but a service could not be asked: the list's `errors` say which. */
+  readonly userCount: number | null;
+  /** The service or application that stores its own state in the topic. The list folds such topics away. */
+  readonly owner: string | null;
   readonly notes: readonly TopicNote[];
 }
 
@@ -48,6 +55,10 @@ export interface TopicPage {
   readonly readers: Part<readonly ReaderRow[]>;
   /** Connectors that read or write the topic. */
   readonly connectors: Part<readonly { readonly name: string; readonly type: "source" | "sink" }[]>;
+  /** All who use the topic, except producers. */
+  readonly users: readonly TopicUser[];
+  /** Why `users` may be incomplete. */
+  readonly userGaps: readonly Failure[];
   readonly schemas: Part<readonly TopicSchema[]>;
   /** True if brokers create a missing topic when a program writes to it, so that a deleted topic may come back. */
   readonly isCreatedByWriting: boolean | null;

@@ -29,7 +29,12 @@ const healthAnswers = {
 
 export function declareAbout(declare: Declare, parts: RestParts): void {
   const { clusterId, plugins, version } = parts;
-  declare("GET", "/", "reading", () => ({ version, commit: "", kafka_cluster_id: clusterId }));
+  declare("GET", "/", "reading", async (request) => {
+    const about = { version, commit: "", kafka_cluster_id: clusterId };
+    const user = request.query.get("expand") === "topics" ? userIfAny(request) : null;
+    const isTold = user !== null && (await parts.rights.of(user)).isAdministrator;
+    return isTold ? { ...about, topics: parts.storageTopics } : about;
+  });
   declare("GET", "/health", "reading", async (request) => {
     const health = await parts.worker.health(healthMsMax);
     const { body, status } = healthAnswers[health];

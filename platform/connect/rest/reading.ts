@@ -27,6 +27,10 @@ export function declareReading(declare: Declare, parts: RestParts): void {
         {
           ...(hasStatus ? { status: statusOf(parts, entry.name, rights) } : {}),
           ...(expansions.includes("info") ? { info: infoOf(parts, entry, rights) } : {}),
+          // Java's worker ignores this expansion.
+          ...(expansions.includes("topics") && parts.topicTracking.isOn
+            ? { topics: worker.statuses.topicsOf(entry.name) }
+            : {}),
         },
       ]),
     );

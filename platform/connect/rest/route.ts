@@ -33,6 +33,8 @@ export interface RestParts extends Pick<ServiceContext, "rights" | "owners" | "a
   readonly loggers: LoggerLevels;
   readonly logs: ConnectorLogs;
   readonly clusterId: string;
+  /** The topics for configurations, offsets and statuses. None in standalone mode. */
+  readonly storageTopics: readonly string[];
   /** The version of Kafka Connect's API that this worker reports to clients. */
   readonly version: string;
   /**

@@ -138,6 +138,9 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       logs,
       forwarding: isAlone ? null : forwarding,
       clusterId: clusterId ?? "",
+      storageTopics: isAlone
+        ? []
+        : (["config", "offset", "status"] as const).map((kind) => settings.get(`${kind}.storage.topic`) ?? ""),
       version: apiVersion,
       signatureAlgorithms: settings.get("inter.worker.verification.algorithms"),
       topicTracking: {

@@ -23,6 +23,7 @@ import { GatewaySessions } from "./gateway-sessions.ts";
 import { type GatewaySettings, gatewaySettings } from "./gateway-settings.ts";
 import { declareJobMetrics, visibleJobMetrics } from "./job-metrics.ts";
 import { jobRoutes } from "./job-routes.ts";
+import { noteOutlines } from "./job-tables.ts";
 import { GatewayRights } from "./rights/gateway-rights.ts";
 import { savepointRoutes } from "./savepoint-routes.ts";
 import { withoutModules } from "./without-modules.ts";
@@ -87,6 +88,7 @@ async function start(
     ...registry,
     ...home,
   });
+  noteOutlines(engine.jobs);
   const rights = new GatewayRights(context, engine.jobs, registry.registry);
   await engine.continueJobs((ownership, needs) => rights.jobGuard(ownership, needs));
   // A session without a login never gets the gateway's, which may have more permissions than its user.

@@ -4,6 +4,7 @@ import type { JobState, JobStatus, Jobs } from "../jobs/jobs.ts";
 import type { PlanStep } from "../jobs/runnable-plan.ts";
 import type { JobFigures } from "./gateway-client.ts";
 import { GatewayError } from "./gateway-error.ts";
+import { outlineOf } from "./job-tables.ts";
 import type { JobAccess } from "./rights/job-access.ts";
 
 export interface JobRoute {
@@ -60,7 +61,7 @@ function figuresOf({ endedMs, sources, stateBytes, steps, watermark }: JobStatus
   };
 }
 
-function overviewOf(status: JobStatus, nowMs: number) {
+function overviewOf(status: JobStatus, jobs: Jobs, nowMs: number) {
   const total = Math.max(1, sumOf(status.steps.map(({ parallelism }) => parallelism)));
   return {
     jid: status.id,
@@ -72,13 +73,17 @@ function overviewOf(status: JobStatus, nowMs: number) {
     "job-type": "STREAMING",
     // Flink's answer does not have these fields.
     ...figuresOf(status),
+    ...outlineOf(jobs.find(status.id)),
+    error: status.error,
+    restarts: status.restarts,
+    "checkpoint-time": status.checkpoint.checkpointedMs || null,
   };
 }
 
 /** The id of a step in Flink's REST API, where the steps of a job are called vertices. It has 32 hexadecimal digits. */
 const stepId = (place: number): string => (place + 1).toString(16).padStart(32, "0");
 
-function detailsOf(status: JobStatus, nowMs: number) {
+function detailsOf(status: JobStatus, jobs: Jobs, nowMs: number) {
   const { steps } = status;
   const received = (step: PlanStep): number => step.inputs.reduce((sum, place) => sum + steps[place]!.sent, 0);
   return {
@@ -123,6 +128,7 @@ function detailsOf(status: JobStatus, nowMs: number) {
     },
     // Flink's answer does not have the fields from here on.
     statement: status.statement,
+    ...outlineOf(jobs.find(status.id)),
     error: status.error,
     restarts: status.restarts,
     ...figuresOf(status),
@@ -191,9 +197,9 @@ export function jobIn({ params }: HttpRequest, jobs: Jobs) {
 }
 
 const describing =
-  (answerOf: (status: JobStatus) => unknown): JobRoute["handle"] =>
+  (answerOf: (status: JobStatus, jobs: Jobs) => unknown): JobRoute["handle"] =>
   async (request, jobs, access) =>
-    answerOf(await access.describe(request.user, jobIn(request, jobs)));
+    answerOf(await access.describe(request.user, jobIn(request, jobs)), jobs);
 
 /** The routes for jobs. `nowMs` returns the time of the wall clock, in milliseconds since 1970. */
 export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
@@ -208,10 +214,10 @@ export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
     method: "GET",
     path: "/jobs/overview",
     handle: async ({ user }, jobs, access) => ({
-      jobs: (await access.list(user, jobs.all())).map((status) => overviewOf(status, nowMs())),
+      jobs: (await access.list(user, jobs.all())).map((status) => overviewOf(status, jobs, nowMs())),
     }),
   },
-  { method: "GET", path: "/jobs/:job", handle: describing((status) => detailsOf(status, nowMs())) },
+  { method: "GET", path: "/jobs/:job", handle: describing((status, jobs) => detailsOf(status, jobs, nowMs())) },
   {
     method: "GET",
     path: "/jobs/:job/exceptions",

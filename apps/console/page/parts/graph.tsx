@@ -1,5 +1,6 @@
 // A directed graph from left to right, such as the steps of a program.
-import { edgePath, layOut, nodeHeight, nodeWidth } from "./graph-layout.ts";
+import { fitOf, useRoom } from "./graph-fit.ts";
+import { edgePath, layOut } from "./graph-layout.ts";
 import { Scrolls } from "./scrolls.tsx";
 
 export interface GraphNode {
@@ -19,52 +20,59 @@ interface GraphProps {
   edges: readonly { readonly from: string; readonly to: string }[];
 }
 
+const nodeHeight = 72;
+const [least, most] = [
+  { node: 120, gap: 20 },
+  { node: 184, gap: 56 },
+];
+
 export function Graph({ edges, label, nodes }: GraphProps) {
-  const { places, width, height } = layOut(nodes, edges);
+  const [ref, room] = useRoom();
   const byId = new Map(nodes.map((node) => [node.id, node]));
+  const { columns, height, places, routes } = layOut([...byId.keys()], edges, nodeHeight, 16);
+  const fit = fitOf(columns, room, least, most);
   const words = edges
     .map(({ from, to }) => `${byId.get(from)?.label ?? from} to ${byId.get(to)?.label ?? to}`)
     .join(", ");
   return (
-    <Scrolls class="graph" label={label}>
-      {words !== "" && <p class="hidden-text">Records go from {words}.</p>}
-      <div style={{ width: `${width}px`, height: `${height}px` }}>
-        <svg width={width} height={height} aria-hidden="true">
-          {edges.map(({ from, to }) => {
-            const [start, end] = [places.get(from), places.get(to)];
-            return start && end && <path key={`${from} ${to}`} d={edgePath(start, end)} />;
+    <div ref={ref}>
+      <Scrolls class="graph" label={label}>
+        {words !== "" && <p class="hidden-text">Records go from {words}.</p>}
+        <div style={{ width: `${fit.width}px`, height: `${height}px`, zoom: String(fit.zoom) }}>
+          <svg width={fit.width} height={height} aria-hidden="true">
+            {edges.map(({ from, to }, at) => (
+              <path key={`${from} ${to}`} d={edgePath(routes[at]!, fit)} />
+            ))}
+          </svg>
+          {nodes.map((node) => {
+            const place = places.get(node.id);
+            const hint = node.hint || node.label;
+            return (
+              place && (
+                <div
+                  key={node.id}
+                  class={`node ${node.kind}`}
+                  style={{
+                    left: `${place.column * (fit.node + fit.gap)}px`,
+                    top: `${place.y - nodeHeight / 2}px`,
+                    width: `${fit.node}px`,
+                    height: `${nodeHeight}px`,
+                  }}
+                >
+                  {node.href === undefined ? (
+                    <strong title={hint}>{node.label}</strong>
+                  ) : (
+                    <a class="cut strong" href={node.href} title={hint}>
+                      {node.label}
+                    </a>
+                  )}
+                  <span class="muted small">{node.figures}</span>
+                </div>
+              )
+            );
           })}
-        </svg>
-        {nodes.map((node) => {
-          const place = places.get(node.id);
-          const hint = node.hint || node.label;
-          return (
-            place && (
-              <div
-                key={node.id}
-                class={`node ${node.kind}`}
-                style={{
-                  left: `${place.x}px`,
-                  top: `${place.y}px`,
-                  width: `${nodeWidth}px`,
-                  height: `${nodeHeight}px`,
-                }}
-              >
-                {node.href === undefined ? (
-                  <strong class="cut" title={hint}>
-                    {node.label}
-                  </strong>
-                ) : (
-                  <a class="cut strong" href={node.href} title={hint}>
-                    {node.label}
-                  </a>
-                )}
-                <span class="muted small cut">{node.figures}</span>
-              </div>
-            )
-          );
-        })}
-      </div>
-    </Scrolls>
+        </div>
+      </Scrolls>
+    </div>
   );
 }

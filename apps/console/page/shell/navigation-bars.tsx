@@ -5,6 +5,8 @@ import { address, go } from "../lib/navigation.ts";
 import { count } from "../lib/numbers.ts";
 import { session } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
+import { isFolded } from "../pages/topics/topic-filter.ts";
+import { GraphIcon } from "../parts/graph-icon.tsx";
 import { Icon } from "../parts/icons.tsx";
 import { Menu } from "../parts/menu.tsx";
 import { hrefOfPage, linksFor, type PageLink } from "./pages.ts";
@@ -18,7 +20,7 @@ export function SideBar() {
   const { value } = useStore(session);
   const isCurrent = useCurrent();
   const counts: Record<string, number | undefined> = {
-    Topics: useStore(topicList).rows?.filter((row) => !row.isInternal).length,
+    Topics: useStore(topicList).rows?.filter((row) => !isFolded(row)).length,
     Groups: useStore(groupList).rows?.length,
     Connectors: useStore(connectorList).rows?.length,
   };
@@ -39,7 +41,7 @@ export function SideBar() {
         {linksFor(value).map((page) => (
           <li key={page.name}>
             <a href={hrefOfPage(page)} aria-current={isCurrent(page)} title={`${page.name} (g ${page.key})`}>
-              <Icon name={page.icon} />
+              <GraphIcon name={page.icon} />
               <span class="name">{page.name}</span>
               {counts[page.name] !== undefined && <span class="number">{count(counts[page.name] ?? 0)}</span>}
             </a>
@@ -60,7 +62,7 @@ export function BottomBar() {
     <nav class="bottom" aria-label="Pages">
       {links.slice(0, inBar).map((page) => (
         <a key={page.name} href={hrefOfPage(page)} aria-current={isCurrent(page)}>
-          <Icon name={page.icon} />
+          <GraphIcon name={page.icon} />
           {page.name}
         </a>
       ))}

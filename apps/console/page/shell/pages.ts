@@ -1,13 +1,13 @@
 // The pages in the order in which the navigation shows them. Each has a letter that opens the page when it is typed after `g`.
 import type { Session } from "../../contract/index.ts";
 import { formatAddress } from "../lib/address.ts";
-import type { IconName } from "../parts/icons.tsx";
+import type { GraphIconName } from "../parts/graph-icon.tsx";
 
 export interface PageLink {
   readonly name: string;
   readonly path: readonly string[];
   readonly key: string;
-  readonly icon: IconName;
+  readonly icon: GraphIconName;
   /** An address belongs to this page if its path begins with one of these words. */
   readonly covers: readonly string[];
   /** Whether the cluster has what the page shows. Without this function, the page is always listed. */
@@ -16,6 +16,7 @@ export interface PageLink {
 
 export const pageLinks: readonly PageLink[] = [
   { name: "Overview", path: [], key: "o", icon: "overview", covers: ["", "checks"] },
+  { name: "Pipeline", path: ["pipeline"], key: "p", icon: "pipeline", covers: ["pipeline"] },
   { name: "Topics", path: ["topics"], key: "t", icon: "topics", covers: ["topics", "compare"] },
   { name: "Groups", path: ["groups"], key: "g", icon: "groups", covers: ["groups", "group"] },
   { name: "Find", path: ["find"], key: "f", icon: "find", covers: ["find"] },

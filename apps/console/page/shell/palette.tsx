@@ -1,5 +1,6 @@
 // The command palette: finds every topic, group and other name, and carries out commands. It sends no requests to find them, since the page already has the
 // names.
+
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAnswer } from "../lib/answer.ts";
 import { openDialog } from "../lib/dialogs.ts";
@@ -8,11 +9,11 @@ import { address, go } from "../lib/navigation.ts";
 import { recentPages, theme } from "../lib/preferences.ts";
 import { session } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
-import { hrefOf } from "../lib/things.ts";
 import { ActOnConnector } from "../pages/connectors/act-on-connector.tsx";
 import { MoveOffsets } from "../pages/groups/move-offsets.tsx";
 import { CreateTopic } from "../pages/topics/create-topic.tsx";
 import { DeleteTopics } from "../pages/topics/delete-topics.tsx";
+import { subjectHref } from "../parts/topic-users.tsx";
 import { sentence } from "../parts/words.tsx";
 import { SendRecord } from "../records/send-record.tsx";
 import { KeysHelp } from "./help.tsx";
@@ -76,7 +77,7 @@ function Palette({ onClose }: { onClose: () => void }) {
           ...needs.flatMap(({ about, text: words }) =>
             about === null
               ? []
-              : [{ id: `need ${words}`, part: "Needs you", label: sentence(words), href: hrefOf(about) }],
+              : [{ id: `need ${words}`, part: "Needs you", label: sentence(words), href: subjectHref(about) }],
           ),
           ...recentPages().map(({ title, hash }) => ({
             id: `recent ${hash}`,

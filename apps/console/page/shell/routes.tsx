@@ -19,6 +19,9 @@ import { TopicPage } from "../pages/topic/topic-page.tsx";
 import { ComparePage } from "../pages/topics/compare-page.tsx";
 import { TopicsPage } from "../pages/topics/topics-page.tsx";
 import { Empty } from "../parts/notice.tsx";
+import { lazyPage } from "./lazy-page.tsx";
+
+const PipelinePage = lazyPage(async () => (await import("../pages/pipeline/pipeline-page.tsx")).PipelinePage);
 
 type Query = Readonly<Record<string, string>>;
 
@@ -29,6 +32,8 @@ export function pageFor(path: readonly string[], query: Query): { title: string;
       return { title: "Overview", content: <OverviewPage /> };
     case "checks":
       return { title: "Checks", content: <ChecksPage /> };
+    case "pipeline":
+      return { title: "Pipeline", content: <PipelinePage /> };
     case "topics":
       if (second === undefined) return { title: "Topics", content: <TopicsPage /> };
       return { title: second, content: <TopicPage key={second} name={second} tab={third ?? "records"} /> };

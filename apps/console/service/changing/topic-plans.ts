@@ -6,19 +6,8 @@ import { blum } from "../base/shell.ts";
 import { anotherTopic } from "../records/scope.ts";
 import type { Asked } from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
-import {
-  countText,
-  info,
-  loss,
-  one,
-  outcomes,
-  type Planner,
-  refusal,
-  regretMs,
-  type Sheet,
-  sheet,
-  warning,
-} from "./planned.ts";
+import { countText, info, loss, one, outcomes, type Planner, refusal, regretMs, sheet, warning } from "./planned.ts";
+import { usersHit } from "./users-hit.ts";
 
 /** A topic that was written to within this time is probably still needed. To delete it, the user has to type its name. */
 const missedMs = 30 * 86_400_000;
@@ -121,29 +110,6 @@ async function lossOf(view: ClusterView, topics: readonly TopicDescription[]): P
   };
 }
 
-async function hitBy({ neighbours, view }: Asked, names: readonly string[]): Promise<Sheet["hit"]> {
-  const groups = (view.groups.listed.value?.groups ?? []).flatMap(({ groupId: name, state }) => {
-    const isReader = view.groups
-      .stateOf(name)
-      ?.offsets.some(({ offset, topic }) => offset >= 0 && names.includes(topic));
-    return isReader === true
-      ? [{ about: { kind: "group", name } as const, text: state === "Empty" ? "has read it" : "reads it now" }]
-      : [];
-  });
-  if (neighbours.connect === null) return groups;
-  const all = (await neighbours.connect.call("GET", "/connectors?expand=info").catch(() => ({}))) as Record<
-    string,
-    { info?: { config?: Record<string, string> } }
-  >;
-  const connectors = Object.entries(all).flatMap(([name, { info: facts }]) => {
-    const topics = (facts?.config?.topics ?? facts?.config?.topic ?? "").split(",").map((topic) => topic.trim());
-    return topics.some((topic) => names.includes(topic))
-      ? [{ about: { kind: "connector", name } as const, text: "uses it" }]
-      : [];
-  });
-  return [...groups, ...connectors];
-}
-
 /** What remains when the topics are deleted, although it belongs to them by name: ACL entries and schemas. */
 async function leftOf({ neighbours, view }: Asked, names: readonly string[]): Promise<string[]> {
   const acls = await view.admin.describeAcls({ resourceType: "topic" }, { timeoutMs: 5_000 }).catch(() => []);
@@ -162,9 +128,13 @@ export const planDelete: Planner<"topic.delete"> = async (asked, { topics }) => 
   const { admin, clock } = view.parts;
   const described = await identified(admin, topics);
   const names = described.map(({ name }) => name);
-  await view.look();
-  const [lost, hit, stays] = await Promise.all([lossOf(view, described), hitBy(asked, names), leftOf(asked, names)]);
-  const isMissed = hit.length > 0 || (lost.toMs !== null && clock.wallMs() - lost.toMs < missedMs);
+  const [lost, users, stays] = await Promise.all([
+    lossOf(view, described),
+    usersHit(asked, names),
+    leftOf(asked, names),
+  ]);
+  const { effects, hit } = users;
+  const isMissed = hit.length + effects.length > 0 || (lost.toMs !== null && clock.wallMs() - lost.toMs < missedMs);
   const [broker] = (await view.cluster.part(60_000)).value?.nodes ?? [];
   const creating =
     broker === undefined
@@ -175,10 +145,11 @@ export const planDelete: Planner<"topic.delete"> = async (asked, { topics }) => 
             timeoutMs: 5_000,
           })
           .catch(() => []);
-  const comesBack = creating[0]?.entries[0]?.value === "true" && hit.length > 0;
+  const comesBack = creating[0]?.entries[0]?.value === "true" && users.isUsed;
   return {
     sheet: sheet(`Delete ${names.join(", ")}`, {
       effects: [
+        ...effects,
         ...(lost.offsets === 0 ? [info("The topic has no records.")] : []),
         ...(comesBack ? [warning("Clients create topics by using them here, so it can come back empty.")] : []),
       ],
@@ -257,6 +228,7 @@ export const planDeleteRecords: Planner<"records.delete"> = async (asked, { befo
     return { topic: topic.name, partition, from: first.offset, to };
   });
   const offsets = cuts.reduce((sum, { from, to }) => sum + to - from, 0);
+  const { effects, hit } = await usersHit(asked, [topic.name]);
   const isAll = before.every(({ offset }) => offset === null);
   const request = {
     partitions: cuts.map(({ partition, to }) => ({ topic: topic.name, partition, offset: to })),
@@ -264,9 +236,12 @@ export const planDeleteRecords: Planner<"records.delete"> = async (asked, { befo
   };
   return {
     sheet: sheet(`Delete records of ${topic.name}`, {
-      effects: [loss(`${countText(offsets, "offset")} are deleted for good. The topic and its later records stay.`)],
+      effects: [
+        loss(`${countText(offsets, "offset")} are deleted for good. The topic and its later records stay.`),
+        ...effects,
+      ],
       lost: { offsets, bytes: null, fromMs: null, toMs: null },
-      hit: await hitBy(asked, [topic.name]),
+      hit,
       commands: isAll
         ? [blum("topic", "truncate", topic.name, "--before", "end", "--yes")]
         : [

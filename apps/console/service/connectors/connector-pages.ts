@@ -6,6 +6,7 @@ import type { ConnectorPage, ConnectorRow, ConnectorState } from "../../contract
 import { partOf } from "../base/cached.ts";
 import { ConsoleError } from "../base/console-error.ts";
 import { allowed } from "../base/permissions.ts";
+import type { UsageModel } from "../usage/usage-model.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 
 interface PartStatus {
@@ -14,7 +15,7 @@ interface PartStatus {
   readonly trace?: string;
 }
 
-interface Expanded {
+export interface Expanded {
   readonly status?: {
     readonly connector: PartStatus;
     readonly tasks: readonly (PartStatus & { readonly id: number })[];
@@ -61,16 +62,39 @@ export async function presentConfig(
   }
 }
 
-export async function connectorRows(connect: ConnectClient, view?: ClusterView): Promise<ConnectorRow[]> {
+export async function connectorRows(
+  connect: ConnectClient,
+  view: ClusterView,
+  model: UsageModel,
+): Promise<ConnectorRow[]> {
   const all = (await connect.call("GET", "/connectors?expand=status&expand=info")) as Readonly<
     Record<string, Expanded>
   >;
   return Object.entries(all)
-    .map(([name, expanded]) => rowOf(name, expanded, view))
+    .map(([name, expanded]) => withFlow(connectorRowOf(name, expanded, view), view, model).row)
     .sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-function rowOf(name: string, { info, status }: Expanded, view?: ClusterView): ConnectorRow {
+/** Adds the topics that a connector really uses, and its figures. */
+function withFlow(
+  row: ConnectorRow,
+  view: ClusterView,
+  model: UsageModel,
+): Pick<ConnectorPage, "row" | "lag" | "topics"> {
+  const user = model.users.find(({ id }) => id === `connector ${row.name}`);
+  if (user === undefined) return { row, lag: null, topics: [] };
+  const { lag, rate } = model.flowOf(view, user);
+  const used = row.type === "sink" ? user.reads : user.writes;
+  const isSeen = (topic: string): boolean => view.topics.described.value?.topics.has(topic) === true;
+  return {
+    // The settings are shown too, so a topic that they name is no secret.
+    row: { ...row, rate, topics: used.filter((topic) => isSeen(topic) || row.topics.includes(topic)) },
+    lag,
+    topics: used.filter(isSeen).map((name) => ({ name, rate: view.topics.written.rate(name) })),
+  };
+}
+
+export function connectorRowOf(name: string, { info, status }: Expanded, view?: ClusterView): ConnectorRow {
   const config = info?.config ?? {};
   const tasks = status?.tasks ?? [];
   const trace = status?.connector.trace ?? tasks.find(({ state }) => state === "FAILED")?.trace ?? null;
@@ -86,12 +110,13 @@ function rowOf(name: string, { info, status }: Expanded, view?: ClusterView): Co
     topics,
     error: trace === null ? null : firstLine(trace),
     behind: type === "sink" ? (view?.groups.stateOf(groupOf(name, config))?.behind ?? null) : null,
+    rate: null,
   };
 }
 
 const shownTrace = (trace: string | undefined): string | null => (trace == null ? null : withoutUrlSecrets(trace));
 
-const groupOf = (name: string, config: Readonly<Record<string, string>>): string =>
+export const groupOf = (name: string, config: Readonly<Record<string, string>>): string =>
   config["consumer.override.group.id"] ?? `connect-${name}`;
 
 /** The first line of an error of Java or Node.js, without the name of its class. If the error has causes, the innermost one is taken, because it says most. */
@@ -101,19 +126,24 @@ function firstLine(trace: string): string {
   return withoutUrlSecrets(line.replace(/^[\w.$]+(Exception|Error): /, "")).slice(0, 500);
 }
 
-export async function connectorPage(connect: ConnectClient, view: ClusterView, name: string): Promise<ConnectorPage> {
+export async function connectorPage(
+  connect: ConnectClient,
+  view: ClusterView,
+  model: UsageModel,
+  name: string,
+): Promise<ConnectorPage> {
   const [status, info] = (await Promise.all([connect.status(name), connect.call("GET", pathOf(name))])) as [
     NonNullable<Expanded["status"]>,
     NonNullable<Expanded["info"]>,
   ];
-  const row = rowOf(name, { status, info }, view);
+  const row = connectorRowOf(name, { status, info }, view);
   const deadLetters = info.config["errors.deadletterqueue.topic.name"] ?? null;
   const [offsets, log] = await Promise.all([
     partOf(view.parts, () => offsetsOf(connect, name)),
     partOf(view.parts, () => logOf(connect, name)),
   ]);
   return {
-    row,
+    ...withFlow(row, view, model),
     owner: info.owner ?? null,
     tasks: status.tasks.map(({ id, state, trace, worker_id: worker }) => ({
       id,

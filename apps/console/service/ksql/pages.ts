@@ -1,13 +1,12 @@
 // What the console shows of ksqlDB without a statement of the user's: its queries, and the names for the editor.
 import type { QueryDescription } from "@blumfeld/ksql/client";
 import { nameText } from "@blumfeld/ksql/syntax";
-import type { Finding, KsqlQueryList, KsqlQueryPage, KsqlQueryRow, SqlNames } from "../../contract/index.ts";
+import type { KsqlQueryList, KsqlQueryPage, KsqlQueryRow, SqlNames } from "../../contract/index.ts";
 import { ConsoleError } from "../base/console-error.ts";
-import type { Target } from "../requests/neighbours.ts";
 import { type Asked, needed } from "../requests/router.ts";
 import { clientOf, serverOf, throwRefusal } from "./server.ts";
 
-function rowOf(query: QueryDescription): KsqlQueryRow {
+export function queryRowOf(query: QueryDescription): KsqlQueryRow {
   const states = [query.state, ...Object.values(query.ksqlHostQueryStatus ?? {})];
   const errors = (query.queryErrors ?? []).map(({ errorMessage, timestamp }) => ({
     atMs: timestamp,
@@ -28,7 +27,7 @@ export async function queryList(asked: Asked): Promise<KsqlQueryList> {
   const { queryDescriptions } = await clientOf(serverOf(asked))
     .entity("query_descriptions", "SHOW QUERIES EXTENDED", asked.signal)
     .catch(throwRefusal);
-  return { rows: queryDescriptions.map(rowOf).sort((one, other) => (one.id < other.id ? -1 : 1)) };
+  return { rows: queryDescriptions.map(queryRowOf).sort((one, other) => (one.id < other.id ? -1 : 1)) };
 }
 
 export async function queryPage(asked: Asked): Promise<KsqlQueryPage> {
@@ -40,26 +39,13 @@ export async function queryPage(asked: Asked): Promise<KsqlQueryPage> {
       throw new ConsoleError("NOT_FOUND", `ksqlDB has no query ${id}`, "it may have been terminated");
     });
   return {
-    row: rowOf(query),
+    row: queryRowOf(query),
     statement: query.statementText,
     plan: query.executionPlan ?? "",
     topology: query.topology ?? "",
     groupId: query.consumerGroupId || null,
     servers: query.ksqlHostQueryStatus ?? {},
   };
-}
-
-export async function failedQueries(target: Target): Promise<Finding[]> {
-  const { queries } = await clientOf(target).entity("queries", "SHOW QUERIES").catch(throwRefusal);
-  return queries
-    .filter(({ state, statusCount }) => state === "ERROR" || (statusCount?.ERROR ?? 0) > 0)
-    .map(({ id }) => ({
-      level: "problem",
-      check: "queries",
-      text: `ksqlDB's query ${id} has failed`,
-      nextStep: "look at its errors",
-      about: { kind: "query", name: id },
-    }));
 }
 
 export async function ksqlNames(asked: Asked): Promise<SqlNames> {

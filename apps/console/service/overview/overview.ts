@@ -1,12 +1,13 @@
-// `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups, the connectors and ksqlDB's queries.
+// `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups, the
+// connectors, the SQL jobs and ksqlDB's queries.
 
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Finding as Checked } from "@blumfeld/operations/doctor/finding";
 import type { Checks, Finding, Overview, Part, Thing } from "../../contract/index.ts";
 import { Cached, waitMsMax } from "../base/cached.ts";
-import { connectorRows } from "../connectors/connector-pages.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
-import { causeText } from "../watch/cause-text.ts";
+import { type UserSource, usageOf } from "../usage/usage.ts";
+import type { UsageModel } from "../usage/usage-model.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { shortened } from "./shortened-findings.ts";
 
@@ -16,14 +17,11 @@ import { shortened } from "./shortened-findings.ts";
  */
 const checksMsMin = 60_000;
 const checkMsOfPartition = 50;
-const servicesMsMax = 4_000;
 /** How long the overview waits for what is still being read. It then shows what is known, and the page soon asks again for the rest. */
 const overviewWaitMs = 300;
 const furthestMax = 3;
 /** How many findings of the same check the overview and the list of checks have at most. */
 const findingsShown = { overview: 5, checks: 200 } as const;
-/** A group that is behind by less than this is not reported. */
-const behindMsMin = 60_000;
 const bootstrapOf = ({ parts }: ClusterView): string => [parts.options.bootstrapServers].flat().join(",");
 
 const checks = new WeakMap<ClusterView, Cached<readonly Checked[]>>();
@@ -52,66 +50,30 @@ function aboutOf({ check, text }: Checked): Thing | null {
 const findingOf = (checked: Checked): Finding => ({ ...checked, about: aboutOf(checked) });
 
 /** Findings about groups that are behind for a reason that somebody can remove. The group that is furthest behind in time comes first. */
-function groupFindings(view: ClusterView): Finding[] {
-  const behind = (view.groups.listed.value?.groups ?? []).flatMap(({ groupId: name }) => {
-    const state = view.groups.stateOf(name);
-    return state?.cause == null || (state.behindMs ?? 0) < behindMsMin ? [] : [{ name, state, cause: state.cause }];
+function groupFindings(model: UsageModel): Finding[] {
+  const behind = model.users.flatMap((user) => {
+    const fault = model.lagFaultOf(user);
+    return fault === null ? [] : [{ fault, name: user.groups[0]!, behindMs: model.groupOf(user)!.behindMs! }];
   });
-  behind.sort((one, other) => other.state.behindMs! - one.state.behindMs!);
-  return behind.map(({ cause, name, state }) => {
-    const isProblem = cause.kind === "stuck" || (cause.kind === "slow" && cause.caughtUpMs === null);
-    return {
-      level: isProblem ? "problem" : "warning",
-      check: "groups",
-      text: causeText(name, state),
-      nextStep: null,
-      about: { kind: "group", name },
-    };
-  });
+  behind.sort((one, other) => other.behindMs - one.behindMs);
+  return behind.map(({ fault: { level, text }, name }) => ({
+    level,
+    check: "groups",
+    text,
+    nextStep: null,
+    about: { kind: "group", name },
+  }));
 }
 
-async function connectorFindings({ connect }: Neighbours): Promise<Finding[]> {
-  if (connect === null) return [];
-  return (await connectorRows(connect)).flatMap(({ error, failedTasks, name, state }): Finding[] => {
-    if (state !== "FAILED" && failedTasks === 0) return [];
-    const text = `connector ${name} has stopped${error === null ? "" : `: ${error}`}`;
-    return [
-      {
-        level: "problem",
-        check: "connectors",
-        text,
-        nextStep: "look at its error, and restart it",
-        about: { kind: "connector", name },
-      },
-    ];
-  });
-}
-
-async function queryFindings({ targets }: Neighbours): Promise<Finding[]> {
-  return targets.ksql === null ? [] : (await import("../ksql/pages.ts")).failedQueries(targets.ksql);
-}
-
-/** The checks of the services around the cluster, by their names. */
-const serviceChecks = { connectors: connectorFindings, queries: queryFindings };
-const cachedChecks = new WeakMap<Neighbours, ReadonlyMap<string, Cached<readonly Finding[]>>>();
-
-/** A service that does not respond is a finding too. */
-async function serviceFindings(view: ClusterView, neighbours: Neighbours, waitMs: number): Promise<Finding[]> {
-  const checks =
-    cachedChecks.get(neighbours) ??
-    new Map(
-      Object.entries(serviceChecks).map(([name, find]) => [
-        name,
-        new Cached<readonly Finding[]>(view.parts, () => find(neighbours)),
-      ]),
-    );
-  cachedChecks.set(neighbours, checks);
-  const found = [...checks].map(async ([check, cached]): Promise<readonly Finding[]> => {
-    const { error, value } = await cached.part(servicesMsMax, waitMs);
-    if (error === null || error.code === "READING") return value ?? [];
-    return [...(value ?? []), { level: "warning", check, text: error.message, nextStep: error.nextStep, about: null }];
-  });
-  return (await Promise.all(found)).flat();
+/** The connectors, jobs or queries that fail. A service that does not respond is a finding too. */
+function serviceFindings({ check, told: { error, value } }: UserSource): Finding[] {
+  if (check === "schemas") return [];
+  const nextStep = check === "connectors" ? "look at its error, and restart it" : null;
+  const found = (value?.users ?? []).flatMap(({ about, fault }): Finding[] =>
+    fault === null ? [] : [{ level: fault.level, check, text: fault.text, nextStep, about }],
+  );
+  if (error === null || error.code === "NOT_SUPPORTED") return found;
+  return [...found, { level: "warning", check, text: error.message, nextStep: error.nextStep, about: null }];
 }
 
 async function findings(
@@ -119,15 +81,19 @@ async function findings(
   neighbours: Neighbours,
   waitMs = waitMsMax,
 ): Promise<Part<readonly Finding[]>> {
-  const [own, services] = await Promise.all([
+  const usage = usageOf(view, neighbours);
+  const [own] = await Promise.all([
     checksOf(view).part(
       checksMsMin + (view.topics.described.value?.topics.partitionCount ?? 0) * checkMsOfPartition,
       waitMs,
     ),
-    serviceFindings(view, neighbours, waitMs),
+    usage.read(waitMs),
   ]);
-  const all = [...(own.value ?? []).map(findingOf), ...groupFindings(view), ...services];
-  return { ...own, value: all };
+  const model = usage.model;
+  const all = [...(own.value ?? []).map(findingOf), ...groupFindings(model), ...usage.sources.flatMap(serviceFindings)];
+  // Until each service has answered or failed, nobody can say that all is well.
+  const reading = model.gaps.find(({ code }) => code === "READING");
+  return reading === undefined ? { ...own, value: all } : { value: all, atMs: 0, error: own.error ?? reading };
 }
 
 const rank = { problem: 0, warning: 1, ok: 2 } as const;
@@ -162,7 +128,7 @@ export async function overviewPage(
     .slice(0, furthestMax);
   const table = described.value?.topics ?? null;
   const written = [null, ...topics.total.rates("written")].slice(-topics.total.timesMs.length);
-  const { hasRecord, hasTopic } = ownTopics(view);
+  const { hasRecord, hasTopic } = ownTopics(view, usageOf(view, neighbours).model);
   // Until the offsets were read for the first time, even topics with records look empty.
   const isRead =
     described.value !== null && groups.listed.value !== null && (!hasTopic || topics.total.timesMs.length > 0);
@@ -188,11 +154,14 @@ function readRates({ groups, topics }: ClusterView): (number | null)[] {
 }
 
 /** Whether there is a topic that is not an internal one, and whether a record was ever written to such a topic. */
-function ownTopics({ topics }: ClusterView): { readonly hasTopic: boolean; readonly hasRecord: boolean } {
+function ownTopics(
+  { topics }: ClusterView,
+  model: UsageModel,
+): { readonly hasTopic: boolean; readonly hasRecord: boolean } {
   const table = topics.described.value?.topics;
   let hasTopic = false;
   for (const [row, name] of table?.names.entries() ?? []) {
-    if (table!.isInternal(row) || name.startsWith("_")) continue;
+    if (table!.isInternal(row) || name.startsWith("_") || model.ownerOf(name)) continue;
     hasTopic = true;
     const known = topics.offsets?.table.rowOf(name);
     if (known !== undefined && topics.offsets!.writtenIn(known) > 0) return { hasTopic, hasRecord: true };

@@ -15,16 +15,21 @@ import { needed, neededNumber, type Router } from "../requests/router.ts";
 import { comparedTopics } from "../topics/compared-topics.ts";
 import { settingsPage } from "../topics/settings-page.ts";
 import { topicPage } from "../topics/topic-page.ts";
+import { pipelinePage } from "../usage/pipeline.ts";
+import { usageOf } from "../usage/usage.ts";
 
 export function declareReading(router: Router): void {
   router.get("/api/overview", ({ neighbours, view }) => overviewPage(view, neighbours));
+  router.get("/api/pipeline", ({ neighbours, view }) => pipelinePage(view, neighbours));
   router.get("/api/checks", ({ neighbours, view }) => checksPage(view, neighbours));
   router.get("/api/picture", ({ neighbours, view }) => pictureNow(view, neighbours));
   router.get("/api/changes", ({ neighbours, query, view }) =>
     changesSince(view, neighbours, neededNumber(query, "since")),
   );
   router.post("/api/changes", ({ body, neighbours, view }) => changesFrom(view, neighbours, body));
-  router.get("/api/topics", ({ query, view }) => view.topicList(query.get("since")));
+  router.get("/api/topics", ({ neighbours, query, view }) =>
+    view.topicList(query.get("since"), usageOf(view, neighbours)),
+  );
   router.get("/api/topic", ({ neighbours, query, view }) => topicPage(view, neighbours, needed(query, "name")));
   router.get("/api/settings", ({ query, view }) => settingsPage(view, needed(query, "type"), needed(query, "name")));
   router.get("/api/compare", ({ query, view }) => comparedTopics(view, needed(query, "topics")));

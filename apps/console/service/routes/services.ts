@@ -16,7 +16,7 @@ import {
   requireWritable,
   Sent,
 } from "../requests/router.ts";
-import type { ClusterView } from "../watch/cluster-view.ts";
+import { usageOf } from "../usage/usage.ts";
 import { passOn } from "./passed-on.ts";
 
 const registryOf = ({ neighbours }: Asked): RegistryClient =>
@@ -46,8 +46,11 @@ export function declareServices(router: Router): void {
       throw badRequest("name a subject, and give the schema's text");
     return (await schemas()).schemaCheck(registryOf(asked), candidate);
   });
-  router.get("/api/connectors", (asked) => connectorList(asked.view, connectOf(asked), asked.query.get("since")));
-  router.get("/api/connector", (asked) => connectorPage(connectOf(asked), asked.view, needed(asked.query, "name")));
+  router.get("/api/connectors", (asked) => connectorList(asked, connectOf(asked)));
+  router.get("/api/connector", async (asked) => {
+    const { neighbours, query, view } = asked;
+    return connectorPage(connectOf(asked), view, await usageOf(view, neighbours).read(), needed(query, "name"));
+  });
   router.get("/api/plugins", (asked) => plugins(connectOf(asked)));
   router.post("/api/connector-form", (asked) => connectorForm(connectOf(asked), asked.body as ConnectorDraft));
   router.post("/api/connector-try", (asked) => {
@@ -71,18 +74,20 @@ const fields: readonly (keyof ConnectorRow)[] = [
   "topics",
   "error",
   "behind",
+  "rate",
 ];
 const lists = new WeakMap<ConnectClient, RowVersions<ConnectorRow>>();
 
-async function connectorList(view: ClusterView, connect: ConnectClient, since: string | null): Promise<JsonText> {
+async function connectorList({ neighbours, query, view }: Asked, connect: ConnectClient): Promise<JsonText> {
   const { clock, random } = view.parts;
   let rows = lists.get(connect);
   if (rows === undefined) {
     rows = new RowVersions(Buffer.from(random.bytes(6)).toString("hex"), fields, ({ name }) => name);
     lists.set(connect, rows);
   }
-  const byName = new Map((await connectorRows(connect, view)).map((row) => [row.name, row]));
+  const model = await usageOf(view, neighbours).read();
+  const byName = new Map((await connectorRows(connect, view, model)).map((row) => [row.name, row]));
   rows.replace(byName.values());
   const rest = { atMs: clock.wallMs(), mayHaveMore: false, isFilling: false, errors: [] };
-  return rows.answer(since, (name) => byName.get(name)!, rest);
+  return rows.answer(query.get("since"), (name) => byName.get(name)!, rest);
 }

@@ -1,15 +1,31 @@
 // The jobs of the SQL gateway, read through Flink's REST API for jobs.
 import type { JobList, JobPage, JobRow, JobState } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
+import type { Target } from "../requests/neighbours.ts";
 import { type Asked, needed } from "../requests/router.ts";
 import { gatewayOf, jobAnswer } from "./gateway.ts";
 
-interface FlinkJob {
+export interface FlinkJob {
   readonly jid: string;
   readonly name: string;
   readonly state: JobState;
   readonly "start-time": number;
   readonly "end-time": number;
+  // Only Blumfeld's gateway sends the fields from here on; Flink's leaves them out.
+  readonly title?: string;
+  readonly tables?: readonly {
+    readonly name: string;
+    readonly use: "read" | "write";
+    readonly connector: string;
+    readonly topics?: readonly string[];
+    readonly "topic-pattern"?: string;
+    readonly group?: string;
+  }[];
+  readonly error?: string | null;
+  readonly restarts?: number;
+  readonly "checkpoint-time"?: number | null;
+  readonly "rows-per-second"?: number;
+  readonly "pending-records"?: number | null;
 }
 
 interface FlinkJobDetails extends FlinkJob {
@@ -30,12 +46,9 @@ interface FlinkJobDetails extends FlinkJob {
   };
   // Only Blumfeld's gateway sends the fields from here on; Flink's leaves them out.
   readonly statement?: string;
-  readonly error?: string | null;
-  readonly restarts?: number;
   readonly watermark?: number | null;
   readonly "state-bytes"?: number;
   readonly checkpoint?: { readonly checkpointedMs: number };
-  readonly "pending-records"?: number | null;
   readonly sources?: readonly {
     readonly table: string;
     readonly rows: number;
@@ -46,18 +59,25 @@ interface FlinkJobDetails extends FlinkJob {
   readonly "changed-values"?: JobPage["changedValues"];
 }
 
+/** Flink names a job `insert-into_catalog.database.table`. */
+export const titleOf = ({ name, title }: FlinkJob): string =>
+  title ?? (name.startsWith("insert-into_") ? `into ${name.slice(12).replace(/[^.,]+\.[^.,]+\./g, "")}` : name);
+
 const rowOf = (job: FlinkJob): JobRow => ({
   id: job.jid,
   name: job.name,
+  title: titleOf(job),
   state: job.state,
   startedMs: job["start-time"],
   endedMs: job["end-time"] < 0 ? null : job["end-time"],
 });
 
+export async function listedJobs(gateway: Target, signal = new AbortController().signal): Promise<readonly FlinkJob[]> {
+  return ((await jobAnswer(gateway, "/jobs/overview", signal)) as { readonly jobs: readonly FlinkJob[] }).jobs;
+}
+
 export async function jobList(asked: Asked): Promise<JobList> {
-  const { jobs } = (await jobAnswer(gatewayOf(asked), "/jobs/overview", asked.signal)) as {
-    readonly jobs: readonly FlinkJob[];
-  };
+  const jobs = await listedJobs(gatewayOf(asked), asked.signal);
   return { rows: jobs.map(rowOf).sort((one, other) => other.startedMs - one.startedMs) };
 }
 

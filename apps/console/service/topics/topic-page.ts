@@ -6,6 +6,7 @@ import { failureOf } from "../base/console-error.ts";
 import { permissionsOf } from "../base/permissions.ts";
 import { openTransactionAt } from "../groups/open-transaction.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
+import { usageOf } from "../usage/usage.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { partitionEnds } from "../watch/partition-ends.ts";
 import { knownTopic } from "../watch/topic-table.ts";
@@ -21,18 +22,24 @@ export async function topicPage(view: ClusterView, neighbours: Neighbours, name:
   const { admin, principal } = view.parts;
   const [topic] = await admin.describeTopics([name], { timeoutMs: 10_000 });
   if (topic!.error !== null) throw topic!.error;
+  const usage = usageOf(view, neighbours);
   const part = <Value>(read: () => Promise<Value>) => partOf(view.parts, read);
-  const [partitions, settings, producers, readers, connectors, schemas, creates] = await Promise.all([
+  const [partitions, settings, producers, readers, model, schemas, creates] = await Promise.all([
     part(() => partitionRows(admin, topic!)),
     part(() => readSettings(admin, "topic", name)),
     part(() => producerRows(admin, topic!)),
     part(() => readerRows(view, name)),
-    part(() => connectorsOf(neighbours, name)),
+    usage.read(),
     part(() => schemasOf(neighbours, name)),
     part(() => isCreatedByWriting(admin)),
   ]);
+  const users = model.shownUsersOf(name);
+  const connect = usage.sources.find(({ check }) => check === "connectors")?.told;
+  const connectors = users.flatMap(({ kind, name, role }) =>
+    kind === "connector" ? { name, type: role === "sink connector" ? ("sink" as const) : ("source" as const) } : [],
+  );
   return {
-    row: view.topicRow(knownTopic(topic!)),
+    row: view.topicRow(knownTopic(topic!), model),
     can: permissionsOf(
       topic!.authorizedOperations,
       principal,
@@ -50,7 +57,13 @@ export async function topicPage(view: ClusterView, neighbours: Neighbours, name:
     settings,
     producers,
     readers,
-    connectors,
+    connectors: {
+      value: connect?.value === null ? null : connectors,
+      atMs: connect?.value === null ? 0 : view.parts.clock.wallMs(),
+      error: connect?.error ?? null,
+    },
+    users,
+    userGaps: model.gaps,
     schemas,
     isCreatedByWriting: creates.value,
   };
@@ -119,31 +132,6 @@ async function producerRows(admin: Admin, { name, partitions }: TopicDescription
     }),
   );
   return found.flat();
-}
-
-async function connectorsOf({ connect }: Neighbours, topic: string) {
-  if (connect === null) return [];
-  const used = (await connect.call("GET", "/connectors?expand=info&expand=status")) as Record<
-    string,
-    { info?: { type?: string; config?: Record<string, string> } }
-  >;
-  const found = await Promise.all(
-    Object.entries(used).map(async ([name, { info }]) => {
-      const named = (info?.config?.topics ?? info?.config?.topic ?? "").split(",").map((one) => one.trim());
-      const active = named.includes(topic) ? [topic] : await activeTopics(connect, name);
-      const type = info?.type === "sink" ? ("sink" as const) : ("source" as const);
-      return active.includes(topic) ? [{ name, type }] : [];
-    }),
-  );
-  return found.flat();
-}
-
-async function activeTopics(connect: NonNullable<Neighbours["connect"]>, name: string): Promise<readonly string[]> {
-  const answer = (await connect.call("GET", `/connectors/${encodeURIComponent(name)}/topics`)) as Record<
-    string,
-    { topics?: string[] }
-  >;
-  return answer[name]?.topics ?? [];
 }
 
 async function schemasOf({ registry }: Neighbours, topic: string): Promise<TopicSchema[]> {

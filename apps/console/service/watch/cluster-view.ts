@@ -14,6 +14,8 @@ import { CountHistory } from "../base/count-history.ts";
 import type { JsonText } from "../base/json-text.ts";
 import { RowVersions } from "../base/row-versions.ts";
 import { WorkPause } from "../base/work-pause.ts";
+import type { Usage } from "../usage/usage.ts";
+import type { UsageModel } from "../usage/usage-model.ts";
 import { type KnownDisks, readDisks } from "./disks.ts";
 import { GroupWatch, groupRow } from "./group-watch.ts";
 import type { KnownTopic, TopicTable } from "./topic-table.ts";
@@ -43,6 +45,8 @@ const namesMsMax = 10_000;
  * them again.
  */
 const settingsEveryMs = 600_000;
+/** How long the list of topics waits for the services to say who uses them. */
+const usersWaitMs = 200;
 const unusedMs = 30 * 86_400_000;
 const deadLetterName = /(^|[-_.])(dlq|dlt|dead[-_.]?letters?|deadletter)([-_.]|$)/i;
 
@@ -61,6 +65,9 @@ const topicFields: readonly (keyof TopicRow)[] = [
   "lastWrittenMs",
   "readers",
   "readerCount",
+  "users",
+  "userCount",
+  "owner",
   "notes",
 ];
 const groupFields: readonly (keyof GroupRow)[] = [
@@ -96,6 +103,7 @@ export class ClusterView {
    * joined to one text. As long as this text stays the same, nothing new was read.
    */
   #noted = "";
+  #notedUsers: UsageModel | null = null;
   /** How many bytes were in use in each log directory over the last hour, to tell when its disk will be full. */
   readonly #diskUse = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   /** Since when the cluster does not answer; null while it answers. */
@@ -126,6 +134,11 @@ export class ClusterView {
 
   get admin(): Admin {
     return this.parts.admin;
+  }
+
+  /** How many times the offsets of topics and groups were read. */
+  get sampleCount(): number {
+    return this.#sampleCount;
   }
 
   get usedMs(): number {
@@ -171,41 +184,46 @@ export class ClusterView {
   }
 
   /** The list of topics. The first answer may have little more than their names. What takes the cluster longer to tell comes with later answers. */
-  async topicList(since: string | null): Promise<JsonText> {
+  async topicList(since: string | null, usage: Usage): Promise<JsonText> {
     const { described, settings } = this.topics;
     const { atMs, error } = await described.part(watchedEveryMs);
+    const model = await usage.read(usersWaitMs);
     if (this.#sampleCount > 0) {
       void this.disks.freshen(60_000);
       void settings.freshen(settingsEveryMs);
     }
     const table = described.value?.topics;
     const isFirst = this.#sampleCount === 0 && this.#noted === "" && table !== undefined;
-    if (!isFirst) this.#noteTopics();
+    if (!isFirst) this.#noteTopics(model);
     const errors = [
       ...fieldErrors(error, ["name"]),
       ...fieldErrors(settings.error, ["keptMs", "isCompacted"]),
       ...fieldErrors(this.disks.error, ["bytes"]),
+      ...model.gaps.flatMap((gap) => (gap.code === "READING" ? [] : fieldErrors(gap, ["users", "userCount"]))),
     ];
     const isFilling =
-      this.#sampleCount === 0 || [described, settings, this.disks].some((one) => one.isNew && one.error === null);
-    const rowOf = (name: string): TopicRow => this.topicRow(table!.get(name)!);
+      this.#sampleCount === 0 ||
+      model.gaps.some(({ code }) => code === "READING") ||
+      [described, settings, this.disks].some((one) => one.isNew && one.error === null);
+    const rowOf = (name: string): TopicRow => this.topicRow(table!.get(name)!, model);
     const rest = { atMs, mayHaveMore: this.#mayHaveMore(), isFilling, errors };
     return isFirst ? this.#topicRows.firstAnswer(table.names, rowOf, rest) : this.#topicRows.answer(since, rowOf, rest);
   }
 
   /** Notes which topics have changed, if anything was read from the cluster since the last time. */
-  #noteTopics(): void {
+  #noteTopics(model: UsageModel): void {
     const { described, settings } = this.topics;
     const table = described.value?.topics;
     const now = [described, settings, this.disks].map((one) => one.readCount).join(" ") + this.#sampleCount;
     const isReading = settings.isNew && settings.error === null;
-    if (table === undefined || (now === this.#noted && !isReading)) return;
+    if (table === undefined || (now === this.#noted && model === this.#notedUsers && !isReading)) return;
     this.#noted = now;
-    this.#topicRows.replace(this.#allTopicRows(table));
+    this.#notedUsers = model;
+    this.#topicRows.replace(this.#allTopicRows(table, model));
   }
 
-  *#allTopicRows(table: TopicTable): Generator<TopicRow> {
-    for (let row = 0; row < table.size; row++) yield this.topicRow(table.at(row));
+  *#allTopicRows(table: TopicTable, model: UsageModel): Generator<TopicRow> {
+    for (let row = 0; row < table.size; row++) yield this.topicRow(table.at(row), model);
   }
 
   async groupList(since: string | null): Promise<JsonText> {
@@ -241,7 +259,7 @@ export class ClusterView {
     return groupRow(listed, this.groups.stateOf(groupId), this.groups.behind.counts(groupId).slice(-12));
   }
 
-  topicRow(topic: KnownTopic): TopicRow {
+  topicRow(topic: KnownTopic, model: UsageModel): TopicRow {
     const { id, isInternal, name, offline, partitions, replicas, replicasAway } = topic;
     const { offsets } = this.topics;
     const row = offsets?.table.rowOf(name);
@@ -253,10 +271,14 @@ export class ClusterView {
     const notes: TopicNote[] = [];
     if (offline > 0) notes.push({ kind: "offline", count: offline });
     if (replicasAway > 0) notes.push({ kind: "replicasAway", count: replicasAway });
-    if ((readers?.behind ?? 0) > 0) notes.push({ kind: "groupsBehind", count: readers!.behind });
+    const users = model.usersOf(name);
+    const isKnown = users.length > 0 || (this.#sampleCount > 0 && !model.gaps.some(({ code }) => code === "READING"));
+    const userCount = users.length > 0 || (isKnown && model.gaps.length === 0) ? users.length : null;
+    const behind = users.filter(({ user, uses }) => uses[0] === "reads" && model.isBehind(user)).length;
+    if (behind > 0) notes.push({ kind: "groupsBehind", count: behind });
     if ((held ?? 0) > 0 && deadLetterName.test(name)) notes.push({ kind: "deadLetters", count: held! });
     const isOld = lastWrittenMs !== null && this.parts.clock.wallMs() - lastWrittenMs > unusedMs;
-    if (!isInternal && readers?.count === 0 && isOld) notes.push({ kind: "unused" });
+    if (!isInternal && userCount === 0 && isOld) notes.push({ kind: "unused" });
     const rate = this.topics.written.rate(name);
     return {
       name,
@@ -273,6 +295,11 @@ export class ClusterView {
       lastWrittenMs,
       readers: readers?.names ?? null,
       readerCount: readers?.count ?? null,
+      users: isKnown
+        ? users.slice(0, 3).map(({ user: { about, name, role }, uses }) => ({ name, role, about, use: uses[0]! }))
+        : null,
+      userCount,
+      owner: model.ownerOf(name)?.name ?? null,
       notes,
     };
   }

@@ -47,7 +47,6 @@ export interface GroupState {
 export interface Readers {
   readonly names: readonly string[];
   readonly count: number;
-  readonly behind: number;
 }
 
 /**
@@ -114,6 +113,11 @@ export class GroupWatch {
     const failure = this.listed.error ?? this.listed.value?.failures[0];
     if (named() === undefined && failure !== undefined) throw notRead(failure);
     return named();
+  }
+
+  /** All groups by their names. Each look at the groups makes a new map. */
+  get states(): ReadonlyMap<string, GroupState> {
+    return this.#states;
   }
 
   stateOf(group: string): GroupState | undefined {
@@ -304,20 +308,19 @@ export class GroupWatch {
   }
 }
 
-const noReaders: Readers = { names: [], count: 0, behind: 0 };
+const noReaders: Readers = { names: [], count: 0 };
 
 const largestOf = (places: readonly PartitionFacts[]): PartitionFacts =>
   places.reduce((most, one) => (one.behind > most.behind ? one : most));
 
 function readersByTopic(states: Iterable<GroupState>): Map<string, Readers> {
   const readers = new Map<string, Readers>();
-  for (const { cause, listed, offsets } of states)
+  for (const { listed, offsets } of states)
     for (const topic of new Set(offsets.map((offset) => offset.topic))) {
-      const { behind, count, names } = readers.get(topic) ?? noReaders;
+      const { count, names } = readers.get(topic) ?? noReaders;
       readers.set(topic, {
         names: names.length < 3 ? [...names, listed.groupId] : names,
         count: count + 1,
-        behind: behind + (cause === null ? 0 : 1),
       });
     }
   return readers;

@@ -3,13 +3,15 @@ import type { ConnectorPage as Connector } from "../../../contract/index.ts";
 import { useAnswer } from "../../lib/answer.ts";
 import { openDialog } from "../../lib/dialogs.ts";
 import { go } from "../../lib/navigation.ts";
-import { count, many } from "../../lib/numbers.ts";
+import { bytes, many, rate } from "../../lib/numbers.ts";
 import { groupHref, topicHref } from "../../lib/things.ts";
+import { duration } from "../../lib/time.ts";
 import { Button } from "../../parts/button.tsx";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Menu } from "../../parts/menu.tsx";
 import { FailureNotice, Notice, PartState, Waiting } from "../../parts/notice.tsx";
+import { pipelineHref } from "../../parts/topic-users.tsx";
 import { ActOnConnector, type ConnectorAction } from "./act-on-connector.tsx";
 import { StateMark } from "./connectors-page.tsx";
 import { NewConnector } from "./new-connector.tsx";
@@ -143,9 +145,10 @@ function Details({ page, restart }: { page: Connector; restart: () => void }) {
         </Notice>
       )}
       <div class="cards">
+        <Data page={page} />
         <section class="card">
           <header>
-            <h2>Tasks</h2>
+            <h2>Tasks and offsets</h2>
           </header>
           <ul class="lines">
             {page.tasks.map((task) => (
@@ -159,41 +162,16 @@ function Details({ page, restart }: { page: Connector; restart: () => void }) {
             ))}
           </ul>
           {page.tasks.length === 0 && <p class="muted">It has no tasks while it is stopped.</p>}
-        </section>
-        <section class="card">
-          <header>
-            <h2>Data</h2>
-          </header>
-          <dl class="pairs">
-            <dt>Topics</dt>
-            <dd>
-              {page.row.topics.map((topic) => (
-                <a key={topic} class="block" href={topicHref(topic)}>
-                  {topic}
-                </a>
-              ))}
-            </dd>
-            {page.group !== null && (
-              <>
-                <dt>Group</dt>
-                <dd>
-                  <a href={groupHref(page.group)}>{page.group}</a>
-                </dd>
-              </>
-            )}
-            {page.row.behind !== null && (
-              <>
-                <dt>Behind</dt>
-                <dd>{count(page.row.behind)} records</dd>
-              </>
-            )}
-          </dl>
           <PartState part={page.offsets} />
           <ul class="lines small">
             {(page.offsets.value ?? []).slice(0, 10).map((offset) => (
               <li key={offset.partition}>
-                <span class="data cut grow">{offset.partition}</span>
-                <span class="data">{offset.offset}</span>
+                <span class="data cut grow" title={offset.partition}>
+                  {offset.partition}
+                </span>
+                <span class="data cut" title={offset.offset}>
+                  {offset.offset}
+                </span>
               </li>
             ))}
           </ul>
@@ -214,4 +192,55 @@ function Details({ page, restart }: { page: Connector; restart: () => void }) {
       </section>
     </div>
   );
+}
+
+const topicsShown = 50;
+
+/** The connector's rate, its lag and its topics. */
+function Data({ page: { group, lag, row, topics } }: { page: Connector }) {
+  const rates = new Map(topics.map((topic) => [topic.name, topic.rate]));
+  return (
+    <section class="card">
+      <header>
+        <h2>Data</h2>
+        <a href={pipelineHref(row.name)}>Show in the pipeline</a>
+      </header>
+      <dl class="pairs">
+        <dt>Rate</dt>
+        <dd>{row.rate === null ? "not known yet" : `${rate(row.rate)} records/s`}</dd>
+        <dt>Lag</dt>
+        <dd>{lagOf(lag, row.type)}</dd>
+        {group !== null && (
+          <>
+            <dt>Group</dt>
+            <dd>
+              <a href={groupHref(group)}>{group}</a>
+            </dd>
+          </>
+        )}
+      </dl>
+      <h3 class="part">{row.type === "sink" ? "Topics that it reads" : "Topics that it writes"}</h3>
+      <ul class="lines">
+        {row.topics.slice(0, topicsShown).map((topic) => (
+          <li key={topic}>
+            <a class="cut grow" href={topicHref(topic)}>
+              {topic}
+            </a>
+            {rates.get(topic) != null && <span class="muted">{rate(rates.get(topic)!)}/s</span>}
+          </li>
+        ))}
+      </ul>
+      {row.topics.length > topicsShown && (
+        <p class="muted">and {many(row.topics.length - topicsShown, "more topic")}</p>
+      )}
+      {row.topics.length === 0 && <p class="muted">None so far.</p>}
+    </section>
+  );
+}
+
+function lagOf(lag: Connector["lag"], type: Connector["row"]["type"]): string {
+  if (lag === null) return type === "sink" ? "not known before its first commit" : "not reported by this connector";
+  if (lag.bytes !== null) return `${bytes(lag.bytes)} of the database's log`;
+  if (lag.records === null) return `${duration(lag.ms ?? 0)} behind the database`;
+  return lag.records === 0 ? "none" : `${many(lag.records, "record")} after its last commit`;
 }

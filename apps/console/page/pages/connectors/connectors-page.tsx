@@ -5,7 +5,7 @@ import { openDialog } from "../../lib/dialogs.ts";
 import { useHeldOrder } from "../../lib/held-order.ts";
 import { connectorList, useList } from "../../lib/lists.ts";
 import { address, changeQuery } from "../../lib/navigation.ts";
-import { count, listed } from "../../lib/numbers.ts";
+import { count, listed, rate } from "../../lib/numbers.ts";
 import { useStore } from "../../lib/store.ts";
 import { Empty, FailureNotice, type Level, Mark, Waiting } from "../../parts/notice.tsx";
 import { OrderNote } from "../../parts/order-note.tsx";
@@ -50,6 +50,14 @@ const columns: readonly Column<ConnectorRow>[] = [
   },
   { id: "type", title: "Kind", width: "72px", priority: 3, cell: (row) => row.type },
   { id: "tasks", title: "Tasks", width: "64px", isRight: true, priority: 2, cell: (row) => row.tasks },
+  {
+    id: "rate",
+    title: "Records/s",
+    width: "92px",
+    isRight: true,
+    priority: 3,
+    cell: (row) => (row.rate === null ? "" : rate(row.rate)),
+  },
   {
     id: "behind",
     title: "Behind",

@@ -1,7 +1,7 @@
 // The result of one check: what is wrong, what to do, and a link to the page where it can be seen.
 import type { Finding } from "../../../contract/index.ts";
-import { hrefOf } from "../../lib/things.ts";
 import { type Level, Mark } from "../../parts/notice.tsx";
+import { subjectHref } from "../../parts/topic-users.tsx";
 import { sentence, Words } from "../../parts/words.tsx";
 
 const levels: Record<Finding["level"], Level> = { ok: "ok", warning: "warn", problem: "bad" };
@@ -20,7 +20,7 @@ export function FindingLine({ finding }: { finding: Finding }) {
         )}
       </span>
       {about !== null && (
-        <a href={hrefOf(about)} aria-label={`Look at ${about.name || check}`}>
+        <a href={subjectHref(about)} aria-label={`Look at ${about.name || check}`}>
           Look
         </a>
       )}

@@ -1,5 +1,6 @@
 // What the overview shows for an empty cluster: three first steps, and the address to which programs connect. A step is ticked off once it is done, whether in
 // the console or by another program.
+
 import { useState } from "preact/hooks";
 import type { Overview } from "../../../contract/index.ts";
 import { formatAddress } from "../../lib/address.ts";
@@ -13,6 +14,7 @@ import { CopyButton } from "../../parts/copy.tsx";
 import { Scrolls } from "../../parts/scrolls.tsx";
 import { SendRecord } from "../../records/send-record.tsx";
 import { CreateTopic } from "../topics/create-topic.tsx";
+import { isFolded } from "../topics/topic-filter.ts";
 import { samplesFor } from "./program-samples.ts";
 
 function Program({ bootstrap, topic }: { bootstrap: string; topic: string }) {
@@ -50,7 +52,7 @@ function Program({ bootstrap, topic }: { bootstrap: string; topic: string }) {
 export function FirstSteps({ steps }: { steps: NonNullable<Overview["firstSteps"]> }) {
   const { value } = useStore(session);
   const isWatched = useStore(hasFollowed) === "yes" || steps.hasReader;
-  const topic = useList(topicList).rows?.find((row) => !row.isInternal)?.name;
+  const topic = useList(topicList).rows?.find((row) => !isFolded(row))?.name;
   const bootstrap = value?.cluster?.bootstrap ?? "localhost:9092";
   const rows = [
     {

@@ -11,6 +11,7 @@ import { ago, fullTime } from "../../lib/time.ts";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { Graph } from "../../parts/graph.tsx";
 import { Empty, FailureNotice, Notice, Waiting } from "../../parts/notice.tsx";
+import { pipelineHref } from "../../parts/topic-users.tsx";
 import { JobMark } from "./job-mark.tsx";
 import { Reasons, TextCard } from "./job-parts.tsx";
 import { JobSources } from "./job-sources.tsx";
@@ -18,10 +19,11 @@ import { JobSources } from "./job-sources.tsx";
 export function JobPage({ id }: { id: string }) {
   const { failure, reload, value: job } = useAnswer("api/job", { id }, 2000);
   const name = job?.row.name ?? id;
+  const title = job?.row.title ?? id;
   const stop = (): void =>
     openDialog((close) => (
       <ChangeSheet
-        title={`Stop ${name}`}
+        title={`Stop ${title}`}
         change={{ kind: "job.stop", id, name }}
         verb="Stop"
         onClose={close}
@@ -32,10 +34,15 @@ export function JobPage({ id }: { id: string }) {
     <>
       <header class="page-head">
         <h1 class="cut" title={name}>
-          {name}
+          {title}
         </h1>
         <span class="facts">{job !== undefined && <JobMark state={job.row.state} />}</span>
         <span class="actions">
+          {job?.row.endedMs === null && (
+            <a class="button" href={pipelineHref(title)}>
+              Pipeline
+            </a>
+          )}
           <button type="button" class="button" onClick={() => go(["sql"])}>
             All jobs
           </button>
@@ -58,7 +65,7 @@ function Details({ job }: { job: Job }) {
   return (
     <div class="stack">
       {job.error !== null && (
-        <Notice level={job.row.state === "FAILED" ? "bad" : "warn"}>
+        <Notice level={job.row.state === "FAILED" || job.row.state === "RESTARTING" ? "bad" : "warn"}>
           <p class="answer">{job.error}</p>
           {job.restarts !== null && job.restarts > 0 && (
             <p class="muted">It was started again {many(job.restarts, "time")}.</p>
@@ -77,7 +84,7 @@ function Details({ job }: { job: Job }) {
             nodes={job.steps.map((step) => ({
               id: step.id,
               kind: tableOf(step) === null ? "" : "topic",
-              label: tableOf(step) ?? step.name,
+              label: tableOf(step) ?? step.name.replace(/(?<=[a-z])(?=[A-Z])/g, " "),
               hint: `${step.name}: ${step.details}`,
               figures: figuresOf(step, rates.get(step.id)),
             }))}

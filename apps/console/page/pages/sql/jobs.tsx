@@ -15,7 +15,7 @@ const columns = (zone: string): readonly Column<JobRow>[] => [
     title: "Job",
     cell: (row) => (
       <a class="opener" href={formatAddress(["job"], { id: row.id })} title={row.name}>
-        {row.name}
+        {row.title}
       </a>
     ),
   },

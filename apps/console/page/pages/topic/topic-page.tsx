@@ -190,7 +190,7 @@ function factsOf({ row, producers, readers }: Topic): string {
 
 function Tabs({ name, topic, tab }: { name: string; topic: Topic | undefined; tab: string }) {
   const own = topic?.settings.value?.filter((setting) => setting.source === "own").length ?? 0;
-  const users = (topic?.readers.value?.length ?? 0) + (topic?.connectors.value?.length ?? 0);
+  const users = topic?.users.length ?? 0;
   const tabs = [
     ["records", "Records"],
     ["partitions", "Partitions"],

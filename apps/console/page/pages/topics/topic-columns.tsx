@@ -3,11 +3,12 @@ import type { TopicNote, TopicRow } from "../../../contract/index.ts";
 import { serviceNow } from "../../lib/api.ts";
 import { bytes, count, many, rate } from "../../lib/numbers.ts";
 import { toggleStar } from "../../lib/preferences.ts";
-import { groupHref, topicHref } from "../../lib/things.ts";
+import { topicHref } from "../../lib/things.ts";
 import { ago, duration } from "../../lib/time.ts";
 import { Spark } from "../../parts/charts.tsx";
 import { Mark } from "../../parts/notice.tsx";
 import type { Column } from "../../parts/table.tsx";
+import { UserLink } from "../../parts/topic-users.tsx";
 
 /** A grey bar that stands in a table's cell until the cell's figure was read. */
 export const Wait = () => <span class="wait" />;
@@ -138,11 +139,11 @@ export function topicColumns(
     },
     {
       id: "readers",
-      title: "Read by",
-      width: "12%",
+      title: "Used by",
+      width: "16%",
       isSorted: true,
       priority: 3,
-      cell: (row) => <Readers row={row} />,
+      cell: (row) => <Users row={row} />,
     },
     {
       id: "note",
@@ -163,14 +164,18 @@ export function topicColumns(
   ];
 }
 
-function Readers({ row }: { row: TopicRow }) {
-  if (row.readers === null) return <Wait />;
-  const first = row.readers[0];
-  if (first === undefined) return <span class="muted">nobody</span>;
-  const more = (row.readerCount ?? 1) - 1;
+function Users({ row }: { row: TopicRow }) {
+  if (row.users === null) return <Wait />;
+  const [first] = row.users;
+  if (first === undefined)
+    return (
+      <span class="muted">{row.userCount === null ? "not known" : (row.rate ?? 0) > 0 ? "no reader" : "nobody"}</span>
+    );
+  const more = (row.userCount ?? 1) - 1;
   return (
     <>
-      <a href={groupHref(first)}>{first}</a>
+      {first.use === "writes" && <span class="muted">from </span>}
+      <UserLink user={first} />
       {more > 0 && <span class="muted"> +{more}</span>}
     </>
   );

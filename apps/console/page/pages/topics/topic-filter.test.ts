@@ -17,6 +17,9 @@ const row = (name: string, more: Partial<TopicRow> = {}): TopicRow => ({
   lastWrittenMs: null,
   readers: [],
   readerCount: 0,
+  users: [],
+  userCount: 0,
+  owner: null,
   notes: [],
   ...more,
 });
@@ -38,4 +41,10 @@ test("names, sizes, words and groups narrow the list", () => {
   expect(names("group:bill")).toEqual(["orders"]);
   expect(names("internal")).toEqual(["__consumer_offsets"]);
   expect(names("__con")).toEqual(["__consumer_offsets"]);
+});
+
+test("a service's topic is folded away until it is asked for", () => {
+  const all = [row("connections"), row("connect-configs", { owner: "Kafka Connect" })];
+  expect(filterTopics(all, "connect")).toEqual({ rows: [all[0]], internalHidden: 1 });
+  for (const text of ["internal", "connect-configs"]) expect(filterTopics(all, text).rows).toEqual([all[1]]);
 });

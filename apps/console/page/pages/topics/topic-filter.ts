@@ -4,6 +4,9 @@ import type { TopicRow } from "../../../contract/index.ts";
 
 type Test = (row: TopicRow) => boolean;
 
+/** Whether the topic is one of the platform's own, which the list shows only on request. */
+export const isFolded = (row: TopicRow): boolean => row.isInternal || row.owner !== null;
+
 const units: Record<string, number> = {
   "": 1,
   b: 1,
@@ -31,7 +34,7 @@ const words: Record<string, Test> = {
   behind: (row) => hasNote(row, "groupsBehind"),
   away: (row) => hasNote(row, "replicasAway") || hasNote(row, "offline"),
   compacted: (row) => row.isCompacted === true,
-  internal: (row) => row.isInternal,
+  internal: isFolded,
   empty: (row) => row.offsets === 0,
 };
 
@@ -68,7 +71,7 @@ export function filterTopics(rows: readonly TopicRow[], text: string): Filtered 
   let internalHidden = 0;
   const found = rows.filter((row) => {
     for (const test of tests) if (!test(row)) return false;
-    if (!row.isInternal || showsInternal) return true;
+    if (!isFolded(row) || showsInternal || parts.includes(row.name.toLowerCase())) return true;
     internalHidden += 1;
     return false;
   });

@@ -17,6 +17,7 @@ import { Command } from "../../parts/copy.tsx";
 import { Empty, FailureNotice, Waiting } from "../../parts/notice.tsx";
 import { OrderNote } from "../../parts/order-note.tsx";
 import { type Sort, Table } from "../../parts/table.tsx";
+import { Gaps } from "../../parts/topic-users.tsx";
 import { CreateTopic } from "./create-topic.tsx";
 import { DeleteTopics } from "./delete-topics.tsx";
 import { topicColumns } from "./topic-columns.tsx";
@@ -28,7 +29,7 @@ const sortValues: Record<string, (row: TopicRow) => number | string> = {
   rate: (row) => row.rate ?? -1,
   size: (row) => row.bytes ?? -1,
   last: (row) => row.lastWrittenMs ?? -1,
-  readers: (row) => row.readerCount ?? -1,
+  readers: (row) => row.userCount ?? -1,
 };
 const isLive = (by: string): boolean => by === "rate" || by === "size" || by === "last" || by === "readers";
 
@@ -137,6 +138,9 @@ export function TopicsPage() {
         )}
       </div>
       {list.failure !== null && <FailureNotice failure={list.failure} retry={() => void topicList.refresh()} />}
+      <div class="list-notice">
+        <Gaps gaps={list.errors.filter(({ fields }) => fields.includes("users"))} />
+      </div>
       {list.rows === undefined && list.failure === null && <Waiting lines={8} />}
       {list.rows !== undefined && rows.length > 0 && (
         <Table

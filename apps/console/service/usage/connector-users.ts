@@ -1,0 +1,117 @@
+// The connectors of a Connect cluster as users of topics, and the worker itself with its three topics.
+import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import type { Lag } from "../../contract/index.ts";
+import { connectorRowOf, type Expanded, groupOf } from "../connectors/connector-pages.ts";
+import { systemOfConnector } from "./outer-systems.ts";
+import { faultOf, matching, type Told, type User, unique, userOf } from "./user.ts";
+
+type Config = Readonly<Record<string, string>>;
+
+/** Apache Kafka's worker tells the topics of one connector at a time. So many are asked for at once. */
+const callsAtOnceMax = 8;
+
+export async function connectorUsers(connect: ConnectClient, topics: readonly string[]): Promise<Told> {
+  const [all, worker] = (await Promise.all([
+    connect.call("GET", "/connectors?expand=status&expand=info&expand=topics"),
+    connect.call("GET", "/?expand=topics"),
+  ])) as [Record<string, Expanded & { readonly topics?: string[] }>, { readonly topics?: string[] } | null];
+  const entries = Object.entries(all).sort(([one], [other]) => (one < other ? -1 : 1));
+  const hasCdc = entries.some(([, { info }]) => info?.config["topic.prefix"] !== undefined);
+  const lags = hasCdc ? await cdcLags(connect) : new Map<string, Lag>();
+  const users: User[] = [];
+  for (let at = 0; at < entries.length; at += callsAtOnceMax) {
+    const some = entries.slice(at, at + callsAtOnceMax).map(async ([name, expanded]) => {
+      const active = expanded.topics ?? (await activeTopics(connect, name));
+      return { ...connectorUser(name, expanded, active, topics), lag: lags.get(name) ?? null };
+    });
+    users.push(...(await Promise.all(some)));
+  }
+  return { users: [...users, { ...connectService, keeps: worker?.topics ?? [] }], isWhole: true };
+}
+
+export const connectService = userOf({
+  id: "service connect",
+  kind: "service",
+  role: "service",
+  name: "Kafka Connect",
+  about: { kind: "list", name: "connectors" },
+});
+
+/** The topics that the worker has seen the connector use. None if it does not track them, or if the connector is gone. */
+async function activeTopics(connect: ConnectClient, name: string): Promise<readonly string[]> {
+  try {
+    const answer = (await connect.call("GET", `${pathOf(name)}/topics`)) as Record<string, { topics?: string[] }>;
+    return answer[name]?.topics ?? [];
+  } catch (error) {
+    if (error instanceof ConnectCallError && (error.status === 403 || error.status === 404)) return [];
+    throw error;
+  }
+}
+
+const listIn = (text: string | undefined): string[] => (text ?? "").split(",").flatMap((name) => name.trim() || []);
+
+export function connectorUser(
+  name: string,
+  expanded: Expanded,
+  active: readonly string[],
+  topics: readonly string[],
+): User {
+  const config = expanded.info?.config ?? {};
+  const { error, failedTasks, state, type } = connectorRowOf(name, expanded);
+  const system = systemOfConnector(config);
+  const hasFailed = state === "FAILED" || failedTasks > 0;
+  const common = {
+    id: `connector ${name}`,
+    kind: "connector",
+    role: `${type} connector`,
+    name,
+    about: { kind: "connector", name },
+    idle: state === "RUNNING" || hasFailed ? null : state.toLowerCase(),
+    fault: hasFailed ? faultOf("problem", "failed", `connector ${name} has stopped`, error) : null,
+  } as const;
+  if (type === "source")
+    return userOf({
+      ...common,
+      reads: listIn(config["signal.kafka.topic"]),
+      writes: writtenBy(config, active, topics),
+      keeps: listIn(config["schema.history.internal.kafka.topic"] ?? config["database.history.kafka.topic"]).concat(
+        listIn(config["offsets.storage.topic"]),
+      ),
+      sources: system === null ? [] : [system],
+    });
+  // The worker goes on listing a topic that was taken out of a sink's settings, so the settings count.
+  const pattern = config["topics.regex"]?.trim();
+  const writes = listIn(config["errors.deadletterqueue.topic.name"]);
+  return userOf({
+    ...common,
+    reads: pattern ? (matching(pattern, topics) ?? active) : unique(listIn(config.topics)),
+    writes,
+    deadLetters: writes[0] ?? null,
+    groups: [groupOf(name, config)],
+    sinks: system === null ? [] : [system],
+  });
+}
+
+/** Transforms may route records to any topic, so the settings count only if the worker has seen none, or without transforms. */
+function writtenBy(config: Config, active: readonly string[], topics: readonly string[]): string[] {
+  const named = listIn(config.topic ?? config["kafka.topic"]);
+  if (active.length > 0) return unique([...active, ...(config.transforms ? [] : named)]).sort();
+  const prefix = config["topic.prefix"];
+  // Debezium's connectors put a dot behind the prefix, and the JDBC source does not.
+  const start = config["database.hostname"] === undefined ? prefix : `${prefix}.`;
+  return unique([...named, ...(prefix ? topics.filter((topic) => topic.startsWith(start!)) : [])]);
+}
+
+const cdcMetric = /^blumfeld_cdc_(slot_lag_bytes|delay_seconds)\{.*?\bconnector="((?:[^"\\]|\\.)*)".*\} (\S+)$/gm;
+
+/** How far CDC connectors are behind their databases. Only Blumfeld's worker tells, and only for its own tasks. */
+async function cdcLags(connect: ConnectClient): Promise<Map<string, Lag>> {
+  const text = await connect.call("GET", "/metrics").catch(() => "");
+  return new Map(
+    [...String(text).matchAll(cdcMetric)].map(([, metric, name, value]) => {
+      const isBytes = metric === "slot_lag_bytes";
+      const lag = { records: null, ms: isBytes ? null : Number(value) * 1000, bytes: isBytes ? Number(value) : null };
+      return [name!.replace(/\\(.)/g, "$1"), lag];
+    }),
+  );
+}

@@ -1,0 +1,65 @@
+// What the gateway tells about the tables of a job, so that a console can say who reads and writes a topic. Of a
+// table's options only the topics and the group are told, since the others may hold passwords.
+import type { ConnectedTable } from "../connectors/connector.ts";
+import type { Jobs, RunningJob } from "../jobs/jobs.ts";
+import type { NewJob } from "../jobs/new-job.ts";
+import { inspectingHost } from "../jobs/runnable-plan.ts";
+
+export interface JobTable {
+  readonly name: string;
+  readonly use: "read" | "write";
+  readonly connector: string;
+  /** Only Kafka's tables have these three. */
+  readonly topics?: readonly string[];
+  readonly "topic-pattern"?: string;
+  readonly group?: string;
+}
+
+export interface JobOutline {
+  /** The job's `pipeline.name`, or else the tables that it reads and writes, such as `orders → revenue`. */
+  readonly title: string;
+  readonly tables: readonly JobTable[];
+}
+
+const outlines = new WeakMap<RunningJob, JobOutline>();
+
+/** From now on, notes the outline of each job that is started or resumed. A running job does not show its plan. */
+export function noteOutlines(jobs: Jobs): void {
+  const start = jobs.start.bind(jobs);
+  jobs.start = (job, stored) => {
+    const outline = outlineFrom(job);
+    const running = start(job, stored);
+    outlines.set(running, outline);
+    return running;
+  };
+}
+
+export const outlineOf = (job: RunningJob | null): JobOutline | undefined => (job ? outlines.get(job) : undefined);
+
+function outlineFrom({ name, plan, statement, writerName = name }: NewJob): JobOutline {
+  const lookedUp: ConnectedTable[] = [];
+  const { sinks, sources } = plan.createJob({
+    ...inspectingHost,
+    openLookUp(table) {
+      lookedUp.push(table);
+      return () => {};
+    },
+  });
+  const tables = [
+    ...[...sources.map(({ table }) => table), ...lookedUp].map((table) => tableOf(table, "read")),
+    ...sinks.flatMap(({ table }) => (table === null ? [] : tableOf(table, "write"))),
+  ];
+  const names = (use: JobTable["use"]): string =>
+    [...new Set(tables.flatMap((table) => (table.use === use ? table.name : [])))].join(", ");
+  // A job without `pipeline.name` is named by the beginning of its statement.
+  const isNamed = writerName !== statement.replace(/\s+/g, " ").slice(0, 60);
+  return { title: isNamed ? name : `${names("read") || "values"} → ${names("write") || "a client"}`, tables };
+}
+
+function tableOf({ path, table: { options } }: ConnectedTable, use: JobTable["use"]): JobTable {
+  const table = { name: path[2], use, connector: options.get("connector") ?? "" };
+  if (!/^(upsert-)?kafka$/.test(table.connector)) return table;
+  const [pattern, group] = [options.get("topic-pattern"), options.get("properties.group.id")];
+  const topics = (options.get("topic") ?? "").split(";").flatMap((topic) => topic.trim() || []);
+  return { ...table, topics, ...(pattern && { "topic-pattern": pattern }), ...(group && { group }) };
+}
