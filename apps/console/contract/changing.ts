@@ -66,7 +66,8 @@ export type Change =
       readonly entity: QuotaEntity;
       readonly values: Readonly<Record<string, number | null>>;
     }
-  | { readonly kind: "transaction.abort"; readonly at: Place & { readonly offset: number } }
+  /** Aborts the open transaction of the transactional `id` and fences its producer, or the hanging one that begins `at` an offset. */
+  | { readonly kind: "transaction.abort"; readonly id?: string; readonly at?: Place & { readonly offset: number } }
   | {
       readonly kind: "schema.register";
       readonly subject: string;
@@ -209,7 +210,7 @@ export interface Plan {
   readonly typed: string | null;
   /** How long `POST api/apply` waits before it changes anything. During this time, closing the request stops the change. */
   readonly delayMs: number;
-  /** Members that have to leave the group before the change can be made. `POST api/apply` waits until they have left, and then makes the change by itself. */
+  /** Members that have to leave the group first. `POST api/apply` waits for that, and then makes the change unless the offsets have moved. */
   readonly waitsFor: readonly { readonly member: string; readonly clientId: string; readonly host: string }[];
   readonly moves: readonly OffsetMove[];
   /**
@@ -273,7 +274,7 @@ export interface OutdatedPlan extends Failure {
 export type ApplyLine =
   | { readonly kind: "countdown"; readonly leftMs: number }
   | { readonly kind: "waiting"; readonly for: Plan["waitsFor"] }
-  /** The group's offsets have moved since the plan was made. This new plan takes the old one's place and is applied now. */
+  /** The plan became outdated during the countdown or the wait, so nothing is changed. This new plan can be applied instead. */
   | { readonly kind: "replanned"; readonly plan: Plan }
   | { readonly kind: "step"; readonly done: number; readonly total: number; readonly text: string }
   /** One item of the change has failed, such as one of several topics. The change goes on for the other items. */

@@ -58,6 +58,8 @@ export interface GroupPage {
   readonly partitions: Part<readonly GroupPartition[]>;
   /** If the group is stuck in a partition: the record that it would read next, with its size and the usual size of the records around it. */
   readonly waiting: Part<WaitingRecord>;
+  /** An open transaction that holds the group back. `offset` is where it begins; `id` is null if it hangs or may not be seen. */
+  readonly transaction?: (Place & { readonly id: string | null; readonly offset: number | null }) | null;
   /** Over the last hour: how far the group was behind, how much was written, and how much it has read. */
   readonly history: GroupHistory;
   /** When the group's offsets were last moved, and in how many partitions. The offsets from before were saved and can be restored. */

@@ -225,7 +225,7 @@ async function checkOldRows(catalog: TableCatalog, tables: readonly TableFacts[]
   }
   if (findings.length > 0 || keyed.length === 0) return findings;
   const text =
-    "SQL reads these tables by their primary keys, and needs REPLICA IDENTITY FULL only if a row with a large value changes its key, or a job starts after the snapshot";
+    "SQL reads these tables by their primary keys, and needs REPLICA IDENTITY FULL only if a CREATE TABLE with a debezium format declares no PRIMARY KEY, a row with a large value changes its key, or a job starts after the snapshot";
   return [fine("old rows", text)];
 }
 

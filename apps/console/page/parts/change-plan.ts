@@ -17,10 +17,11 @@ export interface Planned {
 /** Returns the plan for a change, and keeps it up to date. A change of null means that the form is not filled in yet, so there is nothing to plan. */
 export function usePlan(change: Change | null): Planned {
   const [plan, setPlan] = useState<Plan | null>(null);
+  const [plannedFor, setPlannedFor] = useState("");
   const [failure, setFailure] = useState<Failure | null>(null);
-  const [isPlanning, setPlanning] = useState(change !== null);
   const [turn, setTurn] = useState(0);
   const key = change === null ? "" : JSON.stringify(change);
+  const request = `${turn} ${key}`;
   const isFirst = useRef(true);
   // If the session ends before the plan has come, the service is asked for it again after the next login.
   const isLoggedOut = useStore(isLoginNeeded);
@@ -29,11 +30,11 @@ export function usePlan(change: Change | null): Planned {
     if (key === "") {
       setPlan(null);
       setFailure(null);
-      setPlanning(false);
+      setPlannedFor("");
       return;
     }
     const ended = new AbortController();
-    setPlanning(true);
+    setPlannedFor("");
     // While somebody types, the service is asked for a plan only after a pause.
     const timer = setTimeout(
       async () => {
@@ -45,7 +46,7 @@ export function usePlan(change: Change | null): Planned {
           setPlan(null);
           setFailure(failureOf(error));
         }
-        setPlanning(false);
+        setPlannedFor(request);
       },
       isFirst.current ? 0 : 250,
     );
@@ -55,7 +56,9 @@ export function usePlan(change: Change | null): Planned {
       ended.abort();
     };
   }, [key, turn, isLoggedOut]);
-  return { plan, failure, isPlanning, replan: () => setTurn((count) => count + 1) };
+  // This is derived, not set by the effect, so that the old plan cannot be confirmed between an edit and the effect.
+  const isPlanning = key !== "" && plannedFor !== request;
+  return { plan: key === "" ? null : plan, failure, isPlanning, replan: () => setTurn((count) => count + 1) };
 }
 
 export interface Applying {
@@ -67,11 +70,13 @@ export interface Applying {
   readonly newPlan: Plan | null;
 }
 
+const lookFirst = "The change may have been made. Look before you try again.";
 const idle: Applying = { isRunning: false, line: null, failures: [], end: null, failure: null, newPlan: null };
 
+/** `forget` drops the outcome of the last attempt, and stops a change that has not begun yet. */
 export function useApply(
   onDone: (end: ApplyEnd) => void,
-): Applying & { apply(plan: string, typed?: string): void; stop(): void } {
+): Applying & { apply(plan: string, typed?: string): void; forget(): void } {
   const [state, setState] = useState<Applying>(idle);
   const running = useRef<AbortController | null>(null);
   useEffect(() => () => running.current?.abort(), []);
@@ -80,25 +85,24 @@ export function useApply(
     const ended = new AbortController();
     running.current = ended;
     setState(({ newPlan }) => ({ ...idle, isRunning: true, newPlan }));
-    let id = plan;
     try {
       for (let isWaiting = true; isWaiting; ) {
-        isWaiting = false;
-        for await (const batch of lines("api/apply", { plan: id, typed }, ended.signal)) {
+        let end: ApplyEnd | null = null;
+        for await (const batch of lines("api/apply", { plan, typed }, ended.signal)) {
           for (const line of batch) {
-            if (line.kind === "replanned") id = line.plan.id ?? id;
-            if (line.kind === "end" && line.outcome === "waiting") isWaiting = true;
-            else if (line.kind === "end") finish(line);
+            if (line.kind === "failed") throw new RequestFailed({ ...line.error, nextStep: lookFirst });
+            if (line.kind === "end") end = line;
+            if (line.kind === "end" && line.outcome !== "waiting") finish(line);
             setState((old) => withLine(old, line));
           }
         }
+        if (end === null)
+          throw new RequestFailed({ code: "CONSOLE_AWAY", message: "The response was cut off", nextStep: lookFirst });
+        isWaiting = end.outcome === "waiting";
       }
       setState((old) => ({ ...old, isRunning: false }));
     } catch (error) {
-      if (ended.signal.aborted) {
-        setState(idle);
-        return;
-      }
+      if (ended.signal.aborted) return;
       const body = error instanceof RequestFailed ? (error.body as Partial<OutdatedPlan> | null) : null;
       setState({ ...idle, failure: failureOf(error), newPlan: body?.plan ?? null });
     }
@@ -113,11 +117,16 @@ export function useApply(
   return {
     ...state,
     apply: (plan, typed) => void apply(plan, typed),
-    stop: () => running.current?.abort(),
+    forget: () => {
+      running.current?.abort();
+      setState(idle);
+    },
   };
 }
 
 function withLine(old: Applying, line: ApplyLine): Applying {
+  if (line.kind === "failure" && line.error.code === "PLAN_OUTDATED") return { ...old, failure: line.error };
+  if (line.kind === "end" && old.failure !== null) return old;
   if (line.kind === "failure") return { ...old, failures: [...old.failures, { about: line.about, error: line.error }] };
   if (line.kind === "replanned") return { ...old, line, newPlan: line.plan };
   if (line.kind === "end" && line.outcome !== "waiting") return { ...old, line, end: line };

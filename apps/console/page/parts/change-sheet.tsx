@@ -1,7 +1,7 @@
 // The dialog in which the user confirms a change. It shows what will happen, what is lost, who is affected, the command that does the same, and how to take the
 // change back.
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { ApplyEnd, ApplyLine, Change, Failure, Plan } from "../../contract/index.ts";
 import { session } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
@@ -47,6 +47,12 @@ export function ChangeSheet({
     onDone?.(end);
     onClose();
   });
+  // A plan that has replaced an outdated one is for the form as it was. An edit also stops a change that has not begun.
+  useLayoutEffect(() => applying.forget(), [JSON.stringify(change)]);
+  const planAgain = (): void => {
+    applying.forget();
+    replan();
+  };
   // The user has confirmed the old plan by typing a text, and has to type it again for the new plan.
   useEffect(() => setTyped(""), [applying.newPlan]);
   const refusal = failure ?? (applying.end?.outcome === "failed" ? applying.failures[0]?.error : undefined);
@@ -55,7 +61,8 @@ export function ChangeSheet({
   const plan = applying.newPlan ?? asked;
   const isLoss = plan !== null && (plan.lost !== null || plan.effects.some((effect) => effect.level === "loss"));
   const isTyped = plan?.typed === null || typed === plan?.typed;
-  const isReady = plan !== null && plan.id !== null && isTyped && !isPlanning && !applying.isRunning;
+  const isReady =
+    plan !== null && plan.id !== null && isTyped && !isPlanning && !applying.isRunning && applying.end === null;
   const waits = (plan?.waitsFor.length ?? 0) > 0;
 
   // Whether the change has begun, so that it can no longer be stopped. During the countdown, or while it waits for members to leave their group, it has not
@@ -64,9 +71,8 @@ export function ChangeSheet({
     applying.isRunning && applying.line !== null && !/countdown|waiting|replanned/.test(applying.line.kind);
   const cancel = (): void => {
     if (!applying.isRunning) return onClose();
-    applying.stop();
     // A plan that was stopped cannot be applied again. So the service is asked for a new one, which shows the cluster as it is now.
-    replan();
+    planAgain();
   };
 
   const onSubmit = (event: Event): void => {
@@ -99,14 +105,19 @@ export function ChangeSheet({
       }
     >
       <form id="change-form" class="stack" onSubmit={onSubmit}>
-        {children}
+        {children && (
+          <fieldset class="stack bare" disabled={isWorking}>
+            {children}
+          </fieldset>
+        )}
+        {applying.failure !== null && applying.newPlan !== null && <FailureNotice failure={applying.failure} />}
         {change === null && missing !== undefined && <p class="muted">{missing}</p>}
         {failure !== null && <FailureNotice failure={failure} retry={replan} />}
         {plan === null && isPlanning && <Waiting lines={3} />}
         {plan !== null && <PlanView plan={plan} isOld={isPlanning} />}
         {plan !== null && plan.typed !== null && <TypedName plan={plan} typed={typed} onInput={setTyped} />}
-        {applying.failure !== null && (
-          <FailureNotice failure={applying.failure} retry={applying.newPlan === null ? replan : undefined} />
+        {applying.failure !== null && applying.newPlan === null && (
+          <FailureNotice failure={applying.failure} retry={planAgain} />
         )}
         {applying.failures.map(({ about, error }) => (
           <Notice key={about} level="bad">
@@ -114,7 +125,16 @@ export function ChangeSheet({
           </Notice>
         ))}
         {applying.end !== null && applying.end.outcome !== "done" && (
-          <Notice level={applying.end.outcome === "failed" ? "bad" : "warn"}>{applying.end.text}</Notice>
+          <Notice
+            level={applying.end.outcome === "failed" ? "bad" : "warn"}
+            action={
+              <button type="button" class="button small" onClick={planAgain}>
+                Plan again
+              </button>
+            }
+          >
+            {applying.end.text}
+          </Notice>
         )}
       </form>
     </Dialog>

@@ -34,9 +34,12 @@ export class ConsoleError extends HttpError {
 export class PlanOutdated extends ConsoleError {
   declare readonly failure: OutdatedPlan;
 
-  constructor(plan: Plan) {
-    const message = `"${plan.title}" was planned for a topic that was deleted and created again since`;
-    super("PLAN_OUTDATED", message, "what is shown now is the plan for the new one");
+  /** `isNamesake`: the old plan was for a topic that was deleted and created again. */
+  constructor(plan: Plan, isNamesake: boolean) {
+    const message = isNamesake
+      ? `"${plan.title}" was planned for a topic that was deleted and created again since`
+      : `the preview of "${plan.title}" is out of date, because something has changed since`;
+    super("PLAN_OUTDATED", message, "check the new preview, and confirm again");
     Object.assign(this.failure, { plan });
   }
 }

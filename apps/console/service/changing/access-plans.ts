@@ -24,6 +24,14 @@ function aclOf(entry: AccessEntry): Acl {
     throw badRequest(`${entry.operation} is not an operation`, `use ${Object.keys(aclOperations).join(", ")}`);
   if (!isResourceType(entry.resourceType))
     throw badRequest(`${entry.resourceType} is not a type of resource`, `use ${resourceTypeNames.join(", ")}`);
+  // In a removal, a field that is missing or says "any" would match entries that the plan does not show.
+  const { host, patternType, permission, principal, resourceName } = entry;
+  if (![host, principal, resourceName].every((text) => typeof text === "string"))
+    throw badRequest("an entry needs a resource name, a principal and a host");
+  if (patternType !== "literal" && patternType !== "prefixed")
+    throw badRequest(`${patternType} is not a pattern type of an entry`, "use literal or prefixed");
+  if (permission !== "allow" && permission !== "deny")
+    throw badRequest(`${permission} is not a permission`, "use allow or deny");
   return { ...entry, ...stored(entry), operation: entry.operation as AclOperationName };
 }
 
@@ -58,6 +66,20 @@ function checked(entries: readonly AccessEntry[]): Acl[] {
   return entries.map(aclOf);
 }
 
+const aclFields = [
+  "resourceType",
+  "resourceName",
+  "patternType",
+  "principal",
+  "host",
+  "operation",
+  "permission",
+] as const;
+
+/** For each entry, whether the cluster has it. Null if the user may not list entries. */
+const existing = (acls: readonly Acl[], present: readonly Acl[] | null): (boolean | null)[] =>
+  acls.map((acl) => present?.some((other) => aclFields.every((field) => other[field] === acl[field])) ?? null);
+
 export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }) => {
   const acls = checked(entries);
   const [found] = entries.flatMap((entry) => entryProblem(entry) ?? []);
@@ -68,10 +90,12 @@ export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }
       !isPlatformResourceType(resourceType) &&
       present?.every((acl) => acl.resourceType !== resourceType || acl.resourceName !== resourceName),
   );
+  const exists = existing(acls, present);
+  const added = entries.filter((_, at) => exists[at] !== true);
   return {
     sheet: sheet(`Add ${countText(entries.length, "entry", "entries")}`, {
       effects: [
-        ...entries.map((entry) => info(sentence(entry))),
+        ...entries.map((entry, at) => info(`${exists[at] === true ? "Applies already: " : ""}${sentence(entry)}`)),
         ...(present !== null && !limitsMqttNames(present) && limitsMqttNames(acls)
           ? [warning("From now on every MQTT client needs an entry for the topic names that it uses.")]
           : []),
@@ -84,7 +108,7 @@ export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }
           : []),
       ],
       commands: entries.map(addLine),
-      undo: entries.map(removeLine).join("\n"),
+      undo: added.map(removeLine).join("\n") || null,
     }),
     audited: entries.map(sentence),
     async *apply() {
@@ -99,15 +123,17 @@ export const planAddAccess: Planner<"access.add"> = async ({ view }, { entries }
 
 export const planRemoveAccess: Planner<"access.remove"> = async ({ view }, { entries }) => {
   const acls = checked(entries);
+  const exists = existing(acls, await view.admin.describeAcls({}, options).catch(() => null));
+  const removed = entries.filter((_, at) => exists[at] !== false);
   return {
     sheet: sheet(`Remove ${countText(entries.length, "entry", "entries")}`, {
-      effects: entries.map((entry) =>
-        entry.permission === "deny"
-          ? warning(`No longer applies: ${sentence(entry)}`)
-          : info(`No longer applies: ${sentence(entry)}`),
+      effects: entries.map((entry, at) =>
+        exists[at] === false
+          ? info(`There is no such entry: ${sentence(entry)}`)
+          : (entry.permission === "deny" ? warning : info)(`No longer applies: ${sentence(entry)}`),
       ),
       commands: entries.map(removeLine),
-      undo: entries.map(addLine).join("\n"),
+      undo: removed.map(addLine).join("\n") || null,
     }),
     audited: entries.map(sentence),
     async *apply() {
@@ -139,6 +165,7 @@ export const planPassword: Planner<"user.setPassword"> = async (
       commands: [blum("user", "set", user, ...(mechanism === "SCRAM-SHA-512" ? [] : ["--mechanism", mechanism]))],
       undo: known === undefined ? blum("user", "delete", user, "--mechanism", mechanism) : null,
     }),
+    facts: known?.credentials,
     apply: () =>
       one(
         user,

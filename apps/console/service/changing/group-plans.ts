@@ -1,6 +1,6 @@
 // Plans for changes of groups: moving offsets, removing members, deleting groups. The offsets that a move overwrites are saved in the same way as by `blum
 // group reset`, so the page and the command can undo each other's work.
-import { sleep } from "@blumfeld/core/base";
+import { isDeepStrictEqual } from "node:util";
 import type { LogPlace } from "@blumfeld/core/model";
 import {
   type OffsetGoal as CliGoal,
@@ -10,20 +10,18 @@ import {
   planMoves,
   planUndo,
 } from "@blumfeld/operations/groups/offset-moves";
-import type { ApplyLine, OffsetGoal, OffsetMove, Plan } from "../../contract/index.ts";
+import { offsetsAt } from "@blumfeld/operations/groups/offsets";
+import type { OffsetGoal, OffsetMove, Plan } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { cut } from "../decoding/decoder.ts";
 import { guessed } from "../decoding/plain-forms.ts";
 import { rawRecord } from "../decoding/raw-record.ts";
-import type { Asked } from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { groupTypeOf } from "../watch/group-list.ts";
+import { topicIds } from "./outdated.ts";
 import { countText, info, loss, one, outcomes, type Planner, regretMs, type Sheet, sheet, warning } from "./planned.ts";
 
-/** How long one request waits for members to leave the group. The page then sends the request again. */
-const waitMsMax = 25_000;
-const lookEveryMs = 1_000;
 const previewedMax = 50;
 const previewCharsMax = 80;
 
@@ -35,9 +33,12 @@ function goalOf(to: OffsetGoal, nowMs: number): CliGoal {
   if (to === "beginning" || to === "end") return place(to);
   if ("timeMs" in to) return place({ timestamp: to.timeMs });
   if ("agoMs" in to) return place({ timestamp: Math.max(0, nowMs - to.agoMs) });
-  if ("shift" in to) return { kind: "shift", shift: to.shift };
-  if ("offset" in to && to.offset >= 0) return place(to.offset);
-  throw badRequest("the offsets have to be moved somewhere", "name a time, an offset, the beginning or the end");
+  if ("shift" in to && Number.isSafeInteger(to.shift)) return { kind: "shift", shift: to.shift };
+  if ("offset" in to && Number.isSafeInteger(to.offset) && to.offset >= 0) return place(to.offset);
+  throw badRequest(
+    "the offsets have to be moved somewhere",
+    "name a time, an offset of 0 or more, an integer to shift by, the beginning or the end",
+  );
 }
 
 function flagsOf(to: OffsetGoal): string[] {
@@ -58,7 +59,13 @@ async function movesOf(
   const plan = goal.kind === "undo" ? await planUndo(admin, group, named) : await planMoves(admin, group, named, goal);
   if (partitions === undefined) return plan;
   const wanted = new Set(partitions.map(({ partition, topic }) => `${topic}-${partition}`));
-  return { ...plan, moves: plan.moves.filter(({ partition, topic }) => wanted.has(`${topic}-${partition}`)) };
+  const moves = plan.moves.filter(({ partition, topic }) => wanted.delete(`${topic}-${partition}`));
+  if (wanted.size > 0 || moves.length === 0)
+    throw badRequest(
+      `${goal.kind === "undo" ? "the last move has not changed" : "there is no partition"} ${[...wanted].join(", ")}`,
+      "name a partition from the group's page",
+    );
+  return { ...plan, moves };
 }
 
 /** The members of the group, who have to leave before its offsets can be changed. */
@@ -124,6 +131,21 @@ async function moveSheet(view: ClusterView, change: Move, { moves }: OffsetPlan)
   ];
   const waitsFor = await membersOf(view, group);
   const named = topics === undefined ? [] : ["--topic", topics.join(",")];
+  // `blum group reset` moves whole topics. Kafka's tool takes single partitions.
+  const commands =
+    partitions === undefined
+      ? [blum("group", "reset", group, ...flagsOf(to), ...named, "--yes")]
+      : moves.map(({ partition, to: offset, topic }) =>
+          blum(
+            "kafka-consumer-groups",
+            ...["--group", group, "--topic", `${topic}:${partition}`],
+            ...["--reset-offsets", "--to-offset", Math.max(0, offset), "--execute"],
+          ),
+        );
+  const outside = moves.filter(({ offset, to: reached }) => {
+    if (typeof to !== "object") return false;
+    return "offset" in to ? reached !== to.offset : "shift" in to && offset >= 0 && reached !== offset + to.shift;
+  });
   return sheet(to === "undo" ? `Undo the last move of ${group}` : `Move offsets of ${group}`, {
     effects: [
       ...(again === 0 ? [] : [info(`${countText(again, "offset")} will be read again.`)]),
@@ -133,58 +155,53 @@ async function moveSheet(view: ClusterView, change: Move, { moves }: OffsetPlan)
         ? []
         : [
             warning(
-              `${countText(waitsFor.length, "member runs", "members run")}. Stop them; this continues by itself.`,
+              `${countText(waitsFor.length, "member runs", "members run")}. If the offsets move before the members have left, you are asked again.`,
             ),
           ]),
-      ...(partitions === undefined ? [] : [info("The command moves all partitions of these topics.")]),
+      ...(outside.length === 0
+        ? []
+        : [
+            warning(
+              `In ${countText(outside.length, "partition")} that offset is outside the log, so the group moves to the log's beginning or end.`,
+            ),
+          ]),
     ],
     moves: await shownMoves(view, moves),
-    commands: [blum("group", "reset", group, ...flagsOf(to), ...named, "--yes")],
+    commands,
     undo: to === "undo" ? null : blum("group", "reset", group, "--undo", "--yes"),
     waitsFor,
   });
 }
 
-const isMoved = (before: OffsetPlan, after: OffsetPlan): boolean =>
-  before.moves.length !== after.moves.length ||
-  before.moves.some(({ offset }, at) => offset !== after.moves[at]!.offset);
-
+/** The group moves to the offsets of the preview, even if "the end" or "two hours ago" is another offset by then. */
 export const planMove: Planner<"group.move"> = async ({ view }, change) => {
-  const { admin, clock, timers } = view.parts;
+  const { admin, clock } = view.parts;
   const plannedMs = clock.wallMs();
-  const first = await movesOf(view.parts, change, plannedMs);
+  const plan = await movesOf(view.parts, change, plannedMs);
+  const isUndo = change.to === "undo";
+  const factsOf = async ({ atMs, moves }: OffsetPlan) => [
+    atMs,
+    moves.map(({ offset, partition, to, topic }) => `${topic}-${partition} ${offset} ${isUndo ? to : ""}`).sort(),
+    await topicIds(admin, moves.map(({ topic }) => topic).sort()),
+  ];
+  const facts = await factsOf(plan);
+  const isInLog = async (): Promise<boolean[]> => {
+    const firsts = await offsetsAt(admin, plan.moves, "earliest");
+    return plan.moves.map(({ to }, at) => to >= firsts[at]!);
+  };
+  const wasInLog = await isInLog();
   return {
-    sheet: await moveSheet(view, change, first),
-    async *apply({ signal }: Asked): AsyncGenerator<ApplyLine> {
-      const startedMs = clock.monotonicMs();
-      for (
-        let members = await membersOf(view, change.group);
-        members.length > 0;
-        members = await membersOf(view, change.group)
-      ) {
-        yield { kind: "waiting", for: members };
-        if (clock.monotonicMs() - startedMs > waitMsMax)
-          return yield {
-            kind: "end",
-            outcome: "waiting",
-            text: `${countText(members.length, "member still runs", "members still run")}.`,
-          };
-        await sleep(timers, lookEveryMs);
-        if (signal.aborted) return;
-      }
-      // Members commit offsets when they leave, so the group's offsets may have changed since the plan was made. So the move is planned again. If the user has
-      // chosen a goal such as "two hours ago", it still counts from the time of the first plan.
-      const plan = await movesOf(view.parts, change, plannedMs);
-      if (isMoved(first, plan)) {
-        const now = await moveSheet(view, change, plan);
-        yield { kind: "replanned", plan: { ...now, id: null, untilMs: 0, change: "group.move" } };
-      }
-      yield* one(
+    sheet: await moveSheet(view, change, plan),
+    waitsFor: () => membersOf(view, change.group),
+    isCurrent: async () =>
+      isDeepStrictEqual(facts, await factsOf(await movesOf(view.parts, change, plannedMs))) &&
+      isDeepStrictEqual(wasInLog, await isInLog()),
+    apply: () =>
+      one(
         change.group,
-        () => carryOut(admin, change.group, plan.moves, change.to !== "undo", clock.wallMs()),
+        () => carryOut(admin, change.group, plan.moves, !isUndo, clock.wallMs()),
         `Moved ${change.group}.`,
-      );
-    },
+      ),
   };
 };
 
@@ -201,6 +218,7 @@ export const planRemoveMembers: Planner<"group.removeMembers"> = async ({ view }
       ],
       commands: [blum("group", "remove-members", group, ...instances)],
     }),
+    facts: members === null ? present.map(({ member }) => member).sort() : null,
     async *apply() {
       const removed = await view.admin.removeMembers(group, members, { timeoutMs: 15_000 });
       yield* outcomes(
@@ -231,6 +249,9 @@ export const planDeleteGroups: Planner<"group.delete"> = async ({ view }, { grou
               },
             ],
     }),
+    facts: (await view.admin.listOffsetsOfGroups(groups)).map(({ offsets }) =>
+      offsets.map(({ offset, partition, topic }) => `${topic}-${partition} ${offset}`).sort(),
+    ),
     async *apply() {
       const deleted = await view.admin.deleteGroups(groups, { timeoutMs: 15_000 });
       view.groups.listed.outdate();

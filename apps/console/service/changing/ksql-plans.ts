@@ -1,6 +1,6 @@
 // The plan for ksqlDB statements that change something: what each of them does, and what cannot be undone.
 import { type KsqlClient, KsqlFailure } from "@blumfeld/ksql/client";
-import type { Statement } from "@blumfeld/ksql/syntax";
+import { nameText, type Statement } from "@blumfeld/ksql/syntax";
 import type { ApplyLine, Effect } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
@@ -38,6 +38,23 @@ function effectOf(statement: Statement): Effect {
   }
 }
 
+/** What the statements mean right now: which queries "all" are, and which topic a dropped name stands for. */
+async function factsOf(client: KsqlClient, changes: readonly Statement[]): Promise<unknown[]> {
+  // A script may create what it drops, and the server itself refuses what the user may not do.
+  const unknown = (): null => null;
+  const facts: unknown[] = [];
+  for (const statement of changes) {
+    if ("queryId" in statement && statement.queryId === null) {
+      const listed = await client.entity("queries", "SHOW QUERIES").catch(unknown);
+      facts.push(listed?.queries.flatMap(({ id, queryType }) => (queryType === "PERSISTENT" ? [id] : [])).sort());
+    } else if (statement.kind === "drop") {
+      const described = await client.entity("sourceDescription", `DESCRIBE ${nameText(statement.name)}`).catch(unknown);
+      facts.push(described?.sourceDescription.topic, described?.sourceDescription.statement);
+    }
+  }
+  return facts;
+}
+
 export const planKsql: Planner<"ksql.run"> = async (asked, { session: given, statements }) => {
   const target = serverOf(asked);
   if (typeof statements !== "string") throw badRequest("the change has no statements");
@@ -56,6 +73,7 @@ export const planKsql: Planner<"ksql.run"> = async (asked, { session: given, sta
       delayMs: losses.length > 0 ? regretMs : 0,
     }),
     audited: changes.map(outlineOf),
+    facts: await factsOf(clientOf(target, session), changes),
     apply: () => applied(clientOf(target, session), placed(changing), changes.length),
   };
 };

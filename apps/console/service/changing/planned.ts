@@ -14,6 +14,23 @@ export interface Planned {
    * returns null.
    */
   changeNow?(): Promise<Change | null>;
+  /**
+   * Right before a change begins, it is planned again, and made only if the new plan says the same. These are the
+   * things that have to be the same too although the sheet does not show them, such as the id of a topic.
+   */
+  readonly facts?: unknown;
+  /**
+   * Takes the place of planning again, for a change that keeps to the offsets or bytes of its sheet while a new plan
+   * would have others.
+   */
+  isCurrent?(): Promise<boolean>;
+  /**
+   * For a change that takes in records which arrive meanwhile. If `count` has grown, the new plan has this warning, and
+   * then allows more: otherwise the change could never be made on a topic that is in use.
+   */
+  readonly growing?: { readonly count: number; readonly warning: string };
+  /** The members that have to leave their group before the change can begin. */
+  waitsFor?(): Promise<Plan["waitsFor"]>;
   /** Makes the change and yields what happens. The last line is an `end` line. */
   apply(asked: Asked): AsyncGenerator<ApplyLine>;
 }

@@ -1,14 +1,17 @@
 // `api/plan` and `api/apply`. A plan lives for ten minutes and belongs to the session that has asked for it. Applying it is the only way to change anything.
+// A plan that no longer says what its change would do is not applied; the user gets a new one to confirm.
 import { sleep } from "@blumfeld/core/base";
 import type { ServiceContext } from "@blumfeld/service";
 import type { Apply, ApplyLine, Change, Plan } from "../../contract/index.ts";
 import { badRequest, ConsoleError, failureOf, isRefusal, PlanOutdated } from "../base/console-error.ts";
 import { type Asked, requireWritable } from "../requests/router.ts";
-import { type Planned, type Planner, regretMs } from "./planned.ts";
+import { isOutdated } from "./outdated.ts";
+import { countText, type Planned, type Planner, regretMs, warning } from "./planned.ts";
 
 type Load<Kind extends Change["kind"]> = () => Promise<Planner<Kind>>;
 
 const access = () => import("./access-plans.ts");
+const deletions = () => import("./deletion-plans.ts");
 const groups = () => import("./group-plans.ts");
 const ksql = () => import("./ksql-plans.ts");
 const replicas = () => import("./replica-plans.ts");
@@ -18,13 +21,14 @@ const services = () => import("./service-plans.ts");
 const settings = () => import("./setting-plans.ts");
 const sql = () => import("./sql-plans.ts");
 const topics = () => import("./topic-plans.ts");
+const transactions = () => import("./transaction-plans.ts");
 
 /** The code of each planner is loaded when it is first needed, because most users of a console only look. */
 const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "topic.create": async () => (await topics()).planCreate,
-  "topic.delete": async () => (await topics()).planDelete,
+  "topic.delete": async () => (await deletions()).planTopicDeletion,
   "topic.addPartitions": async () => (await topics()).planAddPartitions,
-  "records.delete": async () => (await topics()).planDeleteRecords,
+  "records.delete": async () => (await deletions()).planRecordDeletion,
   "records.send": async () => (await sending()).planSend,
   "deadLetters.send": async () => (await sending()).planDeadLetters,
   settings: async () => (await settings()).planSettings,
@@ -40,7 +44,7 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "user.setPassword": async () => (await access()).planPassword,
   "user.delete": async () => (await access()).planDeleteUsers,
   "quota.set": async () => (await access()).planQuota,
-  "transaction.abort": async () => (await replicas()).planAbort,
+  "transaction.abort": async () => (await transactions()).planAbort,
   "schema.register": async () => (await services()).planSchema,
   "schema.delete": async () => (await services()).planDeleteSchema,
   "schema.setCompatibility": async () => (await services()).planCompatibility,
@@ -52,7 +56,9 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
 };
 
 interface PendingPlan extends Planned {
-  readonly kind: Change["kind"];
+  readonly change: Change;
+  /** Whether the sheet says that records which arrive meanwhile are included. */
+  readonly mayGrow: boolean;
   readonly session: string;
   readonly untilMs: number;
 }
@@ -61,6 +67,13 @@ const livesMs = 600_000;
 const plansMax = 1_000;
 const thingsMax = 1_000;
 const tickMs = 1_000;
+/** How long one request waits for members to leave their group. The page then sends the request again. */
+const waitMsMax = 25_000;
+
+async function plannedOf(asked: Asked, change: Change): Promise<Planned> {
+  const planner = (await planners[change.kind]()) as Planner<Change["kind"]>;
+  return planner(asked, change);
+}
 
 type Ports = Pick<ServiceContext, "audit" | "clock" | "random">;
 
@@ -87,17 +100,38 @@ export class Plans {
     );
     if (things > thingsMax)
       throw new ConsoleError("LIMIT", `the plan has ${things} changes; ${thingsMax} are allowed`, "make several plans");
-    const plan = (await planners[kind]()) as Planner<Change["kind"]>;
-    const made = await plan(asked, change);
-    const planned = made.sheet.delayMs === 0 ? made : { ...made, sheet: { ...made.sheet, delayMs: this.#delayMs } };
+    return this.#keep(asked, change, await plannedOf(asked, change), false);
+  }
+
+  #keep(asked: Asked, change: Change, made: Planned, mayGrow: boolean): Plan {
+    const { delayMs, effects, refused } = made.sheet;
+    const sheet = {
+      ...made.sheet,
+      delayMs: delayMs === 0 ? 0 : this.#delayMs,
+      effects: mayGrow ? [warning(made.growing!.warning), ...effects] : effects,
+    };
     const { clock, random } = this.#ports;
-    const untilMs = clock.wallMs() + livesMs;
-    if (planned.sheet.refused.some(isRefusal)) this.#audit(asked, kind, planned, false);
-    if (planned.sheet.refused.length > 0) return { ...planned.sheet, id: null, untilMs, change: kind };
+    const plan = { ...sheet, untilMs: clock.wallMs() + livesMs, change: change.kind };
+    if (refused.some(isRefusal)) this.#audit(asked, change.kind, made, false);
+    if (refused.length > 0) return { ...plan, id: null };
     const id = Buffer.from(random.bytes(16)).toString("base64url");
-    this.#plans.set(id, { ...planned, kind, session: asked.session, untilMs: clock.monotonicMs() + livesMs });
+    const untilMs = clock.monotonicMs() + livesMs;
+    this.#plans.set(id, { ...made, sheet, change, mayGrow, session: asked.session, untilMs });
     if (this.#plans.size > plansMax) this.#plans.delete(this.#plans.keys().next().value!);
-    return { ...planned.sheet, id, untilMs, change: kind };
+    return { ...plan, id };
+  }
+
+  /** Throws PlanOutdated, with a new plan, if the change would no longer do what the plan says. */
+  async #requireCurrent(asked: Asked, plan: PendingPlan): Promise<void> {
+    const isCurrent = await plan.isCurrent?.();
+    if (isCurrent === true) return;
+    const forNamesake = (await plan.changeNow?.()) ?? null;
+    const change = forNamesake ?? plan.change;
+    const now = await plannedOf(asked, change);
+    if (forNamesake !== null) throw new PlanOutdated(this.#keep(asked, change, now, false), true);
+    if (isCurrent === undefined && !isOutdated(plan, now, plan.mayGrow)) return;
+    const hasGrown = (now.growing?.count ?? 0) > (plan.growing?.count ?? 0);
+    throw new PlanOutdated(this.#keep(asked, change, now, plan.mayGrow || hasGrown), false);
   }
 
   async *apply(asked: Asked): AsyncGenerator<ApplyLine | null> {
@@ -114,13 +148,10 @@ export class Plans {
     if (plan.sheet.typed !== null && typed?.trim() !== plan.sheet.typed)
       throw badRequest(`this needs ${JSON.stringify(plan.sheet.typed)} to be typed first`);
     this.#plans.delete(id);
-    const changeNow = (await plan.changeNow?.()) ?? null;
-    if (changeNow !== null) throw new PlanOutdated(await this.make({ ...asked, body: changeNow }));
-    const isStopped = yield* this.#countDown(asked, plan.sheet.delayMs);
-    if (isStopped) return;
-    let [hasBegun, isDone, isRefused] = [false, false, false];
+    let [isAnswering, hasBegun, isDone, isRefused] = [false, false, false, false];
     try {
-      for await (const line of plan.apply(asked)) {
+      for await (const line of this.#run(asked, plan)) {
+        isAnswering = true;
         hasBegun ||= line.kind === "step";
         isDone ||= line.kind === "end" && (line.outcome === "done" || line.outcome === "partly");
         isRefused ||= line.kind === "failure" && isRefusal(line.error);
@@ -130,6 +161,10 @@ export class Plans {
         yield null;
       }
     } catch (error) {
+      if (error instanceof PlanOutdated) {
+        if (!isAnswering) throw error;
+        yield { kind: "replanned", plan: error.failure.plan };
+      }
       isRefused ||= isRefusal(failureOf(error));
       yield { kind: "failure", about: plan.sheet.title, error: failureOf(error) };
       yield hasBegun
@@ -137,25 +172,39 @@ export class Plans {
         : { kind: "end", outcome: "failed", text: "Nothing was changed." };
     } finally {
       // This also runs if the page has closed the request meanwhile.
-      if (hasBegun || isDone) this.#audit(asked, plan.kind, plan, true);
-      if (isRefused) this.#audit(asked, plan.kind, plan, false);
+      if (hasBegun || isDone) this.#audit(asked, plan.change.kind, plan, true);
+      if (isRefused) this.#audit(asked, plan.change.kind, plan, false);
     }
+  }
+
+  /** Whatever precedes the change, and the change. Closing the request before it begins stops it. */
+  async *#run(asked: Asked, plan: PendingPlan): AsyncGenerator<ApplyLine> {
+    const { signal, view } = asked;
+    const { clock, timers } = view.parts;
+    // Nobody should sit through a countdown for a plan that is outdated already.
+    if (plan.sheet.delayMs > 0) await this.#requireCurrent(asked, plan);
+    for (let leftMs = plan.sheet.delayMs; leftMs > 0 && !signal.aborted; leftMs -= tickMs) {
+      yield { kind: "countdown", leftMs };
+      await sleep(timers, tickMs);
+    }
+    const startedMs = clock.monotonicMs();
+    while (!signal.aborted) {
+      const members = (await plan.waitsFor?.()) ?? [];
+      if (members.length === 0) break;
+      yield { kind: "waiting", for: members };
+      if (clock.monotonicMs() - startedMs > waitMsMax) {
+        const text = `${countText(members.length, "member still runs", "members still run")}.`;
+        return yield { kind: "end", outcome: "waiting", text };
+      }
+      await sleep(timers, tickMs);
+    }
+    if (!signal.aborted) await this.#requireCurrent(asked, plan);
+    if (!signal.aborted) yield* plan.apply(asked);
   }
 
   /** The change `topic.addPartitions` is the operation `add-partitions` on the type `topic`. */
   #audit({ userName }: Asked, kind: Change["kind"], { audited, sheet }: Planned, allowed: boolean): void {
     const [type = kind, operation = "change"] = kind.replace(/[A-Z]/g, "-$&").toLowerCase().split(".");
     for (const name of audited ?? [sheet.title]) this.#ports.audit.access(userName, { type, operation, name }, allowed);
-  }
-
-  /** Counts down before a change that cannot be undone. Returns true if the page has closed the request meanwhile. */
-  async *#countDown({ signal, view }: Asked, delayMs: number): AsyncGenerator<ApplyLine | null, boolean> {
-    for (let leftMs = delayMs; leftMs > 0; leftMs -= tickMs) {
-      yield { kind: "countdown", leftMs };
-      yield null;
-      await sleep(view.parts.timers, tickMs);
-      if (signal.aborted) return true;
-    }
-    return signal.aborted;
   }
 }

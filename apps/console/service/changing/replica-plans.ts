@@ -1,10 +1,11 @@
-// Plans for electing leaders, moving replicas, and aborting transactions that hang.
+// Plans for electing leaders and moving replicas.
 import { sleep } from "@blumfeld/core/base";
 import type { ApplyLine, Place } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { movesPage } from "../cluster/cluster-pages.ts";
-import { countText, info, loss, one, outcomes, type Planner, regretMs, sheet, warning } from "./planned.ts";
+import { topicIds } from "./outdated.ts";
+import { countText, info, loss, outcomes, type Planner, regretMs, sheet, warning } from "./planned.ts";
 
 const options = { timeoutMs: 15_000 };
 /** How long a request reports the progress of a move. After that, the move goes on without it, and `api/moves` shows it. */
@@ -34,6 +35,7 @@ export const planElection: Planner<"leaders.elect"> = async ({ view }, { electio
           : topics.map((topic) => blum("cluster", "elect", topic, ...flags)),
       delayMs: isUnclean ? regretMs : 0,
     }),
+    facts: await topicIds(view.admin, topics),
     async *apply() {
       const elected = await view.admin.electLeaders(election, partitions, options);
       const needed = elected.filter(({ error }) => error?.code !== "ELECTION_NOT_NEEDED");
@@ -96,6 +98,7 @@ export const planReplicas: Planner<"replicas.move"> = async ({ view }, { moves }
       commands: isCancel ? [blum("cluster", "moves", "--cancel")] : commandsFor(places),
       undo: isCancel ? null : commandsFor(places.map((place) => ({ ...place, replicas: place.present }))).join("\n"),
     }),
+    facts: [[...described.values()].map(({ id }) => id), places],
     async *apply({ signal }): AsyncGenerator<ApplyLine> {
       const altered = await admin.alterReassignments(places, options);
       const failed = altered.filter(({ error }) => error !== null);
@@ -121,25 +124,5 @@ export const planReplicas: Planner<"replicas.move"> = async ({ view }, { moves }
         await sleep(timers, lookEveryMs);
       }
     },
-  };
-};
-
-export const planAbort: Planner<"transaction.abort"> = async ({ view }, { at }) => {
-  const { offset, partition, topic } = at;
-  return {
-    sheet: sheet(`Abort the transaction at ${topic}-${partition}`, {
-      effects: [
-        loss("The records of this transaction are never seen by readers of committed records."),
-        info("Readers that wait behind it continue."),
-      ],
-      commands: [blum("transaction", "abort", "--topic", topic, "--partition", partition, "--start-offset", offset)],
-      delayMs: regretMs,
-    }),
-    apply: () =>
-      one(
-        `${topic}-${partition}`,
-        () => view.admin.abortTransaction({ topic, partition }, offset, options),
-        "The transaction is aborted.",
-      ),
   };
 };

@@ -1,13 +1,15 @@
 // Plans that write records: new ones, copies of others, and dead letters that go back to their topics.
 
-import { Producer, type ProducerRecord, replayDeadLetters } from "@blumfeld/client";
+import { type Admin, Producer, type ProducerRecord, replayDeadLetters, type TopicDescription } from "@blumfeld/client";
 import { shellWord } from "@blumfeld/core/base";
+import { offsetsAt } from "@blumfeld/operations/groups/offsets";
 import type { ApplyLine, NewBytes, NewRecord, Place } from "../../contract/index.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { readRecord } from "../records/one-record.ts";
 import type { Asked } from "../requests/router.ts";
 import { encodeWithSchema } from "../schemas/record-encoding.ts";
+import { topicIds } from "./outdated.ts";
 import { countText, info, type Planner, refusal, sheet, warning } from "./planned.ts";
 
 export const recordBytesMax = 50 * 1024 * 1024;
@@ -132,6 +134,13 @@ function lineOf({ headers, key, partition, timestamp, value }: ProducerRecord): 
   return JSON.stringify({ key: json(key), value: json(value), headers: pairs, partition, timestamp });
 }
 
+/** False if the user may not read the topic's settings. */
+async function isCompacted(admin: Admin, name: string): Promise<boolean> {
+  const options = { keys: ["cleanup.policy"], timeoutMs: 10_000 };
+  const [described] = await admin.describeConfigs([{ type: "topic", name }], options);
+  return described?.entries[0]?.value?.includes("compact") === true;
+}
+
 export const planSend: Planner<"records.send"> = async (asked, { records, topic }) => {
   if (!Array.isArray(records) || records.length === 0) throw badRequest("there is no record to send");
   if (records.length > recordsMax)
@@ -153,8 +162,9 @@ export const planSend: Planner<"records.send"> = async (asked, { records, topic 
     }
   }
   const size = made.reduce((sum, record) => sum + sizeOf(record), 0);
-  const isDeletion =
-    made.some(({ value }) => value === null) && asked.view.topics.settingsOf(topic)?.isCompacted === true;
+  const { admin } = asked.view;
+  const deletesKey = async () => made.some(({ value }) => value === null) && (await isCompacted(admin, topic));
+  const isDeletion = await deletesKey();
   const command =
     size > commandBytesMax
       ? `${blum("produce", topic, "--input", "json")} < records.jsonl`
@@ -168,6 +178,7 @@ export const planSend: Planner<"records.send"> = async (asked, { records, topic 
       commands: [command],
       refused,
     }),
+    isCurrent: async () => (await topicIds(admin, [topic]))[0] === described!.id && (await deletesKey()) === isDeletion,
     async *apply(): AsyncGenerator<ApplyLine> {
       const producer = new Producer({
         ...asked.view.parts.options,
@@ -188,22 +199,39 @@ export const planSend: Planner<"records.send"> = async (asked, { records, topic 
   };
 };
 
+/** How many offsets of a dead-letter topic lie behind the place that the replays have reached. */
+async function waitingLetters(admin: Admin, { name: topic, partitions }: TopicDescription): Promise<number> {
+  const places = partitions.map(({ partition }) => ({ topic, partition }));
+  const [firsts, ends, replayed] = await Promise.all([
+    offsetsAt(admin, places, "earliest"),
+    offsetsAt(admin, places, "latest"),
+    admin.listGroupOffsets(`${topic}.replay`),
+  ]);
+  return places.reduce((sum, { partition }, at) => {
+    const reached = replayed.find((one) => one.topic === topic && one.partition === partition)?.offset ?? 0;
+    return sum + Math.max(0, ends[at]! - Math.max(firsts[at]!, reached));
+  }, 0);
+}
+
 export const planDeadLetters: Planner<"deadLetters.send"> = async (asked, { records, topic }) => {
   const { admin, options, random } = asked.view.parts;
   const [described] = await admin.describeTopics([topic], { timeoutMs: 10_000 });
   if (described!.error !== null) throw described!.error;
   const wanted =
     records === undefined ? null : new Set(records.map(({ offset, partition }) => `${partition}@${offset}`));
+  const count = wanted?.size ?? (await waitingLetters(admin, described!));
   return {
     sheet: sheet(`Send dead letters of ${topic} again`, {
       effects: [
         info(
-          `${wanted === null ? "All that were not sent back yet" : countText(wanted.size, "record")} go to the topics where they failed, without the headers that describe the failure.`,
+          `${wanted === null ? `All that were not sent back yet, up to ${countText(count, "record")},` : countText(wanted.size, "record")} go to the topics where they failed, without the headers that describe the failure.`,
         ),
         warning("Fix the cause first, or they come back."),
       ],
       commands: [blum("topic", "replay", topic)],
     }),
+    facts: described!.id,
+    growing: { count, warning: "Dead letters are still arriving. Those that arrive until you confirm are sent too." },
     async *apply({ signal }): AsyncGenerator<ApplyLine> {
       // If the user has chosen only some of the dead letters, they are read with a group id of their own. With the usual group id, the others would count as
       // sent back, too.

@@ -29,6 +29,13 @@ const writeFile = (name: string, text: string): string => `printf '%s' ${shellWo
 /** The address of a path in the registry, for `curl`. As with `blum schema`, the variable BLUM_REGISTRY can name another registry than the console's. */
 const curlAddress = ({ url }: Target, path: string): string => `\${BLUM_REGISTRY:-${shellWord(url)}}${shellWord(path)}`;
 
+/** Null for what the user may change but not read, and for what does not exist. */
+const ifKnown = <Value>(read: Promise<Value>): Promise<Value | null> =>
+  read.catch((error: { readonly status?: number }) => {
+    if (error.status === 403 || error.status === 404) return null;
+    throw error;
+  });
+
 export const planSchema: Planner<"schema.register"> = async (asked, { references = [], subject, text, type }) => {
   if (!isType(type))
     throw badRequest(`${type} is not a valid schema type`, `use ${Object.keys(extensions).join(", ")}`);
@@ -56,6 +63,7 @@ export const planSchema: Planner<"schema.register"> = async (asked, { references
         field: path,
       })),
     }),
+    facts: await ifKnown(registry.versions(subject)),
     apply: () => one(subject, () => registry.register(subject, schema), `Registered a version of ${subject}.`),
   };
 };
@@ -63,9 +71,15 @@ export const planSchema: Planner<"schema.register"> = async (asked, { references
 export const planDeleteSchema: Planner<"schema.delete"> = async (asked, { subject, version }) => {
   const target = targetOf(asked);
   const path = `/subjects/${encodeURIComponent(subject)}${version === null ? "" : `/versions/${version}`}`;
+  const registry = registryOf(asked);
+  const versions = version === null ? ((await ifKnown(registry.versions(subject))) ?? []) : [];
+  // After a permanent deletion, the numbers of versions are given out again.
+  const newest = await ifKnown(registry.version(subject, version ?? "latest"));
   return {
+    facts: newest?.id,
     sheet: sheet(version === null ? `Delete schema ${subject}` : `Delete version ${version} of ${subject}`, {
       effects: [
+        ...(versions.length === 0 ? [] : [info(`These versions are deleted: ${versions.join(", ")}.`)]),
         warning("New records can no longer be written with it. Old ones can still be read by its id."),
         info("It is kept as deleted, and can be registered again."),
       ],
@@ -88,10 +102,13 @@ export const planCompatibility: Planner<"schema.setCompatibility"> = async (aske
   const body = level === null ? undefined : { compatibility: level };
   const method = level === null ? "DELETE" : "PUT";
   const data = body === undefined ? "" : ` -H 'content-type: application/json' -d ${shellWord(JSON.stringify(body))}`;
+  const present = (await ifKnown(registryCall(target, "GET", path))) as { readonly compatibilityLevel?: string } | null;
+  const before = present?.compatibilityLevel;
   return {
     sheet: sheet(`Compatibility of ${subject ?? "all subjects"}`, {
       effects: [
         info(level === null ? "The registry's own level applies." : `New versions have to be compatible by ${level}.`),
+        ...(before === undefined ? [] : [info(`So far its level is ${before}.`)]),
       ],
       commands: [`curl -X ${method} ${curlAddress(target, path)}${data}`],
     }),
@@ -99,6 +116,15 @@ export const planCompatibility: Planner<"schema.setCompatibility"> = async (aske
       one(subject ?? "all subjects", () => registryCall(target, method, path, body), "The level applies from now on."),
   };
 };
+
+function differencesOf(before: Readonly<Record<string, string>>, after: Readonly<Record<string, string>>): string[] {
+  const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter((key) => key !== "name").sort();
+  return keys.flatMap((key) => {
+    const [from, to] = [before[key], after[key]].map((value) => (value == null ? null : String(value)));
+    const shown = (value: string | null | undefined): string => (value == null ? "nothing" : shownValue(key, value));
+    return from === to ? [] : [`${key} changes from ${shown(from)} to ${shown(to)}.`];
+  });
+}
 
 export const planConnector: Planner<"connector.save"> = async (asked, { config: sent, name }) => {
   const connect = connectOf(asked);
@@ -120,7 +146,9 @@ export const planConnector: Planner<"connector.save"> = async (asked, { config: 
   );
   return {
     sheet: sheet(`${isNew ? "Create" : "Change"} connector ${name}`, {
-      effects: [info(isNew ? "It starts at once." : "Its tasks start again with the new settings.")],
+      effects: isNew
+        ? [info("It starts at once.")]
+        : [...differencesOf(present, config).map(info), info("Its tasks start again with the new settings.")],
       commands: [
         writeFile(`${name}.json`, JSON.stringify({ name, config: shown })),
         blum("connector", "create", `${name}.json`),
@@ -130,6 +158,7 @@ export const planConnector: Planner<"connector.save"> = async (asked, { config: 
         value.errors.map((error) => refusal(badRequest(withoutUrlSecrets(error)), value.name)),
       ),
     }),
+    facts: present,
     apply: () =>
       one(
         name,
@@ -220,6 +249,7 @@ export const planConnectorAction: Planner<"connector.act"> = async (asked, { act
       commands: [blum("connector", verb, name, ...flags)],
       delayMs: isLoss ? regretMs : 0,
     }),
+    facts: await ifKnown(presentConfig(connect, name)),
     apply: () => one(name, () => connect.call(method, pathOf(name) + path), `${name} ${done}.`),
   };
 };

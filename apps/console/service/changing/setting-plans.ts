@@ -4,6 +4,7 @@ import type { Setting } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { readSettings, settingsOwners } from "../topics/settings-page.ts";
+import { topicIds } from "./outdated.ts";
 import { info, outcomes, type Planner, refusal, sheet, warning } from "./planned.ts";
 
 const options = { timeoutMs: 15_000 };
@@ -41,15 +42,15 @@ export const planSettings: Planner<"settings"> = async ({ view }, { names, type,
       return info(`${from} to ${shown(setting, setting?.inherited ?? null)}, which comes from elsewhere.`);
     }),
   );
-  const isShorter = wanted.some(([key, value]) => {
-    const old = Number(before.get(names[0]!)!.get(key)?.value);
-    return (
+  const isShorter = wanted.some(
+    ([key, value]) =>
       /^(log\.)?retention\.(ms|bytes|hours|minutes)$/.test(key) &&
-      value !== null &&
-      Number(value) >= 0 &&
-      (old < 0 || Number(value) < old)
-    );
-  });
+      [...before.values()].some((settings) => {
+        const setting = settings.get(key);
+        const [old, next] = [Number(setting?.value), Number(value ?? setting?.inherited ?? -1)];
+        return next >= 0 && (old < 0 || next < old);
+      }),
+  );
   const line = (name: string, pairs: readonly (readonly [string, string | null])[]): string => {
     const target =
       type === "broker" && name === "" ? ["cluster"] : [type === "clientMetrics" ? "client-metrics" : type, name];
@@ -86,6 +87,7 @@ export const planSettings: Planner<"settings"> = async ({ view }, { names, type,
       undo: backwards.join("\n"),
       refused: checked.flatMap(({ error }) => (error === null ? [] : [refusal(error, single)])),
     }),
+    facts: type === "topic" ? await topicIds(admin, names) : null,
     async *apply() {
       const altered = await admin.alterConfigs(alterations, options);
       view.topics.settings.outdate();

@@ -18,7 +18,7 @@ import type { ClusterView } from "../watch/cluster-view.ts";
 import { groupTypeOf } from "../watch/group-list.ts";
 import { groupRow } from "../watch/group-watch.ts";
 import { partitionEnds } from "../watch/partition-ends.ts";
-import { openTransactionAt } from "./open-transaction.ts";
+import { type OpenTransaction, openTransactionAt } from "./open-transaction.ts";
 import { streamsProgram } from "./streams-program.ts";
 import { keptOffsets } from "./undo.ts";
 
@@ -47,7 +47,10 @@ export async function groupPage(view: ClusterView, id: string): Promise<GroupPag
     return member === undefined ? one : { ...one, member: member.id, host: member.host };
   });
   const now = { ...listed, state: listed.state };
-  const row = await rowOf(view, now, owned, members.value?.members.length ?? null);
+  const held = owned.find(({ state }) => state === "transaction");
+  const open = held === undefined ? null : await openTransactionAt(admin, held, held.committed!);
+  const transaction = open === null ? null : { ...open, topic: held!.topic, partition: held!.partition };
+  const row = rowOf(view, now, owned, members.value?.members.length ?? null, transaction);
   const { value: kept } = undo;
   return {
     row,
@@ -68,6 +71,7 @@ export async function groupPage(view: ClusterView, id: string): Promise<GroupPag
       row.cause?.kind === "stuck"
         ? await partOf(view.parts, () => waitingRecord(view, row.cause as WaitingPlace))
         : noWaiting,
+    transaction,
     history: historyOf(view, id),
     undo: { ...undo, value: kept === null ? null : { movedMs: kept.atMs, partitions: kept.before.length } },
     streams: type === "streams" ? await partOf(view.parts, () => streamsProgram(view, id)) : null,
@@ -170,19 +174,18 @@ async function partitionsOf(view: ClusterView, type: GroupType, id: string): Pro
 }
 
 /** Makes the group's row from current figures. If an open transaction holds the group's consumers back, the row names this transaction. */
-async function rowOf(
+function rowOf(
   view: ClusterView,
   listed: ListedGroup,
   partitions: readonly GroupPartition[],
   members: number | null,
+  transaction: (OpenTransaction & Place) | null,
 ) {
   const { groupId: id } = listed;
   const { groups, parts } = view;
   const row = groupRow(listed, groups.stateOf(id), groups.behind.counts(id).slice(-12));
   const nowMs = parts.clock.wallMs();
   const late = partitions.filter(({ behind }) => (behind ?? 0) > 0);
-  const held = late.find(({ state }) => state === "transaction");
-  const transaction = held === undefined ? null : await openTransactionAt(parts.admin, held, held.committed!);
   const behindMs = late.reduce<number | null>(
     (most, one) => (one.behindMs === null ? most : Math.max(most ?? 0, one.behindMs)),
     null,
@@ -199,7 +202,9 @@ async function rowOf(
       committed: committed ?? 0,
       stillSinceMs: stillSinceMs ?? nowMs,
       transaction:
-        state === "transaction" && held?.topic === topic && held.partition === partition ? transaction : null,
+        state === "transaction" && transaction?.topic === topic && transaction.partition === partition
+          ? transaction
+          : null,
     })),
     partitionCount: partitions.length,
     written: groups.written.rate(id),

@@ -3,9 +3,11 @@ import type { Admin } from "@blumfeld/client";
 import type { Place } from "../../contract/index.ts";
 
 export interface OpenTransaction {
-  /** The transactional id. Null if no coordinator lists the producer, or if the user may not see it. */
+  /** The transactional id. Null if no coordinator knows of the transaction, or if the user may not see it. */
   readonly id: string | null;
   readonly sinceMs: number | null;
+  /** The offset of its first record in the partition. Null if the user may not see it. */
+  readonly offset: number | null;
 }
 
 /** Returns the open transaction that holds back consumers at this offset. Null if no transaction is open in the partition any more. */
@@ -23,11 +25,14 @@ export async function openTransactionAt(
     const found = open ?? producers.find(({ transactionStartOffset }) => transactionStartOffset !== null);
     if (found === undefined) return null;
     const [listed] = await admin.listTransactions({ producerIds: [found.producerId] }, options);
-    if (listed === undefined) return { id: null, sinceMs: found.lastTimestampMs };
-    const { startMs } = await admin.describeTransaction(listed.transactionalId, options);
-    return { id: listed.transactionalId, sinceMs: startMs };
+    const hanging = { id: null, sinceMs: found.lastTimestampMs, offset: found.transactionStartOffset };
+    if (listed === undefined) return hanging;
+    const { partitions, startMs } = await admin.describeTransaction(listed.transactionalId, options);
+    // If the coordinator does not know of this partition, ending the id's transaction would not end this one.
+    if (!partitions.some((one) => one.topic === topic && one.partition === partition)) return hanging;
+    return { ...hanging, id: listed.transactionalId, sinceMs: startMs };
   } catch {
     // The user may not see which transaction is open. The page then still says that an open transaction holds the group back.
-    return { id: null, sinceMs: null };
+    return { id: null, sinceMs: null, offset: null };
   }
 }

@@ -32,7 +32,11 @@ export function pageGuard({ hosts, isLoginNeeded = false }: GuardOptions): (requ
     const site = headers["sec-fetch-site"];
     const isOwn = headers.origin === undefined ? site === undefined : guard.isOwnPage(headers);
     if (!isOwn || (site !== undefined && site !== "same-origin"))
-      throw new ConsoleError("FOREIGN_PAGE", "only the console's own page may send this request");
+      throw new ConsoleError(
+        "FOREIGN_PAGE",
+        "only the console's own page may send this request",
+        `behind a proxy, keep the browser's Host header, or send it as X-Forwarded-Host and list the name in ${hostsSetting}`,
+      );
     if (!/^application\/json\s*(;|$)/i.test(headers["content-type"] ?? ""))
       throw new ConsoleError("FOREIGN_PAGE", "the request has to be of the type application/json");
   };

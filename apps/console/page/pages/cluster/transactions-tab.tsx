@@ -8,8 +8,9 @@ import { useStore } from "../../lib/store.ts";
 import { duration } from "../../lib/time.ts";
 import { Empty, FailureNotice, Mark, Waiting } from "../../parts/notice.tsx";
 import { type Column, Table } from "../../parts/table.tsx";
+import { AbortTransaction } from "./abort-transaction.tsx";
 
-const columns: readonly Column<TransactionRow>[] = [
+const columnsOf = (reload: () => void): Column<TransactionRow>[] => [
   { id: "id", title: "Transactional id", cell: (row) => <span title={row.id}>{row.id}</span> },
   {
     id: "state",
@@ -46,6 +47,13 @@ const columns: readonly Column<TransactionRow>[] = [
     priority: 3,
     cell: (row) => row.coordinator,
   },
+  {
+    id: "abort",
+    title: "Action",
+    width: "88px",
+    isRight: true,
+    cell: ({ id, state }) => state === "Ongoing" && <AbortTransaction which={{ id }} label="Abort…" onDone={reload} />,
+  },
 ];
 
 const isLong = (row: TransactionRow): boolean => row.startedMs !== null && serviceNow() - row.startedMs > 60_000;
@@ -69,7 +77,9 @@ export function TransactionsTab() {
       />
       {failure !== null && <FailureNotice failure={failure} retry={reload} />}
       {value === undefined && failure === null && <Waiting lines={4} />}
-      {rows.length > 0 && <Table caption="Transactions" columns={columns} rows={rows} keyOf={(row) => row.id} />}
+      {rows.length > 0 && (
+        <Table caption="Transactions" columns={columnsOf(reload)} rows={rows} keyOf={(row) => row.id} />
+      )}
       {value?.errors.map((error) => (
         <FailureNotice key={error.message} failure={error} />
       ))}

@@ -16,6 +16,7 @@ import { LineChart } from "../../parts/charts.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Menu } from "../../parts/menu.tsx";
 import { Empty, FailureNotice, Notice, PartState, Waiting } from "../../parts/notice.tsx";
+import { AbortTransaction } from "../cluster/abort-transaction.tsx";
 import { causeLevel, causeText } from "./cause-text.ts";
 import { GroupPartitions } from "./group-partitions.tsx";
 import { typeNames } from "./groups-page.tsx";
@@ -45,7 +46,8 @@ export function GroupPage({ id }: { id: string }) {
       {group === undefined && failure === null && <Waiting lines={8} />}
       {group !== undefined && (
         <div class="stack">
-          <Answer group={group} />
+          <Answer group={group} reload={reload} />
+          <Transaction group={group} reload={reload} />
           {group.streams !== null && <StreamsView part={group.streams} />}
           <div class="cards wide-first">
             <section class="card">
@@ -141,7 +143,7 @@ function Head({ id, group, reload }: { id: string; group: Group | undefined; rel
 }
 
 /** The first thing on the page: why the group is behind. */
-function Answer({ group }: { group: Group }) {
+function Answer({ group, reload }: { group: Group; reload: () => void }) {
   const { row, waiting } = group;
   const zone = useStore(timeZone);
   const now = serviceNow();
@@ -165,7 +167,23 @@ function Answer({ group }: { group: Group }) {
             {record.usualBytes !== null && `, others about ${bytes(record.usualBytes)}`}.{" "}
             <a href={hrefOf({ kind: "topic", name: record.topic, partition: record.partition, offset: record.offset })}>
               Open it
-            </a>
+            </a>{" "}
+            <Button
+              look="small"
+              permission={group.can.moveOffsets}
+              onClick={() =>
+                openDialog((close) => (
+                  <MoveOffsets
+                    group={row.id}
+                    start={{ topic: record.topic, partition: record.partition, offset: record.offset + 1 }}
+                    onClose={close}
+                    onDone={reload}
+                  />
+                ))
+              }
+            >
+              Skip it…
+            </Button>
           </p>
         )}
         {(row.lost ?? 0) > 0 && (
@@ -198,6 +216,21 @@ function Answer({ group }: { group: Group }) {
         </Notice>
       )}
     </>
+  );
+}
+
+function Transaction({ group: { transaction }, reload }: { group: Group; reload: () => void }) {
+  if (transaction == null) return null;
+  const { id, offset, partition, topic } = transaction;
+  const which = id !== null ? { id } : offset !== null ? { at: { topic, partition, offset } } : null;
+  return (
+    <Notice
+      level="info"
+      action={which && <AbortTransaction which={which} label="Abort the transaction…" onDone={reload} />}
+    >
+      {id === null ? "A transaction" : `The transaction of ${id}`} is open in {nameOf(transaction)}
+      {offset !== null && ` from offset ${count(offset)} on`}. Readers of committed records wait until it ends.
+    </Notice>
   );
 }
 
