@@ -81,6 +81,8 @@ export async function fillAll(lab: ConsoleLab): Promise<readonly ShownPage[]> {
   const [job] = (await client.get("api/jobs")).rows;
   return [
     ...clusterPages,
+    // The filter leaves out the producers of `fillShop`, which are shown for ten minutes.
+    ["pipeline", "#/pipeline?q=archive", ".station.is-file"],
     ["schemas", "#/schemas", "td .opener"],
     ["schema", "#/schemas?subject=invoices-value", ".verdict"],
     ["connectors", "#/connectors", "td .opener"],

@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Consumer, Producer } from "@blumfeld/client";
 import { describe, test } from "vitest";
-import { pictureOf } from "../../../support/console/browser.ts";
+import { openPage, pictureOf, startBrowser } from "../../../support/console/browser.ts";
 import { ConsoleClient } from "../../../support/console/console-client.ts";
 import { fillShop } from "../../../support/console/shop.ts";
+import { startDemo } from "./demo.ts";
 import { labFor } from "./suite.ts";
 
 const pictures = fileURLToPath(new URL("../../../../docs/console", import.meta.url));
@@ -66,3 +67,21 @@ describe("the documentation of SQL", () => {
     writeFileSync(join(pictures, "sql.webp"), await pictureOf(page));
   }, 120_000);
 });
+
+test("the picture of the demo's pipeline", async () => {
+  await using demo = await startDemo("--set", "console.blumfeld.cluster.label=flower-shop");
+  await using browser = await startBrowser();
+  const { page } = await openPage(browser, demo.link, {
+    viewport: { width: 1440, height: 790 },
+    deviceScaleFactor: 1.5,
+  });
+  await page.goto(demo.link);
+  await page.locator(".station").nth(14).waitFor();
+  await page.locator(".station.problem").waitFor();
+  await page.locator(".station.warning").waitFor();
+  // All lines but that of the dead letters.
+  await page.locator("g.flowing").nth(11).waitFor({ state: "attached" });
+  // The rates settle while the lag grows.
+  await page.locator(".station.problem .lag", { hasText: /[5-9]\d\d/ }).waitFor();
+  writeFileSync(join(pictures, "pipeline.webp"), await pictureOf(page));
+}, 240_000);

@@ -18,6 +18,7 @@ const longFiles = [
   "changing",
   "commands",
   "services",
+  "pipeline",
   "sql",
   "rights",
   "keyboard",

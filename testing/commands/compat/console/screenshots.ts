@@ -12,7 +12,7 @@ export const differingPixelsMax = 12;
 
 const styles = `
   * { font-family: bars !important; font-synthesis: none !important; caret-color: transparent !important; }
-  .chart *, figure .high, .spark, .strip svg, .meter i { visibility: hidden !important; }`;
+  .chart *, figure .high, .spark, .strip svg, .meter i, .flow svg .dots { visibility: hidden !important; }`;
 
 /** What changes from run to run, in the order in which it is replaced: temporary folders, ids, days, ages, and numbers with their units. */
 const changing = [
