@@ -86,10 +86,15 @@ function withFlow(
   const { lag, rate } = model.flowOf(view, user);
   const used = row.type === "sink" ? user.reads : user.writes;
   const isSeen = (topic: string): boolean => view.topics.described.value?.topics.has(topic) === true;
+  // A sink has no offsets before its first commit, but it cannot be behind in topics that never had a record.
+  const hasNothingToRead =
+    row.type === "sink" &&
+    used.length > 0 &&
+    used.every((topic) => view.topics.offsets?.wasEverWritten(topic) === false);
   return {
     // The settings are shown too, so a topic that they name is no secret.
     row: { ...row, rate, topics: used.filter((topic) => isSeen(topic) || row.topics.includes(topic)) },
-    lag,
+    lag: hasNothingToRead ? { records: 0, ms: 0, bytes: null } : lag,
     topics: used.filter(isSeen).map((name) => ({ name, rate: view.topics.written.rate(name) })),
   };
 }

@@ -35,6 +35,11 @@ export class PartitionOffsets {
     return known(this.#at(this.ends, topic, partition));
   }
 
+  wasEverWritten(topic: string): boolean | undefined {
+    const row = this.table.rowOf(topic);
+    return row === undefined ? undefined : this.writtenIn(row) > 0;
+  }
+
   firstOf(topic: string, partition: number): number | undefined {
     return known(this.#at(this.firsts, topic, partition));
   }

@@ -88,8 +88,8 @@ describe("a pipeline of 500 nodes", { timeout: testMsMax }, () => {
       look();
     })`)) as number;
     const usedMs = (await workMs()) - beforeMs;
-    console.log(
-      `500 nodes: shown after ${Math.round(tookMs)} ms, with ${Math.round(usedMs)} ms of work in the browser`,
+    process.stdout.write(
+      `500 nodes: shown after ${Math.round(tookMs)} ms, with ${Math.round(usedMs)} ms of work in the browser\n`,
     );
     expect(usedMs).toBeLessThan(1000);
   });

@@ -104,7 +104,7 @@ function Shown({ hasOnlyFaults, pipeline, text }: { pipeline: Pipeline; text: st
           <Command text="blum start --demo" />
         </Empty>
       )}
-      {unusedTopics > 0 && (
+      {unusedTopics > 0 && part === "" && !hasOnlyFaults && (
         <p class="muted small">
           Not shown: <a href={formatAddress(["topics"])}>{many(unusedTopics, "topic")}</a> without a known writer or
           reader.

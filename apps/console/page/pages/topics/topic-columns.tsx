@@ -167,10 +167,7 @@ export function topicColumns(
 function Users({ row }: { row: TopicRow }) {
   if (row.users === null) return <Wait />;
   const [first] = row.users;
-  if (first === undefined)
-    return (
-      <span class="muted">{row.userCount === null ? "not known" : (row.rate ?? 0) > 0 ? "no reader" : "nobody"}</span>
-    );
+  if (first === undefined) return <span class="muted">{row.userCount === null ? "not known" : "read by nobody"}</span>;
   const more = (row.userCount ?? 1) - 1;
   return (
     <>
