@@ -35,9 +35,12 @@ export class PartitionOffsets {
     return known(this.#at(this.ends, topic, partition));
   }
 
+  /** Undefined if the end of one of its partitions is not known. */
   wasEverWritten(topic: string): boolean | undefined {
     const row = this.table.rowOf(topic);
-    return row === undefined ? undefined : this.writtenIn(row) > 0;
+    if (row === undefined) return undefined;
+    const ends = this.ends.subarray(this.table.starts[row], this.table.starts[row + 1]);
+    return ends.some((end) => known(end) === undefined) ? undefined : ends.some((end) => end > 0);
   }
 
   firstOf(topic: string, partition: number): number | undefined {
