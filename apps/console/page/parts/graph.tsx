@@ -60,7 +60,9 @@ export function Graph({ edges, label, nodes }: GraphProps) {
                   }}
                 >
                   {node.href === undefined ? (
-                    <strong title={hint}>{node.label}</strong>
+                    <strong title={hint}>
+                      {node.label.split(/(?<=[a-z])(?=[A-Z])/).flatMap((word) => [word, <wbr key={word} />])}
+                    </strong>
                   ) : (
                     <a class="cut strong" href={node.href} title={hint}>
                       {node.label}

@@ -84,7 +84,7 @@ function Details({ job }: { job: Job }) {
             nodes={job.steps.map((step) => ({
               id: step.id,
               kind: tableOf(step) === null ? "" : "topic",
-              label: tableOf(step) ?? step.name.replace(/(?<=[a-z])(?=[A-Z])/g, " "),
+              label: tableOf(step) ?? step.name,
               hint: `${step.name}: ${step.details}`,
               figures: figuresOf(step, rates.get(step.id)),
             }))}
