@@ -2,7 +2,7 @@
 // speed.
 
 import type { Admin } from "@blumfeld/client";
-import { sleep } from "@blumfeld/core/base";
+import { groupBy, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
 import type { SingleBar } from "cli-progress";
@@ -12,10 +12,18 @@ const pollMs = 300;
 const rateSettings = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 const replicaSettings = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
+interface Throttled {
+  readonly type: "broker" | "topic";
+  readonly name: string;
+  /** Each throttle setting with the resource's own value; null if it has none. */
+  readonly values: readonly (readonly [string, string | null])[];
+}
+
 export class MoveWatch {
   readonly #io: CliIo;
   readonly #admin: Admin;
   readonly #wanted: readonly PlannedMove[];
+  #before: readonly Throttled[] = [];
 
   constructor(io: CliIo, admin: Admin, wanted: readonly PlannedMove[]) {
     this.#io = io;
@@ -23,33 +31,67 @@ export class MoveWatch {
     this.#wanted = wanted;
   }
 
-  /**
-   * Throttles the replication of the topics whose partitions move. On every broker that loses or gets a replica, the limit applies to all replicas of these
-   * topics.
-   */
+  /** Throttles the replicas that are copied, and remembers the throttles that were there before. */
   async throttle(bytesPerSecond: number): Promise<void> {
-    await this.#alter(String(bytesPerSecond), "*");
+    const copied = this.#wanted.filter(({ from, replicas }) => replicas.some((id) => !from.includes(id)));
+    if (copied.length === 0) return;
+    const brokers = new Set(copied.flatMap(({ from, replicas }) => [...from, ...replicas]));
+    const topics = groupBy(copied, ({ topic }) => topic);
+    // A broker that is down cannot be asked, and copies nothing.
+    const { nodes } = await this.#admin.describeCluster();
+    const resources = [
+      ...nodes
+        .filter(({ nodeId }) => brokers.has(nodeId))
+        .map(({ nodeId }) => ({ type: "broker" as const, name: String(nodeId) })),
+      ...[...topics.keys()].map((name) => ({ type: "topic" as const, name })),
+    ];
+    const described = await this.#admin.describeConfigs(resources, { keys: [...rateSettings, ...replicaSettings] });
+    this.#before = resources.map((resource, at) => {
+      const { entries, error } = described[at]!;
+      if (error !== null) throw error;
+      const own = entries.filter(({ source }) => source === `dynamic-${resource.type}`);
+      const names = resource.type === "broker" ? rateSettings : replicaSettings;
+      return { ...resource, values: names.map((name) => [name, own.find((one) => one.name === name)?.value ?? null]) };
+    });
+    await this.#alter(({ name, type }, setting, before) => {
+      if (type === "broker") return String(bytesPerSecond);
+      if (before?.trim() === "*") return before;
+      const named = topics.get(name)!.flatMap(({ from, partition, replicas }) => {
+        const ids = setting.startsWith("leader") ? from : replicas.filter((id) => !from.includes(id));
+        return ids.map((id) => `${partition}:${id}`);
+      });
+      return [...new Set([...(before ? before.split(",").map((one) => one.trim()) : []), ...named])].join();
+    });
   }
 
-  async liftThrottle(): Promise<void> {
-    await this.#alter(null, null);
-  }
-
-  async #alter(rate: string | null, replicas: string | null): Promise<void> {
+  /** Throttles all replicas of the topics, or with null removes every throttle. For a tool that exits while moves run. */
+  async replaceThrottle(bytesPerSecond: number | null): Promise<void> {
+    const brokers = new Set(this.#wanted.flatMap(({ from, replicas }) => [...from, ...replicas]));
     const topics = new Set(this.#wanted.map(({ topic }) => topic));
-    const brokers = new Set(this.#wanted.flatMap(({ from, replicas: to }) => [...from, ...to]));
-    const changes = (names: readonly string[], value: string | null) =>
-      names.map((name) =>
-        value === null ? { name, operation: "delete" as const } : { name, operation: "set" as const, value },
-      );
-    const altered = await this.#admin.alterConfigs([
-      ...[...brokers].map((id) => ({
-        type: "broker" as const,
-        name: String(id),
-        changes: changes(rateSettings, rate),
+    const unset = (names: readonly string[]) => names.map((name) => [name, null] as const);
+    this.#before = [
+      ...[...brokers].map((id) => ({ type: "broker" as const, name: String(id), values: unset(rateSettings) })),
+      ...[...topics].map((name) => ({ type: "topic" as const, name, values: unset(replicaSettings) })),
+    ];
+    await this.#alter(({ type }) => (bytesPerSecond === null ? null : type === "topic" ? "*" : String(bytesPerSecond)));
+  }
+
+  /** Puts back the settings that `throttle` has found. */
+  async liftThrottle(): Promise<void> {
+    if (this.#before.length > 0) await this.#alter((_resource, _setting, before) => before);
+  }
+
+  async #alter(choose: (resource: Throttled, setting: string, before: string | null) => string | null): Promise<void> {
+    const altered = await this.#admin.alterConfigs(
+      this.#before.map((resource) => ({
+        type: resource.type,
+        name: resource.name,
+        changes: resource.values.map(([name, before]) => {
+          const value = choose(resource, name, before);
+          return value === null ? { name, operation: "delete" as const } : { name, operation: "set" as const, value };
+        }),
       })),
-      ...[...topics].map((name) => ({ type: "topic" as const, name, changes: changes(replicaSettings, replicas) })),
-    ]);
+    );
     const refused = altered.find(({ error }) => error !== null);
     if (refused !== undefined) throw refused.error!;
   }

@@ -1,8 +1,11 @@
 // Tests the commands of `blum cluster` that move replicas and elect leaders, with three nodes in this process.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Admin, Producer } from "@blumfeld/client";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { type RunningCluster, startCluster } from "blumfeld";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runBlum } from "../main.ts";
 
 let cluster: RunningCluster;
@@ -97,20 +100,60 @@ test("a plan moves nothing; --yes moves replicas with their records, and leaders
   expect((await blum("balance")).out).toBe("nothing to move\n");
 });
 
-test("a stop signal gives moves up, and their throttle", { timeout: 120_000 }, async () => {
+test("a stop signal gives moves up, and the earlier throttles return", { timeout: 120_000 }, async () => {
   await admin.createTopic({ name: "heavy", assignments: [[1]] });
   const producer = new Producer({ bootstrapServers: cluster.bootstrap });
   for (let index = 0; index < 40; index++) await producer.send({ topic: "heavy", value: Buffer.alloc(100_000, 1) });
   await producer.close();
+  const [rate, named] = ["follower.replication.throttled.rate", "leader.replication.throttled.replicas"];
+  const resources = [
+    { type: "broker", name: "2" },
+    { type: "topic", name: "heavy" },
+  ] as const;
+  await admin.alterConfigs([
+    { ...resources[0], changes: [{ name: rate, operation: "set", value: "50000000" }] },
+    { ...resources[1], changes: [{ name: named, operation: "set", value: "0:3" }] },
+  ]);
+  const throttles = async () =>
+    (await admin.describeConfigs(resources))
+      .flatMap(({ entries }) =>
+        entries.filter(({ name, source }) => name.includes("throttled") && source.startsWith("dynamic")),
+      )
+      .map(({ name, value }) => `${name}=${value}`);
+  const own = [`${rate}=50000000`, `${named}=0:3`];
+  await expect.poll(throttles, { timeout: 20_000 }).toEqual(own);
   const moving = blum("reassign", "heavy", "2", "--throttle", "1000", "--yes");
   await expect.poll(async () => (await admin.listReassignments()).length, { timeout: 20_000 }).toBe(1);
   onStop();
   expect(await moving).toMatchObject({ code: 130, error: expect.stringContaining("the moves were cancelled") });
   expect(await admin.listReassignments()).toEqual([]);
   expect(await replicasOf("heavy")).toEqual([[1]]);
-  const [settings] = await admin.describeConfigs([{ type: "topic", name: "heavy" }]);
-  const throttled = settings!.entries.filter(({ name, value }) => name.includes("throttled") && value);
-  expect(throttled).toEqual([]);
+  await expect.poll(throttles, { timeout: 20_000 }).toEqual(own);
+});
+
+test("kafka-reassign-partitions leaves its throttle until --verify", { timeout: 120_000 }, async () => {
+  await admin.createTopic({ name: "verified", assignments: [[1]] });
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-moves-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "moves.json");
+  writeFileSync(file, '{"version":1,"partitions":[{"topic":"verified","partition":0,"replicas":[3]}]}');
+  const tool = (...args: string[]) =>
+    blum(
+      "kafka-reassign-partitions",
+      "--bootstrap-server",
+      cluster.bootstrap,
+      "--reassignment-json-file",
+      file,
+      ...args,
+    );
+  const rate = async () => {
+    const keys = ["follower.replication.throttled.rate"];
+    const [entry] = (await admin.describeConfigs([{ type: "broker", name: "3" }], { keys }))[0]!.entries;
+    return entry?.source === "dynamic-broker" ? entry.value : null;
+  };
+  expect(await tool("--execute", "--throttle", "7000000")).toMatchObject({ code: 0 });
+  await expect.poll(rate, { timeout: 30_000 }).toBe("7000000");
+  await expect.poll(() => tool("--verify").then(rate), { timeout: 60_000 }).toBe(null);
 });
 
 test("what does not fit is refused before anything moves", { timeout: 60_000 }, async () => {

@@ -174,7 +174,7 @@ async function execute(io: CliIo, admin: Admin, flags: ReassignFlags, wanted: re
   const moves = wanted.map((place, at): PlannedMove => ({ ...place, from: now[at]!.replicas }));
   if (flags.throttle !== undefined) {
     const bytes = parseWhole("--throttle", flags.throttle, 1);
-    await new MoveWatch(io, admin, moves).throttle(bytes);
+    await new MoveWatch(io, admin, moves).replaceThrottle(bytes);
     io.out(
       `Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.\nThe inter-broker throttle limit was set to ${bytes} B/s\n`,
     );
@@ -234,7 +234,7 @@ async function liftThrottles(io: CliIo, admin: Admin, wanted: readonly Place[]):
     io,
     admin,
     wanted.map((place) => ({ ...place, from: brokers })),
-  ).liftThrottle();
+  ).replaceThrottle(null);
   await throttleDirectoryMoves(admin, brokers, null);
 }
 
