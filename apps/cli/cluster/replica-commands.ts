@@ -1,7 +1,12 @@
 // `blum cluster elect|reassign|balance|moves`: elects leaders and moves replicas. Plans are shown first and carried out only with --yes. A command waits until
 // the moves are done. Moves can be throttled and cancelled.
 import type { Admin, Reassignment, TopicPartitionInput } from "@blumfeld/client";
-import { type PlacedPartition, type PlannedMove, planBalance } from "@blumfeld/operations/cluster/balance-plan";
+import {
+  type PlacedPartition,
+  type PlannedMove,
+  planBalance,
+  planReassignment,
+} from "@blumfeld/operations/cluster/balance-plan";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags, parseWhole, withYes } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -84,33 +89,36 @@ async function reassign(
   flags: MoveFlags & { readonly replicationFactor?: string },
 ): Promise<void> {
   const ids = brokers.split(",").map((text) => parseWhole("<brokers>", text.trim(), 0));
-  await plan(io, flags, async (admin) =>
-    (await placedOf(admin, [topic])).map((one): PlannedMove => {
-      const { replicationFactor } = flags;
-      const count =
-        replicationFactor === undefined
-          ? one.replicas.length
-          : parseWhole("--replication-factor", replicationFactor, 1);
-      if (count > ids.length || new Set(ids).size < ids.length)
-        throw new CliFailure(
-          `${count} replicas do not fit on the brokers ${brokers}`,
-          "name at least as many different brokers as there should be replicas, or lower --replication-factor",
-          exitCode.usage,
-        );
-      const replicas = Array.from({ length: count }, (_, at) => ids[(one.partition + at) % ids.length]!);
-      return { ...one, from: one.replicas, replicas };
-    }),
-  );
+  const count =
+    flags.replicationFactor === undefined ? null : parseWhole("--replication-factor", flags.replicationFactor, 1);
+  await plan(io, flags, async (admin) => {
+    const [placed, nodes] = await Promise.all([placedOf(admin, [topic]), brokersOf(admin)]);
+    const needed = count ?? placed.reduce((most, { replicas }) => Math.max(most, replicas.length), 0);
+    if (needed > ids.length || new Set(ids).size < ids.length)
+      throw new CliFailure(
+        `${needed} replicas do not fit on the brokers ${brokers}`,
+        "name at least as many different brokers as there should be replicas, or lower --replication-factor",
+        exitCode.usage,
+      );
+    // The controller refuses a broker that it does not know.
+    const named = ids.map((id) => nodes.find(({ nodeId }) => nodeId === id) ?? { nodeId: id, rack: null });
+    return planReassignment(placed, named, count);
+  });
 }
+
+const brokersOf = async (admin: Admin) => (await admin.describeCluster({ includeFencedBrokers: true })).nodes;
 
 async function balance(io: CliIo, flags: MoveFlags): Promise<void> {
   await plan(io, flags, async (admin) => {
-    const [topics, { nodes }] = await Promise.all([admin.listTopics(), admin.describeCluster()]);
+    const [topics, nodes] = await Promise.all([admin.listTopics(), brokersOf(admin)]);
     const placed = await placedOf(
       admin,
       topics.map(({ name }) => name),
     );
-    return planBalance(placed, nodes);
+    // Before Kafka 4.0 a cluster does not list its fenced brokers, so one that is missing may only be restarting.
+    const unlisted = new Set(nodes[0]?.isFenced === null ? placed.flatMap(({ replicas }) => replicas) : []);
+    for (const { nodeId } of nodes) unlisted.delete(nodeId);
+    return planBalance(placed, [...nodes, ...[...unlisted].map((nodeId) => ({ nodeId, rack: null, isFenced: true }))]);
   });
 }
 

@@ -1,7 +1,7 @@
 // Runs the checks of `blum doctor` on a healthy broker, on a broker whose advertised address cannot be reached, and on descriptions of clusters with problems.
 import type { PartitionDescription, QuorumDescription } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
-import { checkClock, checkQuorum } from "@blumfeld/operations/doctor/metadata";
+import { checkClock, checkControllerHosts, checkQuorum } from "@blumfeld/operations/doctor/metadata";
 import { checkReplicas } from "@blumfeld/operations/doctor/partitions";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
@@ -98,4 +98,34 @@ test("partitions that lack a leader, replicas, or their preferred leader", () =>
   expect(found({ isr: [1] })).toEqual(["replicas problem"]);
   expect(found({ isr: [1, 2] })).toEqual(["replicas warning"]);
   expect(found({ leader: 2 })).toEqual(["replicas ok", "leaders warning"]);
+
+  const together = (hosts: string, racks = ""): string[] => {
+    const brokers = [...hosts].map((host, at) => ({ nodeId: at + 1, host, rack: racks[at] ?? null }));
+    return checkReplicas([place({})], brokers).flatMap(({ text }) => /on one host|in one rack/.exec(text) ?? []);
+  };
+  expect(together("aaaa")).toEqual([]);
+  expect(together("aabb")).toEqual([]);
+  expect(together("aaab")).toEqual(["on one host"]);
+  expect(together("abcd", "xxxy")).toEqual(["in one rack"]);
+});
+
+test.each([
+  ["aab", "abc", ["problem"]],
+  ["aab", "ab", []],
+  ["abc", "abc", []],
+  ["a", "abc", ["warning"]],
+])("controllers on %s with brokers on %s", (controllers, brokers, levels) => {
+  const nodes = [...controllers].map((host, at) => ({ nodeId: at + 1, listeners: [{ name: "C", host, port: at }] }));
+  const quorum = {
+    ...quorumOf(
+      1,
+      nodes.map(() => 0),
+    ),
+    nodes,
+  };
+  const found = checkControllerHosts(
+    { quorum, askedMs: 0, answeredMs: 0 },
+    [...brokers].map((host) => ({ host })),
+  );
+  expect(found.map(({ level }) => level)).toEqual(levels);
 });

@@ -2,17 +2,21 @@
 import type { Admin } from "@blumfeld/client";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { type Finding, problem } from "./finding.ts";
-import { askQuorum, checkClock, checkFeatures, checkQuorum } from "./metadata.ts";
+import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
 
 /** `bootstrap`: the address that was used to reach the cluster. */
 export async function checkCluster(admin: Admin, bootstrap: string): Promise<Finding[]> {
   const cluster = await admin.describeCluster({ includeFencedBrokers: true });
-  const partitions = guarded("replicas", () => lookAtPartitions(admin));
+  const partitions = guarded("replicas", () => lookAtPartitions(admin, cluster.nodes));
   const quorum = guarded("quorum", () => askQuorum(admin));
   const lists = await Promise.all([
     guarded("listeners", () => checkListeners(admin, cluster, bootstrap)),
-    quorum.then((answer) => (Array.isArray(answer) ? answer : [...checkQuorum(answer), ...checkClock(answer)])),
+    quorum.then((answer) =>
+      Array.isArray(answer)
+        ? answer
+        : [...checkQuorum(answer), ...checkControllerHosts(answer, cluster.nodes), ...checkClock(answer)],
+    ),
     guarded("disks", () => checkDisks(admin)),
     partitions.then((seen) => (Array.isArray(seen) ? seen : seen.replicas)),
     partitions.then((seen) =>

@@ -1,5 +1,6 @@
 // Checks the controllers' quorum, the clocks, and whether the cluster could use newer features.
 import type { Admin, QuorumDescription } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
 import { type Finding, ok, problem, someOf, warning } from "./finding.ts";
 
 /** Allowed difference between the controller's clock and the local one. The time that the request took is not counted. */
@@ -53,6 +54,23 @@ export function checkQuorum({ quorum }: QuorumAnswer): Finding[] {
     ];
   const others = voters.length === 1 ? "it is the only one" : `all ${voters.length} voters follow`;
   return [ok(check, `controller ${leaderId} leads; ${others}`)];
+}
+
+/** With fewer than three hosts, one of them has a majority however the controllers are placed. */
+export function checkControllerHosts(
+  { quorum }: QuorumAnswer,
+  brokers: readonly { readonly host: string }[],
+): Finding[] {
+  const { nodes, voters } = quorum;
+  const hostOf = (id: number) => nodes.find(({ nodeId }) => nodeId === id)?.listeners[0]?.host ?? `node ${id}`;
+  const hosts = groupBy(voters, ({ replicaId }) => hostOf(replicaId));
+  const hostCount = Math.max(hosts.size, new Set(brokers.map(({ host }) => host)).size);
+  const [host, there] = [...hosts].find(([, some]) => some.length > voters.length / 2) ?? [];
+  if (hostCount < 3 || there === undefined) return [];
+  const which =
+    voters.length === 1 ? "the only controller runs" : `${there.length} of ${voters.length} controllers run`;
+  const text = `${which} on ${host}: without that host, no partition gets a new leader`;
+  return [(voters.length === 1 ? warning : problem)("placement", text, "run three controllers on three hosts")];
 }
 
 /**

@@ -1,5 +1,6 @@
 // Finds partitions without a leader, partitions with missing replicas, and transactions that have stayed open for so long that they block consumers.
 import type { Admin, PartitionDescription } from "@blumfeld/client";
+import { type BrokerPlace, Spread } from "../cluster/spread.ts";
 import { type Finding, ok, problem, warning } from "./finding.ts";
 
 /** At most this many partitions are checked for open transactions. */
@@ -21,8 +22,8 @@ export interface SeenPartitions {
 }
 
 /** Looks at all partitions, some thousand at a time, so that a large cluster takes little memory. */
-export async function lookAtPartitions(admin: Admin): Promise<SeenPartitions> {
-  const replicas = new ReplicaCheck();
+export async function lookAtPartitions(admin: Admin, brokers: readonly BrokerPlace[]): Promise<SeenPartitions> {
+  const replicas = new ReplicaCheck(brokers);
   const led: { readonly topic: string; readonly partition: number }[] = [];
   for await (const page of admin.describeAllTopics()) {
     // Skip topics that are being deleted.
@@ -59,8 +60,8 @@ class Faulty {
   }
 }
 
-export function checkReplicas(places: Iterable<Place>): Finding[] {
-  const check = new ReplicaCheck();
+export function checkReplicas(places: Iterable<Place>, brokers: readonly BrokerPlace[] = []): Finding[] {
+  const check = new ReplicaCheck(brokers);
   for (const place of places) check.take(place);
   return check.findings();
 }
@@ -71,6 +72,19 @@ class ReplicaCheck {
   readonly #tooFew = new Faulty();
   readonly #lacking = new Faulty();
   readonly #moved = new Faulty();
+  readonly #spread: Spread;
+  readonly #known: ReadonlySet<number>;
+  /** Only for the kinds of which the cluster has several. */
+  readonly #together: readonly { readonly kind: "hosts" | "racks"; readonly partitions: Faulty }[];
+
+  constructor(brokers: readonly BrokerPlace[]) {
+    const ids = brokers.map(({ nodeId }) => nodeId);
+    this.#spread = new Spread(brokers);
+    this.#known = new Set(ids);
+    this.#together = (["hosts", "racks"] as const)
+      .filter((kind) => this.#spread[kind](ids) > 1)
+      .map((kind) => ({ kind, partitions: new Faulty() }));
+  }
 
   take(place: Place): void {
     const { isr, leader, minIsr, replicas } = place;
@@ -79,9 +93,24 @@ class ReplicaCheck {
     else if (isr.length < minIsr) this.#tooFew.add(place);
     else if (isr.length < replicas.length) this.#lacking.add(place);
     if (leader >= 0 && leader !== replicas[0]) this.#moved.add(place);
+    if (replicas.length < 2 || !replicas.every((id) => this.#known.has(id))) return;
+    for (const { kind, partitions } of this.#together) if (this.#spread[kind](replicas) === 1) partitions.add(place);
   }
 
   findings(): Finding[] {
+    const together = this.#together
+      .filter(({ partitions }) => partitions.count > 0)
+      .map(({ kind, partitions }) =>
+        problem(
+          "placement",
+          `${partitions.count} partitions have all replicas ${kind === "hosts" ? "on one host" : "in one rack"}, although there are others: ${partitions}`,
+          "`blum cluster balance` shows the moves that put them apart",
+        ),
+      );
+    return [...this.#availability(), ...together];
+  }
+
+  #availability(): Finding[] {
     const check = "replicas";
     const [offline, tooFew, lacking, moved] = [this.#offline, this.#tooFew, this.#lacking, this.#moved];
     const findings: Finding[] = [];

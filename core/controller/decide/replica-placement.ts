@@ -1,5 +1,6 @@
-// Chooses the brokers for the replicas of new partitions: one broker after the other, and each replica of a partition on a different rack as long as there are
-// enough racks. Fenced brokers get replicas only if there are too few others, and never the first replica. Also validates manual assignments.
+// Chooses the brokers for the replicas of new partitions: one broker after the other, and the replicas of a partition in
+// different racks first and on different hosts second. Fenced brokers get replicas only if there are too few others, and
+// never the first replica. Also validates manual assignments.
 
 import type { Random } from "../../base/index.ts";
 import { groupBy } from "../../base/index.ts";
@@ -10,9 +11,16 @@ import { type Refusal, refusal } from "./decision.ts";
 /** For each partition, the ids of the brokers that get its replicas. */
 export type Placement = readonly (readonly number[])[];
 
+/** A way to divide the brokers into groups that fail together, such as by rack. */
+interface Division {
+  readonly groupOf: (broker: BrokerRegistration) => string | null;
+  readonly groupCount: number;
+  /** How bad it is if two replicas are in one group. */
+  readonly weight: number;
+}
+
 interface Turn {
-  /** The number of different racks, counting only brokers that can take new replicas. */
-  readonly rackCount: number;
+  readonly divisions: readonly Division[];
   readonly replicationFactor: number;
   readonly turn: number;
   readonly shift: number;
@@ -35,15 +43,18 @@ export function placeReplicas(
       `only ${usable.length} broker(s) are registered with a log directory that is not cordoned`,
     );
   }
-  const live = inRackTurns(unfenced);
-  const fenced = inRackTurns(usable.filter((broker) => broker.fenced));
+  const divisions = divisionsOf(usable);
+  const live = inTurns(unfenced, divisions);
+  const fenced = inTurns(
+    usable.filter((broker) => broker.fenced),
+    divisions,
+  );
   const start = random.uint32() % live.length;
   const shift = random.uint32() % live.length;
-  const rackCount = new Set(usable.map(({ rack }) => rack)).size;
   const placement: number[][] = [];
   for (let index = 0; index < partitionCount; index++) {
     const round = Math.floor(index / live.length);
-    placement.push(placeOne(live, fenced, { rackCount, replicationFactor, turn: start + index, shift: shift + round }));
+    placement.push(placeOne(live, fenced, { divisions, replicationFactor, turn: start + index, shift: shift + round }));
   }
   return placement;
 }
@@ -59,50 +70,65 @@ function hasUsableDirectory(broker: BrokerRegistration): boolean {
   return broker.directories.length === 0 || broker.directories.some((directory) => !cordoned.includes(directory));
 }
 
-/** Orders the brokers so that neighbours are on different racks: first one broker of each rack, then a second one of each, and so on. */
-function inRackTurns(brokers: readonly BrokerRegistration[]): BrokerRegistration[] {
-  const racks = groupBy(brokers, ({ rack }) => rack);
+/**
+ * The racks, and the hosts as each listener advertises them. A controller cannot tell which listener names the machine
+ * and which a load balancer, so all count. One that has the same host for all brokers, or another for each, decides nothing.
+ */
+function divisionsOf(brokers: readonly BrokerRegistration[]): Division[] {
+  const listeners = [...new Set(brokers.flatMap(({ endpoints }) => [...endpoints.keys()]))];
+  const byHost = listeners.map((name) => ({
+    groupOf: ({ endpoints, id }: BrokerRegistration) => endpoints.get(name)?.host ?? String(id),
+    weight: 1,
+  }));
+  return [{ groupOf: ({ rack }: BrokerRegistration) => rack, weight: listeners.length + 1 }, ...byHost]
+    .map((division) => ({ ...division, groupCount: new Set(brokers.map(division.groupOf)).size }))
+    .filter(({ groupCount }) => groupCount > 1 && groupCount < brokers.length);
+}
+
+/** Orders the brokers so that neighbours are apart: first one broker of each group, then a second one of each, and so on. */
+function inTurns(
+  brokers: readonly BrokerRegistration[],
+  [first, ...rest]: readonly Division[],
+): readonly BrokerRegistration[] {
+  if (first === undefined) return brokers;
+  const groups = [...groupBy(brokers, first.groupOf).values()].map((group) => inTurns(group, rest));
   const turns: BrokerRegistration[] = [];
-  for (let round = 0; turns.length < brokers.length; round++) {
-    for (const rack of racks.values()) {
-      const broker = rack[round];
-      if (broker !== undefined) turns.push(broker);
-    }
-  }
+  for (let round = 0; turns.length < brokers.length; round++)
+    for (const group of groups) if (round < group.length) turns.push(group[round]!);
   return turns;
 }
 
 /**
- * Chooses the brokers for one partition. The leader is the next broker after the leader of the previous partition. The search for followers begins at some
- * distance after the leader. This distance (`shift`) grows by one each time all brokers have had their turn as leader, so that the same brokers do not always
- * share partitions. The search prefers brokers on racks that have no replica of the partition yet.
+ * Chooses the brokers for one partition. The leader is the next broker after the leader of the previous partition. The
+ * search for followers begins at some distance after the leader. This distance (`shift`) grows by one each time all
+ * brokers have had their turn as leader, so that the same brokers do not always share partitions. Each follower is the
+ * first broker that shares the least with the replicas so far.
  */
 function placeOne(
   live: readonly BrokerRegistration[],
   fenced: readonly BrokerRegistration[],
-  { rackCount, replicationFactor, shift, turn }: Turn,
+  { divisions, replicationFactor, shift, turn }: Turn,
 ): number[] {
-  const leader = live[turn % live.length]!;
-  const racks = new Set([leader.rack]);
-  const replicas = [leader.id];
+  const replicas = [live[turn % live.length]!];
   const liveAt = (step: number): BrokerRegistration =>
     live[(turn + 1 + ((step + shift) % (live.length - 1))) % live.length]!;
-  const fencedAt = (step: number): BrokerRegistration => fenced[step]!;
-  for (const [at, count] of [[liveAt, live.length - 1] as const, [fencedAt, fenced.length] as const]) {
-    for (const ofNewRack of [true, false]) {
-      for (let step = 0; step < count; step++) {
-        if (replicas.length === replicationFactor) return replicas;
-        // The partition already has a replica on every rack, so no other broker is on a new rack. Ending the search here saves time in a cluster with many
-        // brokers and few racks.
-        if (ofNewRack && racks.size === rackCount) break;
-        const broker = at(step);
-        if (replicas.includes(broker.id) || (ofNewRack && racks.has(broker.rack))) continue;
-        racks.add(broker.rack);
-        replicas.push(broker.id);
-      }
+  while (replicas.length < replicationFactor) {
+    const isLive = replicas.length < live.length;
+    const taken = divisions.map(({ groupOf }) => new Set(replicas.map(groupOf)));
+    const weigh = (isShared: (division: Division, groups: Set<string | null>) => boolean): number =>
+      divisions.reduce((sum, one, at) => sum + (isShared(one, taken[at]!) ? one.weight : 0), 0);
+    // If every group has a replica, each broker shares one. The search ends at the first that shares nothing else.
+    const costMin = weigh(({ groupCount }, groups) => groups.size === groupCount);
+    let best = { broker: replicas[0]!, cost: Number.POSITIVE_INFINITY };
+    for (let step = 0; step < (isLive ? live.length - 1 : fenced.length) && best.cost > costMin; step++) {
+      const broker = isLive ? liveAt(step) : fenced[step]!;
+      if (replicas.includes(broker)) continue;
+      const cost = weigh(({ groupOf }, groups) => groups.has(groupOf(broker)));
+      if (cost < best.cost) best = { broker, cost };
     }
+    replicas.push(best.broker);
   }
-  return replicas;
+  return replicas.map(({ id }) => id);
 }
 
 /**
