@@ -84,6 +84,12 @@ test("what lies in remote storage is said to be unchecked", async () => {
   expect((await blum("fsck", data)).out).toMatch(/not checked +the older part of 1 partition, in remote storage/);
 });
 
+test("an empty checkpoint, as Apache Kafka leaves it, is sound", async () => {
+  const data = await makeDirectory();
+  writeFileSync(join(data, "cleaner-offset-checkpoint"), "");
+  expect((await fsck(data)).findings).toEqual([]);
+});
+
 function change(path: string, position: number, value: number): void {
   const bytes = readFileSync(path);
   bytes[position] = value;

@@ -218,6 +218,7 @@ function verdict(before: DirectoryCheck, after: DirectoryCheck, repaired: readon
   }
   if (damage > 0)
     return `${colors.red(`${damage} damaged locations`)}, ${repairable} that a start repairs.${rest}\nLook for the lost records in a replica or a backup. To continue without them: blum fsck ${before.path} --repair --copy-to NEW\n`;
-  if (repairable > 0) return `Nothing is lost: ${repairable} problems that the next start repairs.${rest}\n`;
+  if (repairable > 0)
+    return `Nothing is lost: ${repairable} problem${repairable === 1 ? "" : "s"} that the next start repairs.${rest}\n`;
   return `${colors.green("sound")}.${rest}\n`;
 }

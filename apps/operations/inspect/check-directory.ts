@@ -151,7 +151,10 @@ function checkCheckpoints(
     if (!names.has(name)) continue;
     const file = `${path}/${name}`;
     try {
-      for (const { topicPartition, offset } of decodeOffsetCheckpoint(disk.readFile(file, checkpointBytesMax))) {
+      const bytes = disk.readFile(file, checkpointBytesMax);
+      // Apache Kafka creates these files empty, and fills each when it first has something to store.
+      if (bytes.length === 0) continue;
+      for (const { topicPartition, offset } of decodeOffsetCheckpoint(bytes)) {
         const key = topicPartitionKey(topicPartition.topic, topicPartition.partition);
         const end = ends.get(key);
         if (end === undefined) found.add("note", file, null, `${key} is listed, but has no directory`);
