@@ -256,5 +256,12 @@ export const longRuns: readonly LongRun[] = [
     slice: `COMPAT_FAULTS=2 ${compat("ksql")}`,
     seconds: 60,
   },
+  {
+    name: "tutorials",
+    folders: ["docs/tutorials", "testing/suites/tutorials"],
+    full: "BLUMFELD_LONG_TESTS=1 npx vitest run testing/commands/examples/tutorials.long.test.ts",
+    seconds: 120,
+    isAlone: true,
+  },
   { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 300, isAlone: true },
 ];

@@ -3,6 +3,7 @@
 // - A block marked `ts` or `js` is a whole program. It runs, and must print the block marked `text` that follows it.
 // - A block marked `typescript` is a fragment. It is type-checked together with its page's entry in `contexts`.
 // - A block of any other kind, such as `javascript` for browsers, may not import a package.
+// - A block with a title after its language belongs to a page that testing/suites/tutorials or pipeline runs.
 import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { RunningService } from "@blumfeld/service";
@@ -61,8 +62,9 @@ const readPage = (page: string): string => readFileSync(join(projectDir, page), 
 
 function blocksOf(page: string): Block[] {
   const text = readPage(page);
-  const blocks = text.matchAll(/^ *```(\w*)\n(.*?)^ *```$(?=\n\n```text\n(.*?)```|)/gms);
-  return Array.from(blocks, ({ 1: language = "", 2: code = "", 3: output = "", index }) => {
+  const blocks = text.matchAll(/^ *```(\w*)(?: \S+)?\n(.*?)^ *```$(?=\n\n```text\n(.*?)```|)/gms);
+  const untitled = [...blocks].filter(([block]) => !/^ *```\w+ /.test(block));
+  return untitled.map(({ 1: language = "", 2: code = "", 3: output = "", index }) => {
     const name = `${page}:${text.slice(0, index).split("\n").length}`;
     return { page, name, file: `manual/${name.replaceAll(/\W/g, "-")}`, language, code, output };
   });

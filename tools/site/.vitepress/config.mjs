@@ -37,8 +37,10 @@ export default {
   themeConfig: {
     logo: "/mark.svg",
     nav: [
+      { text: "Tutorials", link: "/tutorials/first-application" },
       { text: "Commands", link: "/cli" },
       { text: "Packages", link: "/packages" },
+      { text: "Troubleshooting", link: "/troubleshooting" },
     ],
     sidebar: JSON.parse(readFileSync(".work/sidebar.json", "utf8")),
     outline: [2, 3],

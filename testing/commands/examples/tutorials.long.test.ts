@@ -1,0 +1,18 @@
+// Runs two pages of docs/tutorials with the real OpenSearch and the real Apache Kafka.
+import { test } from "vitest";
+import { followDatabaseToSearch, followMovingFromKafka, kafkaScripts } from "../../suites/tutorials/other-servers.ts";
+import { startOpenSearch } from "../compat/connect/search.ts";
+import { fetchKafkaJars, javaCommand } from "../compat/runner/kafka.ts";
+
+const slow = { timeout: 1_200_000 };
+
+test("database-to-search, with OpenSearch", slow, async () => {
+  await using search = await startOpenSearch();
+  await followDatabaseToSearch(search.url);
+});
+
+test("moving-from-kafka, with Apache Kafka", slow, async () => {
+  const { classPath, clientLogArguments } = await fetchKafkaJars();
+  const java = [javaCommand(), "-XX:TieredStopAtLevel=1", "-Xmx512m", ...clientLogArguments, "-cp", classPath];
+  await followMovingFromKafka((script) => [...java, kafkaScripts[script]]);
+});

@@ -1,0 +1,31 @@
+// Runs the pages of docs/tutorials from the installed tarballs. PostgreSQL is real. OpenSearch and Apache Kafka need a
+// JVM, so here they have stand-ins; testing/commands/examples/tutorials.long.test.ts has the real ones.
+import { readdirSync } from "node:fs";
+import { expect, test } from "vitest";
+import { SearchDouble } from "../../support/connect/search-double.ts";
+import { installMsMax } from "../../support/installed-packages.ts";
+import { followDatabaseToSearch, followMovingFromKafka } from "./other-servers.ts";
+import { Reader } from "./reader.ts";
+
+const slow = { timeout: installMsMax + 600_000 };
+
+test("every tutorial has a test here", () => {
+  expect(readdirSync(new URL("../../../docs/tutorials", import.meta.url)).sort()).toEqual([
+    "database-to-search.md",
+    "first-application.md",
+    "moving-from-kafka.md",
+    "topic-to-sql.md",
+  ]);
+});
+
+test.each(["first-application", "topic-to-sql"])("%s", slow, async (name) => {
+  await using reader = await Reader.begin();
+  await reader.follow(name);
+});
+
+test("database-to-search", slow, async () => {
+  await using search = await SearchDouble.start();
+  await followDatabaseToSearch(search.url);
+});
+
+test("moving-from-kafka", slow, () => followMovingFromKafka((script) => ["node_modules/.bin/blum", script]));
