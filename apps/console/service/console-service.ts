@@ -12,6 +12,7 @@ import {
 import { failureBody } from "./base/console-error.ts";
 import { Plans } from "./changing/plans.ts";
 import { type Siblings, startClusters } from "./clusters/several-clusters.ts";
+import { readTopicRules } from "./decoding/topic-rules.ts";
 import { declareLogins } from "./login/login-routes.ts";
 import { providerOptions } from "./login/provider-options.ts";
 import { PageFiles } from "./pages/page-files.ts";
@@ -59,7 +60,8 @@ async function startOne(context: Context, { idleChecks, links }: Siblings): Prom
     takesTokens: provider !== null || method === "BEARER",
     takesCertificates: knowsUsers(context),
   });
-  const viewers = new Viewers(context, people, neighboursFrom(settings, context, isLoginNeeded));
+  const rules = await readTopicRules(settings.get("blumfeld.masks"), settings.get("blumfeld.protobuf"));
+  const viewers = new Viewers({ ...context, rules }, people, neighboursFrom(settings, context, isLoginNeeded));
   const isReadOnly = settings.get("blumfeld.read.only");
   const options: SessionOptions = {
     version,

@@ -15,6 +15,7 @@ import type { OffsetGoal, OffsetMove, Plan } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { cut } from "../decoding/decoder.ts";
+import { maskText } from "../decoding/masking.ts";
 import { guessed } from "../decoding/plain-forms.ts";
 import { rawRecord } from "../decoding/raw-record.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -84,7 +85,7 @@ async function membersOf({ admin, groups }: ClusterView, group: string): Promise
   }));
 }
 
-async function shownMoves({ admin }: ClusterView, moves: readonly CliMove[]): Promise<OffsetMove[]> {
+async function shownMoves({ admin, parts: { rules } }: ClusterView, moves: readonly CliMove[]): Promise<OffsetMove[]> {
   const previewed = moves.filter(({ to }) => to >= 0).slice(0, previewedMax);
   const parts = await admin.readLogs(
     previewed.map(({ partition, to, topic }) => ({ topic, partition, offset: to, bytesMax: 1 })),
@@ -102,7 +103,9 @@ async function shownMoves({ admin }: ClusterView, moves: readonly CliMove[]): Pr
         const text = (part: typeof key, name: "key" | "value"): string | null =>
           part === null
             ? null
-            : cut(guessed(part.bytes, name, part.bytes.length === part.length).text, previewCharsMax);
+            : rules?.maskOf(move.topic) != null
+              ? maskText
+              : cut(guessed(part.bytes, name, part.bytes.length === part.length).text, previewCharsMax);
         firsts.set(move, { offset, timeMs, key: text(key, "key"), value: text(value, "value") });
         break;
       }

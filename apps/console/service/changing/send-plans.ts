@@ -6,7 +6,8 @@ import { offsetsAt } from "@blumfeld/operations/groups/offsets";
 import type { ApplyLine, NewBytes, NewRecord, Place } from "../../contract/index.ts";
 import { badRequest, ConsoleError } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
-import { readRecord } from "../records/one-record.ts";
+import { maskText } from "../decoding/masking.ts";
+import { readRecord, refuseMasked } from "../records/one-record.ts";
 import type { Asked } from "../requests/router.ts";
 import { encodeWithSchema } from "../schemas/record-encoding.ts";
 import { topicIds } from "./outdated.ts";
@@ -67,8 +68,11 @@ async function bytesOf(
       const has = countText(record.headers.length, "header");
       throw Object.assign(badRequest(`the original record has ${has}, and none at position ${header}`), { field });
     }
+    await refuseMasked(asked.decoder, record, header === undefined ? part : "header", header);
     return (header === undefined ? record[part] : record.headers[header]!.value)?.bytes ?? null;
   }
+  if (asked.decoder.rules.isMasking && JSON.stringify(given).includes(maskText))
+    throw Object.assign(badRequest(`the ${field} has the mask ${maskText}`, "write the field's value"), { field });
   if ("schema" in given) {
     try {
       return await encodeWithSchema(asked.neighbours, given);

@@ -3,9 +3,11 @@
 import type { Decoding, HeaderRow, RecordRow, Shown, ShownSchema } from "../../contract/index.ts";
 import { changeEventIn, changeOf } from "./changes.ts";
 import { connectValue, mayBeEnvelope } from "./connect-values.ts";
+import { hiddenPart, maskedPart, namesField } from "./masking.ts";
 import { asBytes, asText, type Decoded, guessed, jsonTrouble, plainDecodings } from "./plain-forms.ts";
 import type { RawPart, RawRecord } from "./raw-record.ts";
-import { namedSchema, type Schemas } from "./schemas.ts";
+import { namedSchema, type Schemas, searchable } from "./schemas.ts";
+import { TopicRules } from "./topic-rules.ts";
 import { meantText, parseDigits } from "./typed-values.ts";
 
 export interface DecodedPart extends Decoded {
@@ -38,8 +40,37 @@ export class Decoder {
   /** Loaded when somebody first looks at a topic of Kafka's own, since few do and it takes some memory. */
   #kafkaRecords: typeof import("./kafka-records.ts") | null = null;
 
-  constructor(schemas: Schemas | null) {
+  readonly rules: TopicRules;
+
+  constructor(schemas: Schemas | null, rules = new TopicRules()) {
     this.#schemas = schemas;
+    this.rules = rules;
+  }
+
+  /**
+   * The record without the fields that its topic masks. A part that has none stays as it is. One whose fields cannot be
+   * told apart is hidden whole, except for a key that is plain text or a number. Call `prepare` first.
+   */
+  masked(record: RawRecord): RawRecord {
+    const fields = this.rules.maskOf(record.topic);
+    if (fields === null || record.mark !== null) return record;
+    const mask = (part: "key" | "value"): RawPart | null => {
+      const raw = record[part];
+      if (raw === null || raw.isMasked === true || raw.length === 0) return raw;
+      const decoded = this.part(record, part)!;
+      if (raw.bytes.length < raw.length || decoded.trouble !== null || (part === "key" && fields.has("key")))
+        return hiddenPart;
+      const meaning = meaningOf(decoded);
+      // Without the types of its schema, the text may still have what they leave out, such as the rest of an envelope.
+      if (decoded.form === "json" && meaning !== decoded.text)
+        return maskedPart(meaning, fields) ?? (namesField(decoded.text, fields) ? hiddenPart : raw);
+      return part === "key" && decoded.form !== "bytes" && !namesField(decoded.text, fields) ? raw : hiddenPart;
+    };
+    const headers = record.headers.map(({ name, value }) => {
+      const isHidden = fields.has(searchable(name)) || namesField(value?.bytes.toString("utf8") ?? "", fields);
+      return { name, value: value !== null && isHidden ? hiddenPart : value };
+    });
+    return { ...record, key: mask("key"), value: mask("value"), headers };
   }
 
   get hasSchemas(): boolean {
@@ -93,6 +124,17 @@ export class Decoder {
       const known = this.#kafkaPart(record, part);
       if (known !== null) return known;
     }
+    if (raw.isMasked === true) return plain(guessed(bytes, part, true));
+    const proto = choice === "kafka" || !isWhole ? undefined : this.rules.protoOf(record.topic, part);
+    // No Protobuf message begins with a zero, as the frames of the Schema Registry do.
+    if (proto !== undefined && bytes[0] !== 0) {
+      try {
+        const schema: ShownSchema = { type: "protobuf", name: proto.message, subject: null, version: null, id: null };
+        return { ...proto.decode(bytes), schema, trouble: null };
+      } catch (error) {
+        return plain(guessed(bytes, part, true), `it does not fit ${proto.message}: ${(error as Error).message}`);
+      }
+    }
     const named = choice === "kafka" ? null : namedSchema(bytes, part, headerIn(record));
     if (named === null) {
       const trouble =
@@ -125,12 +167,13 @@ export class Decoder {
   }
 
   row(
-    record: RawRecord,
+    whole: RawRecord,
     choices: Choices,
     isClockBack: boolean,
     hits: RecordRow["hits"] = [],
     limits = rowLimits,
   ): RecordRow {
+    const record = this.masked(whole);
     const value = this.part(record, "value", choices.value);
     const event = value?.form === "json" && value.text.includes('"op"') ? changeEventIn(meaningOf(value)) : null;
     const shortened = (text: string): string =>

@@ -7,6 +7,8 @@ import type { Place, RecordTransaction } from "../../contract/index.ts";
 export interface RawPart {
   readonly bytes: Buffer;
   readonly length: number;
+  /** True if a mask has replaced the bytes. */
+  readonly isMasked?: boolean;
 }
 
 export interface RawRecord extends Place {

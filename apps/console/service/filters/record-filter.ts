@@ -13,6 +13,7 @@ import {
   meaningOf,
   readableText,
 } from "../decoding/decoder.ts";
+import { hiddenPart } from "../decoding/masking.ts";
 import { type RawRecord, rawRecord } from "../decoding/raw-record.ts";
 import { searchable } from "../decoding/schemas.ts";
 import { isMembers, meantBy } from "../decoding/typed-values.ts";
@@ -92,7 +93,10 @@ export class RecordFilter {
     const cursor = batch.cursor();
     const places = this.#search?.places(batch.records) ?? null;
     let place = places?.next().value;
-    const isOpaque = this.#isOpaque(batch.topic, choices);
+    const { rules } = this.#decoder;
+    const hasRules =
+      rules.maskOf(batch.topic) ?? rules.protoOf(batch.topic, "key") ?? rules.protoOf(batch.topic, "value");
+    const isOpaque = hasRules !== undefined || this.#isOpaque(batch.topic, choices);
     const canBeHidden = isOpaque || this.#isRendered || this.#decoder.hasSchemas;
     if (this.#search !== null && place === undefined && !canBeHidden) return [];
     while (cursor.next()) {
@@ -101,8 +105,17 @@ export class RecordFilter {
       if (cursor.offset < from || cursor.offset >= to) continue;
       if (this.#key !== undefined && !isSameKey(cursor, this.#key)) continue;
       if (this.#search !== null && !isPlaced && !(canBeHidden && this.#mayBeHidden(cursor))) continue;
-      const record = rawRecord(batch, cursor, decodedBytesMax);
-      await this.#decoder.prepare([record]);
+      const whole = rawRecord(batch, cursor, decodedBytesMax);
+      await this.#decoder.prepare([whole]);
+      const record = this.#decoder.masked(whole);
+      // Whether a key fits would tell what it is.
+      if (this.#key !== undefined && record.key?.isMasked === true) continue;
+      const hidden = (["key", "value"] as const).find((part) => record[part] === hiddenPart);
+      const unread = hidden === undefined ? null : this.#decoder.part(whole, hidden);
+      if (unread?.isSchemaAway === true) {
+        found.push({ offset: record.offset, count: 1, reason: unread.trouble!, isUnread: true });
+        continue;
+      }
       const outcome = this.#check(record, cursor, isPlaced, choices);
       if (outcome !== null) found.push(outcome);
     }
@@ -164,7 +177,7 @@ export class RecordFilter {
       const isFound =
         search.isIn(decoded.text) ||
         (this.#isRendered && search.isIn(readableText(decoded) ?? "")) ||
-        (hasBytes && isPlaced && search.places(cursor[part]!).next().done !== true);
+        (hasBytes && isPlaced && record[part]!.isMasked !== true && search.places(cursor[part]!).next().done !== true);
       if (isFound) hits.push({ part, path: decoded.form === "json" && !isCut ? pathIn(decoded, search) : null });
       else if (decoded.trouble !== null && decoded.form === "bytes") doubt(decoded.trouble, decoded.isSchemaAway);
     }

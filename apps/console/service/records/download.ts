@@ -65,6 +65,9 @@ async function wholeScope(view: ClusterView, request: DownloadRequest): Promise<
   const scope = await scopeOf(view, { from: request.back === true ? "newest" : "oldest", ...request });
   const [failure] = scope.failures;
   if (failure !== undefined) throw unreadable(failure, failure.error);
+  const masked = scope.partitions.find(({ topic }) => view.parts.rules?.maskOf(topic) != null);
+  if (masked !== undefined && request.format === "jsonl")
+    throw badRequest(`${masked.topic} has masked fields, and JSON Lines are exact copies`, "download it as CSV");
   return scope;
 }
 
@@ -95,7 +98,7 @@ export async function* downloadText(reading: Reading, request: DownloadRequest):
   for await (const record of records(reading, request, scope)) {
     const whole = isWhole(record) ? record : await readRecord(view, record, reading.signal);
     await decoder.prepare([whole]);
-    chunk += isCsv ? csvLine(whole, decoder) : `${jsonLine(whole)}\n`;
+    chunk += isCsv ? csvLine(decoder.masked(whole), decoder) : `${jsonLine(whole)}\n`;
     if (chunk.length < 65_536) continue;
     // A long download counts as use of the console, as if the page were sending requests. So the console goes on reading the cluster often.
     view.use();

@@ -7,6 +7,7 @@ import { badRequest, ConsoleError } from "../base/console-error.ts";
 import { cut, type Decoder } from "../decoding/decoder.ts";
 import { plainDecodings } from "../decoding/plain-forms.ts";
 import { type RawRecord, rawRecord } from "../decoding/raw-record.ts";
+import { maskedError } from "../decoding/topic-rules.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 
 export interface RecordPlace {
@@ -56,8 +57,9 @@ export async function recordPage(
   signal: AbortSignal,
 ): Promise<RecordPage> {
   const read = await readRecord(view, place, signal);
-  const record = (await isInOpenTransaction(view, read)) ? { ...read, transactionState: "open" as const } : read;
-  await decoder.prepare([record]);
+  await decoder.prepare([read]);
+  const isOpen = await isInOpenTransaction(view, read);
+  const record = decoder.masked(isOpen ? { ...read, transactionState: "open" } : read);
   const [topic] = await view.admin.describeTopics([place.topic], { timeoutMs: 5_000 });
   const { groups, topics } = view;
   const readBy = (groups.listed.value?.groups ?? []).flatMap(({ groupId: group }) => {
@@ -107,8 +109,9 @@ export async function textPage(
   }: { readonly part: PartName; readonly header: number; readonly decoding: Decoding | undefined; readonly at: number },
   signal: AbortSignal,
 ): Promise<TextPage> {
-  const record = await readRecord(view, place, signal);
-  await decoder.prepare([record]);
+  const read = await readRecord(view, place, signal);
+  await decoder.prepare([read]);
+  const record = decoder.masked(read);
   const decoded =
     part === "header"
       ? record.headers[header]?.value?.bytes.toString("utf8")
@@ -117,6 +120,15 @@ export async function textPage(
   const piece = cut(text.slice(at), textCharsMax);
   const nextAt = at + piece.length;
   return { text: piece, at, nextAt: nextAt < text.length ? nextAt : null };
+}
+
+/** Throws if the part has masked fields, since its exact bytes would show them. `header`: which one, if `part` is a header. */
+export async function refuseMasked(decoder: Decoder, read: RawRecord, part: PartName, header = 0): Promise<void> {
+  if (decoder.rules.maskOf(read.topic) === null) return;
+  await decoder.prepare([read]);
+  const record = decoder.masked(read);
+  if ((part === "header" ? record.headers[header]?.value : record[part])?.isMasked === true)
+    throw maskedError(`the ${part} of ${read.topic}-${read.partition} at offset ${read.offset} is masked`);
 }
 
 /** Returns the exact bytes of a key, value or header as a file. With the HTTP header `Range`, a browser can go on with a download that was interrupted. */

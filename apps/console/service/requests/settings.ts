@@ -30,6 +30,14 @@ export const consoleSettings = defineServiceSettings({
     bool(false, high),
     "Whether the console refuses every change, whatever permissions its users have.",
   ),
+  "blumfeld.masks": setting(
+    list([], medium, distinct),
+    "Fields that the console never shows, as `TOPIC:FIELD`, such as `orders*:email`. SQL queries and dry runs of connectors are then refused.",
+  ),
+  "blumfeld.protobuf": setting(
+    list([], medium, distinct),
+    "The `.proto` files for topics that have no registry, as `TOPIC-value=FILE.proto:MESSAGE` or `TOPIC-key=…`.",
+  ),
   "blumfeld.oidc.issuer.url": setting(
     string("", medium),
     "The issuer of the OpenID provider at which users log in. The brokers must accept its access tokens. Empty: none.",

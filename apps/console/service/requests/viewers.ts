@@ -3,6 +3,7 @@
 import { type Acl, Admin, type ClientOptions } from "@blumfeld/client";
 import type { ServiceContext, User } from "@blumfeld/service";
 import { Decoder } from "../decoding/decoder.ts";
+import type { TopicRules } from "../decoding/topic-rules.ts";
 import { ClusterView } from "../watch/cluster-view.ts";
 import type { Person } from "./neighbour-fetch.ts";
 import type { Neighbours } from "./neighbours.ts";
@@ -27,7 +28,9 @@ interface Known {
 const idleMsMax = 600_000;
 const viewsMax = 100;
 
-type Parts = Pick<ServiceContext, "admin" | "cluster" | "clock" | "timers" | "random" | "logger" | "rights">;
+type Parts = Pick<ServiceContext, "admin" | "cluster" | "clock" | "timers" | "random" | "logger" | "rights"> & {
+  readonly rules?: TopicRules;
+};
 
 export class Viewers {
   readonly #parts: Parts;
@@ -74,11 +77,11 @@ export class Viewers {
   }
 
   #seenBy(person: Person | null, admin: Admin, options: ClientOptions): Known["seen"] {
-    const { clock, logger, random, timers } = this.#parts;
+    const { clock, logger, random, rules, timers } = this.#parts;
     const neighbours = this.#neighboursFor(person);
     const principal = person === null ? null : `User:${person.user.name}`;
-    const view = new ClusterView({ clock, logger, random, timers, admin, options, principal });
-    return { view, neighbours, decoder: new Decoder(neighbours.schemas) };
+    const view = new ClusterView({ clock, logger, random, timers, admin, options, principal, rules });
+    return { view, neighbours, decoder: new Decoder(neighbours.schemas, rules) };
   }
 
   #ownView(): Known {

@@ -38,6 +38,7 @@ export async function passOn(
   if (!isHarmless(name, method, path) || (method !== "GET" && path.endsWith("/dry-run"))) requireWritable(asked);
   if (!isHarmless(name, method, path))
     throw new ConsoleError("NOT_SUPPORTED", `${method} ${path} would change something`, "use POST api/plan");
+  if (path.endsWith("/dry-run")) asked.decoder.rules.refuseIfMasking("a dry run");
   const address = addressAt(target, path);
   const query = asked.query.size === 0 ? "" : `?${asked.query}`;
   try {

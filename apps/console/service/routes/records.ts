@@ -8,7 +8,9 @@ import {
   fileHeaders,
   type PartName,
   type RecordPlace,
+  readRecord,
   recordPage,
+  refuseMasked,
   textPage,
 } from "../records/one-record.ts";
 import { checkedRequest, recordLines } from "../records/records-answer.ts";
@@ -48,9 +50,12 @@ export function declareRecords(router: Router, downloads: Downloads): void {
     const options = { ...partIn(query), decoding: decodingOf(query.get("decode")), at };
     return textPage(view, decoder, placeIn(query), options, signal);
   });
-  router.get("/api/bytes", async ({ headers, query, signal, view }) => {
+  router.get("/api/bytes", async ({ decoder, headers, query, signal, view }) => {
     const { range } = headers;
-    return new Sent(await bytesAnswer(view, placeIn(query), { ...partIn(query), range }, signal));
+    const [place, { header, part }] = [placeIn(query), partIn(query)];
+    if (decoder.rules.maskOf(place.topic) !== null)
+      await refuseMasked(decoder, await readRecord(view, place, signal), part, header);
+    return new Sent(await bytesAnswer(view, place, { header, part, range }, signal));
   });
   router.post("/api/downloads", ({ body, session, view }) => downloads.name(view, body as DownloadRequest, session));
   router.get("/api/downloads/:id", (asked) => {

@@ -55,6 +55,7 @@ export function declareServices(router: Router): void {
   router.post("/api/connector-form", (asked) => connectorForm(connectOf(asked), asked.body as ConnectorDraft));
   router.post("/api/connector-try", (asked) => {
     requireWritable(asked);
+    asked.decoder.rules.refuseIfMasking("a dry run");
     return connectorTry(connectOf(asked), asked.body as ConnectorDraft);
   });
   for (const name of ["registry", "connect", "sql"] as const) {

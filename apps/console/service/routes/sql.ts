@@ -10,6 +10,7 @@ export function declareSql(
 ): () => Promise<void> {
   let queries: Promise<Queries> | null = null;
   router.post("/api/query", async (asked) => {
+    asked.decoder.rules.refuseIfMasking("a SQL query");
     queries ??= import("../sql/queries.ts").then((code) => new code.Queries(ports));
     return await (await queries).answer(asked);
   });

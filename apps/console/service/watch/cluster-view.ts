@@ -1,5 +1,6 @@
 // All that the console knows about the cluster as one user sees it. All pages of this user share it, so a list is read once for all of them. While nobody
 // looks, the cluster is read once a minute for the history, and after an hour not at all.
+
 import {
   type Admin,
   aclOperations,
@@ -14,6 +15,7 @@ import { CountHistory } from "../base/count-history.ts";
 import type { JsonText } from "../base/json-text.ts";
 import { RowVersions } from "../base/row-versions.ts";
 import { WorkPause } from "../base/work-pause.ts";
+import type { TopicRules } from "../decoding/topic-rules.ts";
 import type { Usage } from "../usage/usage.ts";
 import type { UsageModel } from "../usage/usage-model.ts";
 import { type KnownDisks, readDisks } from "./disks.ts";
@@ -29,6 +31,7 @@ export interface ViewParts extends CachedPorts {
   readonly options: ClientOptions;
   /** The user as Kafka names it, such as `User:ann`; null without a login. */
   readonly principal: string | null;
+  readonly rules?: TopicRules;
 }
 
 const watchedMs = 30_000;

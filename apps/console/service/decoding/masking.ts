@@ -1,0 +1,41 @@
+// Replaces masked fields in the bytes of a record, so that nothing that comes after it, not even a search, sees them.
+import type { RawPart } from "./raw-record.ts";
+import { searchable } from "./schemas.ts";
+import { isMembers, mapMembers, meantBy, meantText } from "./typed-values.ts";
+
+export const maskText = "•••";
+
+const partOf = (text: string): RawPart => ({
+  bytes: Buffer.from(text),
+  length: Buffer.byteLength(text),
+  isMasked: true,
+});
+
+/** Stands for a key, value or header of which nothing may be shown. */
+export const hiddenPart = partOf(maskText);
+
+/** Whether a text looks as if it had JSON with a masked field inside. */
+export const namesField = (text: string, fields: ReadonlySet<string>): boolean =>
+  text.includes('"') && text.split('"').some((name) => fields.has(searchable(name.replaceAll("\\", ""))));
+
+/** The value as JSON without its masked fields; null if it has none. */
+export function maskedPart(meaning: unknown, fields: ReadonlySet<string>): RawPart | null {
+  let isChanged = false;
+  const hide = (): string => {
+    isChanged = true;
+    return maskText;
+  };
+  const visit = (given: unknown): unknown => {
+    const value = meantBy(given);
+    if (Array.isArray(value)) return value.map(visit);
+    if (isMembers(value)) return mapMembers(value, (one, name) => (fields.has(searchable(name)) ? hide() : visit(one)));
+    return typeof value === "string" && namesField(value, fields) ? hide() : given;
+  };
+  try {
+    const masked = visit(meaning);
+    return isChanged ? partOf(meantText(masked)) : null;
+  } catch {
+    // It is nested too deeply to be looked through.
+    return hiddenPart;
+  }
+}
