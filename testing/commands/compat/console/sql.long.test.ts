@@ -50,7 +50,7 @@ INSERT INTO sums SELECT city, SUM(total) FROM orders GROUP BY city`;
     await page.getByText(/blum sql --gateway/).waitFor();
     await page.getByRole("button", { name: "Start", exact: true }).click();
     await closed(page);
-    await page.getByRole("link", { name: / → / }).click();
+    await page.getByRole("link", { name: "orders → sums" }).click();
     await page.getByText("GroupAggregate", { exact: true }).waitFor();
     await page.getByText("sums", { exact: true }).waitFor();
     await page.getByText(/2 kept/).waitFor();
