@@ -1,4 +1,5 @@
 // GET api/plugins, POST api/connector-form, POST api/connector-try: what the form for a connector needs.
+import type { Failure } from "./common.ts";
 
 export interface PluginRow {
   readonly class: string;
@@ -18,6 +19,10 @@ export interface ConnectorDraft {
 export interface ConnectorForm {
   readonly groups: readonly { readonly name: string; readonly fields: readonly ConnectorField[] }[];
   readonly errorCount: number;
+  /** The names of the fields with which the form begins, in their order: the connection, and whatever else is required. */
+  readonly leading?: readonly string[];
+  /** Whether the connector logs in to another system, which `api/connector-try` tests. */
+  readonly hasConnection?: boolean;
 }
 
 export interface ConnectorField {
@@ -27,11 +32,20 @@ export interface ConnectorField {
   readonly documentation: string;
   readonly isRequired: boolean;
   readonly isAdvanced: boolean;
+  /** Whether the value is hidden while it is typed. */
+  readonly isSecret?: boolean;
+  /** Whether the connector accepts the setting only for compatibility. */
+  readonly isIgnored?: boolean;
   readonly isVisible: boolean;
   readonly initial: string | null;
   readonly value: string | null;
   readonly suggestions: readonly string[];
   readonly errors: readonly string[];
+}
+
+/** The answer of `POST api/connector-try` if the trial fails. `fields`: the settings that may be the cause. */
+export interface FailedTry extends Failure {
+  readonly fields?: readonly string[];
 }
 
 /** The answer of `POST api/connector-try`: what a connector with this configuration would write. Nothing is really written. */

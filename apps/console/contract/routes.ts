@@ -84,7 +84,10 @@ export interface GetRoutes {
   };
   readonly "api/jobs": { readonly query: object; readonly answer: JobList };
   readonly "api/job": { readonly query: { readonly id: string }; readonly answer: JobPage };
-  readonly "api/sql-names": { readonly query: { readonly dialect: SqlDialect }; readonly answer: SqlNames };
+  readonly "api/sql-names": {
+    readonly query: { readonly dialect: SqlDialect; readonly table?: string };
+    readonly answer: SqlNames;
+  };
   readonly "api/ksql-queries": { readonly query: object; readonly answer: KsqlQueryList };
   readonly "api/ksql-query": { readonly query: { readonly id: string }; readonly answer: KsqlQueryPage };
   readonly "api/connectors": { readonly query: Since; readonly answer: List<ConnectorRow> };

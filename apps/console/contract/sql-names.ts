@@ -10,6 +10,6 @@ export interface SqlSource {
   /** As a statement has to write it, with backquotes if it needs them. The same holds for the columns. */
   readonly name: string;
   readonly kind: "stream" | "table";
-  /** Empty for Flink SQL, which would have to read each topic to find them. */
+  /** Flink SQL has to read a topic to find them. So they are empty unless the request names this source as `table`. */
   readonly columns: readonly string[];
 }

@@ -3,7 +3,7 @@
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { gatewayOf, inSession, runWhole } from "../sql/gateway.ts";
-import { isChange, parsed } from "../sql/statements.ts";
+import { isChange, parsed, placed } from "../sql/statements.ts";
 import { info, loss, one, outlineOf, type Planner, regretMs, sheet } from "./planned.ts";
 
 export const planStatements: Planner<"sql.run"> = async (asked, { statements: script }) => {
@@ -25,7 +25,7 @@ export const planStatements: Planner<"sql.run"> = async (asked, { statements: sc
         "the statements",
         () =>
           inSession(target, async (client) => {
-            for (const { text } of statements) await runWhole(client, text);
+            for (const statement of statements) await placed(statement, runWhole(client, statement.text));
           }),
         "The statements have run.",
       ),

@@ -2,7 +2,8 @@
 import { ConnectCallError, type ConnectClient } from "@blumfeld/connect/client";
 import { hiddenSecret, withoutUrlSecrets } from "@blumfeld/core/base";
 import type { ConnectorDraft, ConnectorField, ConnectorForm, ConnectorTry, PluginRow } from "../../contract/index.ts";
-import { badRequest, ConsoleError } from "../base/console-error.ts";
+import { badRequest, ConsoleError, failureOf } from "../base/console-error.ts";
+import { blamedFields, connectionFields } from "./connection-fields.ts";
 import { presentConfig, shownValue, withSecrets } from "./connector-pages.ts";
 
 /** The configuration that the page has sent, with the secrets that the page does not know. */
@@ -54,10 +55,25 @@ const pluginPath = ({ config }: ConnectorDraft): string => {
   return `/connector-plugins/${encodeURIComponent(name)}/config`;
 };
 
+const isSecretName = (name: string): boolean => shownValue(name, "text") === hiddenSecret;
+
+const validated = (connect: ConnectClient, draft: ConnectorDraft, config: object): Promise<Validated> =>
+  connect.call("PUT", `${pluginPath(draft)}/validate`, config) as Promise<Validated>;
+
+const validatedEmpty = (connect: ConnectClient, draft: ConnectorDraft): Promise<Validated> =>
+  validated(connect, draft, { "connector.class": draft.config?.["connector.class"], name: draft.name });
+
 /** Checks a configuration, and describes every setting that the connector declares. Nothing is created. */
 export async function connectorForm(connect: ConnectClient, draft: ConnectorDraft): Promise<ConnectorForm> {
-  const path = `${pluginPath(draft)}/validate`;
-  const checked = (await connect.call("PUT", path, await configToCheck(connect, draft))) as Validated;
+  const [checked, empty] = await Promise.all([
+    configToCheck(connect, draft).then((config) => validated(connect, draft, config)),
+    validatedEmpty(connect, draft),
+  ]);
+  // Many connectors require a setting without declaring it so. They complain about it in an empty configuration.
+  const required = empty.configs.flatMap(({ definition: { name }, value }) =>
+    value.errors.length > 0 && name !== "topics.regex" ? [name] : [],
+  );
+  const connection = connectionFields(empty.configs.map(({ definition }) => definition.name));
   const fields = new Map<string, ConnectorField[]>(checked.groups.map((group) => [group, []]));
   for (const { definition, value } of checked.configs) {
     const group = definition.group ?? "Other";
@@ -68,7 +84,9 @@ export async function connectorForm(connect: ConnectClient, draft: ConnectorDraf
       label: definition.display_name ?? definition.name,
       type: definition.type.toLowerCase(),
       documentation: definition.documentation ?? "",
-      isRequired: definition.required,
+      isRequired: required.includes(definition.name) || (definition.required && definition.default_value === null),
+      isSecret: definition.type === "PASSWORD" || (definition.type === "STRING" && isSecretName(definition.name)),
+      isIgnored: definition.documentation?.startsWith("Accepted and ignored") === true,
       isAdvanced: definition.importance === "LOW",
       isVisible: value.visible,
       initial: definition.default_value,
@@ -78,7 +96,10 @@ export async function connectorForm(connect: ConnectClient, draft: ConnectorDraf
     });
   }
   const groups = [...fields].filter(([, list]) => list.length > 0).map(([name, list]) => ({ name, fields: list }));
-  return { groups, errorCount: checked.error_count };
+  // The trial of a sink reads only its topics.
+  const isSink = empty.configs.some(({ definition }) => definition.name === "topics.regex");
+  const leading = [...new Set([...connection, ...required])];
+  return { groups, errorCount: checked.error_count, leading, hasConnection: connection.length > 0 && !isSink };
 }
 
 interface Tried {
@@ -95,6 +116,15 @@ interface Tried {
   }[];
 }
 
+async function failedTry(connect: ConnectClient, draft: ConnectorDraft, error: Error): Promise<ConsoleError> {
+  const { message, nextStep } = failureOf(error);
+  const reason = withoutUrlSecrets(message.replace(/^.*?The configuration could not be tried: /s, ""));
+  const names = (await validatedEmpty(connect, draft)).configs.map(({ definition }) => definition.name);
+  const failed = badRequest(reason, nextStep);
+  Object.assign(failed.failure, { fields: blamedFields(reason, names) });
+  return failed;
+}
+
 /** Asks the Connect worker what the connector's transforms make of a few records. Only Blumfeld's own workers can tell that. */
 export async function connectorTry(connect: ConnectClient, draft: ConnectorDraft): Promise<ConnectorTry> {
   let tried: readonly Tried[];
@@ -103,6 +133,7 @@ export async function connectorTry(connect: ConnectClient, draft: ConnectorDraft
   try {
     tried = (await connect.call("PUT", path, config)) as readonly Tried[];
   } catch (error) {
+    if (error instanceof ConnectCallError && error.status === 400) throw await failedTry(connect, draft, error);
     if (!(error instanceof ConnectCallError) || (error.status !== 404 && error.status !== 405)) throw error;
     throw new ConsoleError(
       "NOT_SUPPORTED",

@@ -5,6 +5,7 @@ import * as consumers from "node:stream/consumers";
 import { startConsoleFixture } from "@blumfeld/testing/support/console/console-fixture.ts";
 import { expect, test } from "vitest";
 import { startConsole } from "../../index.ts";
+import { pageGuard } from "./page-guard.ts";
 
 const { broker, web } = await startConsoleFixture();
 
@@ -27,6 +28,20 @@ test("check 53: a request that a foreign page could send gets nothing and change
     "FOREIGN_PAGE",
   ]);
   expect(await statusOf({ ...post, headers: { ...json, origin: web.url } })).toEqual([400, "BAD_REQUEST"]);
+});
+
+test("behind a proxy that replaces Host, a listed name works, and the refusal of another says what to do", () => {
+  const headers = {
+    host: "127.0.0.1:8080",
+    "x-forwarded-host": "console.test",
+    origin: "https://console.test",
+    "content-type": "application/json",
+  };
+  const send = (hosts: string[]) => () =>
+    pageGuard({ hosts })({ method: "POST", path: "/api/records", headers } as never);
+  expect(send(["console.test"])).not.toThrow();
+  const failure = expect.objectContaining({ nextStep: expect.stringMatching(/Host header.*blumfeld\.hosts/) });
+  expect(send([])).toThrow(expect.objectContaining({ failure }));
 });
 
 test("where others could reach it, it does not start for a cluster without logins", async () => {

@@ -5,7 +5,7 @@ import type { QueryChange, SqlNames } from "../../contract/index.ts";
 import type { Asked } from "../requests/router.ts";
 import { asRefusal, gatewayOf, inSession, openSession, runWhole } from "./gateway.ts";
 import type { ResultPart, Results } from "./results.ts";
-import { readStatements } from "./statements.ts";
+import { placed, readStatements } from "./statements.ts";
 
 const kinds: Readonly<Record<string, QueryChange["kind"]>> = {
   INSERT: "+I",
@@ -20,13 +20,15 @@ export async function flinkResults(asked: Asked, script: string, isLive: boolean
   // Closing the session ends the query's job. If the gateway does not respond, it closes the session itself later.
   const close = () => client.close().catch(() => {});
   try {
-    for (const statement of statements.slice(0, -1)) await runWhole(client, statement);
+    for (const statement of statements.slice(0, -1)) await placed(statement, runWhole(client, statement.text));
   } catch (error) {
     await close();
     throw error;
   }
-  const parts = partsOf(client, statements.at(-1)!);
-  return { parts: { next: () => asRefusal(() => parts.next()) }, close };
+  const last = statements.at(-1)!;
+  const parts = partsOf(client, last.text);
+  const next = () => asRefusal(() => parts.next());
+  return { parts: { next: () => placed(last, next()) }, close };
 }
 
 async function* partsOf(client: GatewayClient, statement: string): AsyncGenerator<ResultPart> {
@@ -50,6 +52,13 @@ export function flinkNames(asked: Asked): Promise<SqlNames> {
       return names;
     };
     const tables = await asRefusal(() => listed("SHOW TABLES"));
+    const wanted = asked.query.get("table");
+    if (wanted !== null) {
+      const name = tables.map(nameText).find((each) => each === wanted);
+      if (name === undefined) return { sources: [], functions: [] };
+      const columns = (await asRefusal(() => listed(`DESCRIBE ${name}`))).map(nameText);
+      return { sources: [{ name, kind: "table", columns }], functions: [] };
+    }
     const functions = await asRefusal(() => listed("SHOW FUNCTIONS"));
     return {
       sources: tables.map((name) => ({ name: nameText(name), kind: "table", columns: [] })),

@@ -45,8 +45,19 @@ function lastingEffectOf(statement: Statement): { readonly effect: string; reado
   return null;
 }
 
-/** Returns the texts of the statements. Throws a ConsoleError if one of them changes something, or if a statement other than the last one is a query. */
-export function readStatements(script: string, isReadOnly: boolean): readonly string[] {
+/** The gateway counts lines from the beginning of one statement. This moves a failure's place to that in the script. */
+export function placed<Result>({ at }: Statement, running: Promise<Result>): Promise<Result> {
+  return running.catch((error: unknown) => {
+    const found = error instanceof ConsoleError ? / At line (\d+), column (\d+)\./.exec(error.message) : null;
+    if (found === null) throw error;
+    const [line, column] = [Number(found[1]), Number(found[2])];
+    const place = { line: at.line + line - 1, column: line === 1 ? at.column + column - 1 : column };
+    throw badStatement((error as Error).message.replace(found[0], ""), place);
+  });
+}
+
+/** Returns the statements. Throws a ConsoleError if one of them changes something, or if a statement other than the last one is a query. */
+export function readStatements(script: string, isReadOnly: boolean): readonly Statement[] {
   const statements = parsed(script);
   const [lasting] = isReadOnly ? statements.flatMap((statement) => lastingEffectOf(statement) ?? []) : [];
   if (lasting !== undefined)
@@ -55,5 +66,5 @@ export function readStatements(script: string, isReadOnly: boolean): readonly st
     throw badRequest("this would write into a table or start a job", "use “Start a job” for it");
   if (statements.slice(0, -1).some(({ kind }) => kind === "query"))
     throw badRequest("only the last statement may be a query", "run the others one by one");
-  return statements.map(({ text }) => text);
+  return statements;
 }

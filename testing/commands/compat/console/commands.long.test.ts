@@ -99,6 +99,7 @@ const steps: readonly (readonly [Change, Look])[] = [
   [{ kind: "group.move", group: markup, to: { shift: -1 } }, offsets],
   [{ kind: "group.move", group: markup, to: "undo" }, offsets],
   [{ kind: "group.move", group: markup, to: { agoMs: 7_200_000 } }, offsets],
+  [{ kind: "group.move", group: markup, to: { offset: 2 }, partitions: [{ topic: "orders", partition: 0 }] }, offsets],
   [{ kind: "group.delete", groups: [markup] }, offsets],
   [{ kind: "records.delete", topic: orders, before: [{ partition: 0, offset: 1 }] }, records],
   [

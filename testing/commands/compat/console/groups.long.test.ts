@@ -1,5 +1,5 @@
 // Tests the page of a group: why the group is behind, and moving its offsets. `npm run compat -- console` runs this test.
-import { Consumer } from "@blumfeld/client";
+import { Consumer, Producer } from "@blumfeld/client";
 import type { Page } from "playwright-core";
 import { describe, expect, test } from "vitest";
 import { closed, labFor, patiently, testMsMax } from "./suite.ts";
@@ -109,6 +109,62 @@ describe("groups in the console", { timeout: testMsMax }, () => {
     expect([0, 1, 2].map((partition) => partitions.filter((one) => one === partition).length)).toEqual(previewed);
     expect(String(read[0]!.key)).toBe(firstKey);
     expect(Math.abs(Date.now() - 2 * hourMs - read[0]!.timestamp)).toBeLessThan(testMsMax);
+  });
+
+  test("an outdated preview is replaced, and an edit replaces the replacement", async () => {
+    await lab().admin.alterGroupOffsets("edited", inJobs(70, 70, 70));
+    const { faults, page } = await lab().open("#/group?id=edited");
+    await page.getByRole("button", { name: "Move offsets…" }).click();
+    const to = page.getByRole("combobox", { name: "To", exact: true });
+    await to.selectOption("end");
+    await page.getByText("30 offsets will be skipped").waitFor();
+    await lab().admin.alterGroupOffsets("edited", inJobs(10, 10, 10));
+    await page.getByRole("button", { name: "Move", exact: true }).click();
+    await page.getByText("210 offsets will be skipped").waitFor();
+    await to.selectOption("shift");
+    await page.getByRole("combobox", { name: "Partition" }).selectOption("jobs-1");
+    await page.getByRole("textbox", { name: /^Shift/ }).fill("-3");
+    await page.getByText("3 offsets will be read again").waitFor();
+    await move(page);
+    expect(await committed("edited")).toEqual(["0@10 ", "1@7 ", "2@10 "]);
+    // The browser reports each refused request as an error.
+    expect(faults.splice(0)).toEqual([expect.stringContaining("409")]);
+  });
+
+  test("a response that fails or is cut off is reported in the sheet", async () => {
+    await lab().admin.alterGroupOffsets("broken", inJobs(70, 70, 70));
+    const { page } = await lab().open("#/group?id=broken");
+    await page.getByRole("button", { name: "Move offsets…" }).click();
+    const error = { code: "INTERNAL", message: "it broke", nextStep: null };
+    for (const [line, text] of [
+      [{ kind: "failed", error }, "It broke"],
+      [{ kind: "countdown", leftMs: 1 }, "The response was cut off"],
+    ] as const) {
+      await page.route("**/api/apply*", (route) => route.fulfill({ body: `${JSON.stringify(line)}\n` }));
+      await page.getByRole("button", { name: "Move", exact: true }).click();
+      await page.getByText(text).waitFor();
+      await page.getByRole("button", { name: "Try again" }).click();
+    }
+  });
+
+  test("an open transaction is aborted on the group's page and in the list of transactions", async () => {
+    const { admin, bootstrapServers } = lab();
+    await admin.createTopic({ name: "held", partitions: 1 });
+    await admin.alterGroupOffsets("held", [{ topic: "held", partition: 0, offset: 0 }]);
+    for (const [transactionalId, hash, name] of [
+      ["first", "#/group?id=held", "Abort the transaction…"],
+      ["second", "#/cluster/transactions", "Abort…"],
+    ] as const) {
+      await using producer = new Producer({ bootstrapServers, transactionalId, transactionTimeoutMs: testMsMax });
+      await producer.initTransactions();
+      const transaction = producer.beginTransaction();
+      await transaction.send([{ topic: "held", value: "x" }]);
+      const { page } = await lab().open(hash);
+      await page.getByRole("button", { name }).click();
+      await page.getByRole("button", { name: /^Abort \(/ }).click();
+      await closed(page);
+      await expect(transaction.commit()).rejects.toThrow();
+    }
   });
 
   test("check 39: Undo on the page and `blum group reset --undo` both restore the offsets and their metadata", async () => {

@@ -37,8 +37,27 @@ describe("SQL on the page", { timeout: testMsMax }, () => {
     const { page } = await lab().open(`#/sql?q=${encodeURIComponent("SELECT cty FROM orders")}`);
     await page.getByRole("button", { name: "Run" }).click();
     await page.locator(".notice.bad", { hasText: "cty" }).waitFor();
+    expect(await page.locator(".editor .wrong").innerText()).toBe("cty");
+    const editor = page.getByRole("textbox", { name: "Statements" });
+    await editor.fill("SET 'pipeline.name' = 'a';\n-- later\n  SELECT city,\n totl FROM orders");
+    await page.getByRole("button", { name: "Run" }).click();
+    await page.locator(".editor .wrong", { hasText: "totl" }).waitFor();
     // The browser reports the status of every refused request as an error. This one was expected.
     expect((await lab().closePages()).filter((fault) => !fault.includes("status of 400"))).toEqual([]);
+  });
+
+  test("the columns of a table are listed and completed", async () => {
+    const { page } = await lab().open("#/sql");
+    await page.getByRole("button", { name: "Columns of orders" }).click();
+    await page.getByRole("button", { name: "total", exact: true }).waitFor();
+    expect(await accessibilityFindings(page)).toEqual([]);
+    await page.reload();
+    const editor = page.getByRole("textbox", { name: "Statements" });
+    await editor.fill("SELECT * FROM orders WHERE ");
+    await editor.pressSequentially("ci");
+    await page.getByRole("option", { name: "city column" }).waitFor();
+    await editor.press("Tab");
+    expect(await editor.inputValue()).toBe("SELECT * FROM orders WHERE city");
   });
 
   test("a job is started with a plan, and its page shows the steps", async () => {

@@ -1,5 +1,5 @@
 // Divides the editor's text into the pieces that get a colour, and finds the words that complete the one at the cursor.
-import type { Failure, SqlNames } from "../../../contract/index.ts";
+import type { Failure, SqlNames, SqlSource } from "../../../contract/index.ts";
 
 export interface Piece {
   readonly text: string;
@@ -35,6 +35,12 @@ export interface Completion {
 const completionsMax = 8;
 const bare = (name: string): string => name.replaceAll("`", "").toUpperCase();
 
+/** The sources whose names occur in the text. */
+export function namedSources(pieces: readonly Piece[], sources: readonly SqlSource[]): SqlSource[] {
+  const named = new Set(pieces.map(({ text }) => bare(text)));
+  return sources.filter(({ name }) => named.has(bare(name)));
+}
+
 /** Columns are offered for the sources that the text names. */
 export function completionsOf(
   typed: Piece,
@@ -42,8 +48,7 @@ export function completionsOf(
   keywords: ReadonlySet<string>,
   { functions, sources }: SqlNames,
 ): Completion[] {
-  const named = new Set(pieces.map(({ text }) => bare(text)));
-  const columns = sources.flatMap(({ columns: own, name }) => (named.has(bare(name)) ? own : []));
+  const columns = namedSources(pieces, sources).flatMap(({ columns: own }) => own);
   const groups: [kind: string, texts: readonly string[]][] = [
     ["column", columns],
     ...sources.map(({ kind, name }): [string, string[]] => [kind, [name]]),

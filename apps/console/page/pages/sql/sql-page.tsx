@@ -17,6 +17,7 @@ import { KsqlQueries } from "./ksql-queries.tsx";
 import { FromOldest, ksqlSession, SessionValues } from "./ksql-session.tsx";
 import { ResultTable } from "./result-table.tsx";
 import { SourceList } from "./source-list.tsx";
+import { useNames } from "./use-names.ts";
 import { type RunningQuery, useQuery } from "./use-query.ts";
 
 export function SqlPage() {
@@ -67,7 +68,7 @@ function Workbench({ dialect }: { dialect: SqlDialect }) {
   const [sent, setSent] = useState<{ text: string; failure?: Failure } | null>(null);
   const field = useRef<HTMLTextAreaElement>(null);
   const query = useQuery();
-  const names = useAnswer("api/sql-names", { dialect });
+  const names = useNames(dialect, text);
   const jobs = useAnswer(isKsql ? null : "api/jobs", {}, 4000);
   const queries = useAnswer(isKsql ? "api/ksql-queries" : null, {}, 4000);
   drafts[dialect] = text;
