@@ -1,8 +1,8 @@
 // What the console's settings say about the records of topics: which fields are masked, and which `.proto` file decodes them.
-import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { decodeText } from "@blumfeld/core/base";
+import { decodeText, mebibyte } from "@blumfeld/core/base";
 import { problem, SettingsRefused } from "@blumfeld/core/model/settings";
+import { FileDisk } from "@blumfeld/host/disk";
 import type { ProtobufSchema, ResolvedReference } from "@blumfeld/schemas";
 import { ConsoleError } from "../base/console-error.ts";
 import type { Decoded } from "./plain-forms.ts";
@@ -77,7 +77,7 @@ async function protoRule(entry: string): Promise<ProtoRule> {
   if (subjects === undefined) throw refused("it is invalid", "write TOPIC-value=FILE.proto:MESSAGE, or TOPIC-key=…");
   const [{ schemaFormats }, values] = await Promise.all([import("@blumfeld/schemas"), import("./schema-values.ts")]);
   try {
-    const text = decodeText(readFileSync(file!));
+    const text = readText(file!);
     const imports = importsOf(text, dirname(file!), new Set());
     const schema = schemaFormats.PROTOBUF.parse(text, imports, { isNew: false }) as ProtobufSchema;
     const [type, form] = [schema.messageType(name), schema.jsonForm(name)];
@@ -98,9 +98,12 @@ function importsOf(text: string, folder: string, seen: Set<string>): ResolvedRef
     if (seen.has(name) || name.startsWith("google/protobuf/")) return [];
     seen.add(name);
     let at = resolve(folder);
-    while (!existsSync(join(at, name)) && dirname(at) !== at) at = dirname(at);
-    if (!existsSync(join(at, name))) return [];
-    const own = decodeText(readFileSync(join(at, name)));
+    while (!isThere(join(at, name)) && dirname(at) !== at) at = dirname(at);
+    if (!isThere(join(at, name))) return [];
+    const own = readText(join(at, name));
     return [...importsOf(own, folder, seen), { name, subject: name, version: 1, text: own }];
   });
 }
+
+const readText = (path: string): string => decodeText(new FileDisk().readFile(path, 4 * mebibyte));
+const isThere = (path: string): boolean => new FileDisk().status(path) !== null;
