@@ -83,7 +83,7 @@ export async function lookUpEachOffset(
 ): Promise<Outcome[]> {
   const { context, metadata } = cluster;
   for (const { topic } of questions) metadata.touch(topic);
-  if (questions.some(({ topic }) => metadata.topic(topic) === undefined))
+  if (questions.some(({ partition, topic }) => metadata.partition(topic, partition) == null))
     await unlessAborted(metadata.refresh(), options.signal);
   const timeoutMs = options.timeoutMs ?? context.options.requestTimeoutMs;
   const outcomes = await askLeaders(cluster, questions, { ...options, timeoutMs });
