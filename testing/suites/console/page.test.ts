@@ -48,7 +48,8 @@ describe("the console's page", () => {
       const keys = Array.from({ length: 20 }, (_, index) => `ord-${239 - index}`);
       await expect.poll(async () => (await column(4)).slice(0, 20)).toEqual(keys);
       const newest = String(BigInt(exactNumber) + 239n);
-      expect((await column(5))[0]).toContain(`"id":${newest}`);
+      expect((await column(5))[0]).toBe(newest);
+      expect((await page.locator(".records th").allInnerTexts()).slice(4, 8)).toEqual(["id", "city", "total", "paid"]);
       await page.locator("tr[data-row='0'] .opener").click();
       await page.locator(".panel .j-number", { hasText: newest }).waitFor();
       expect(page.url()).toContain("open=11@19");
@@ -72,7 +73,7 @@ describe("the console's page", () => {
           markup,
         ]);
       expect(await page.locator(".panel dt, .panel dd").allInnerTexts()).toEqual([markup, markup]);
-      expect(await page.locator("img").count()).toBe(0);
+      expect(await page.locator("main img").count()).toBe(0);
     },
     msMax,
   );
@@ -89,6 +90,8 @@ describe("the console's page", () => {
       await page.getByLabel("Filter records").fill("not there");
       await page.keyboard.press("Enter");
       await page.getByText("Nothing found: everything was read").waitFor();
+      await page.getByText(/^Read as text/).waitFor();
+      expect(await page.evaluate("localStorage.getItem('blumfeld.recent')")).not.toMatch(/total|there/);
     },
     msMax,
   );

@@ -19,6 +19,8 @@ const longFiles = [
   "commands",
   "services",
   "pipeline",
+  "events",
+  "connector-form",
   "sql",
   "rights",
   "keyboard",

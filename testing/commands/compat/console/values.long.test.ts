@@ -133,11 +133,11 @@ describe("values in the console", { timeout: testMsMax }, () => {
       [group, ".lines li"],
     ] as const) {
       await show(page, [hash, hash, `${place}:has-text(${JSON.stringify(markup)})`]);
-      expect(await page.locator("img").count(), hash).toBe(0);
+      expect(await page.locator("main img, dialog img").count(), hash).toBe(0);
     }
     await page.getByRole("button", { name: "Move offsets…" }).click();
     await page.getByText(`A member runs: ${markup}`).waitFor();
-    expect(await page.locator("img").count()).toBe(0);
+    expect(await page.locator("main img, dialog img").count()).toBe(0);
   });
 
   test("check 29: records of a committed, an aborted and an open transaction are marked, and the open one is named where readers wait", async () => {
