@@ -49,7 +49,6 @@ export const parserRules: readonly Rule[] = [
     sign: /"\\b": "\\\\b"/,
     message:
       "this looks like another table of JSON's escapes: use JSON.stringify, or jsonString of @blumfeld/core/json",
-    exceptions: { "apps/console/service/filters/text-search.ts": "searches for every way to write a character" },
   },
 ];
 
