@@ -3,6 +3,7 @@ import type { GatewayClient } from "@blumfeld/sql/client";
 import { flinkDialect } from "@blumfeld/sql/syntax";
 import type { QueryChange, SqlNames } from "../../contract/index.ts";
 import type { Asked } from "../requests/router.ts";
+import { usualOwnerOf } from "../usage/own-topics.ts";
 import { asRefusal, gatewayOf, inSession, openSession, runWhole } from "./gateway.ts";
 import type { ResultPart, Results } from "./results.ts";
 import { placed, readStatements } from "./statements.ts";
@@ -61,8 +62,14 @@ export function flinkNames(asked: Asked): Promise<SqlNames> {
     }
     const functions = await asRefusal(() => listed("SHOW FUNCTIONS"));
     return {
-      sources: tables.map((name) => ({ name: nameText(name), kind: "table", columns: [] })),
+      sources: tables
+        .toSorted((one, other) => rankOf(one) - rankOf(other))
+        .map((name) => ({ name: nameText(name), kind: "table", columns: [] })),
       functions: functions.filter((name) => /^\w+$/.test(name)).map((name) => name.toUpperCase()),
     };
   });
 }
+
+/** The platform's own topics come last in the list of tables. */
+const rankOf = (name: string): number =>
+  Number(usualOwnerOf(name) !== undefined || /-(changelog|repartition)$/.test(name));
