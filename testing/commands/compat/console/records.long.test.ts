@@ -75,7 +75,7 @@ describe("records in the console", { timeout: testMsMax }, () => {
 
   test("checks 31 and 32: a link shows the same records elsewhere and later, and no namesake", async () => {
     const { page } = await lab().open("#/topics/payments");
-    await page.getByText("ord-1101", { exact: true }).waitFor();
+    await page.getByText("ord-1101", { exact: true }).first().waitFor();
     const before = await keys(page);
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
     await page.keyboard.press("y");
@@ -85,7 +85,7 @@ describe("records in the console", { timeout: testMsMax }, () => {
       Array.from({ length: 1000 }, (_, index) => ({ topic: "payments", key: `later-${index}`, value: "x" })),
     );
     const elsewhere = await lab().open(new URL(link).hash);
-    await elsewhere.page.getByText("ord-1101", { exact: true }).waitFor();
+    await elsewhere.page.getByText("ord-1101", { exact: true }).first().waitFor();
     expect(await keys(elsewhere.page)).toEqual(before);
     const foreign = await lab().open(new URL(link).hash.replace(/cluster=[^&]+/, "cluster=another"));
     await foreign.page.getByText("This link was made for another cluster").waitFor();
