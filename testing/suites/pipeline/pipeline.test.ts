@@ -188,7 +188,7 @@ class Pipeline {
     const jobs = page.getByRole("table", { name: "Jobs" }).locator("tbody tr");
     await expect
       .poll(() => jobs.allInnerTexts(), patiently)
-      .toEqual([expect.stringMatching(/INSERT INTO revenue.*running/s)]);
+      .toEqual([expect.stringMatching(/→ revenue.*running/s)]);
     await page.getByRole("textbox", { name: "Statements" }).fill(jobQuery);
     await page.getByRole("button", { name: "Run" }).click();
     const rows = page.getByRole("table", { name: "Result" }).locator("tbody tr");
