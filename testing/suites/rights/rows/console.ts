@@ -173,6 +173,7 @@ export async function consoleTable(world: World): Promise<Table> {
           "overview",
           "checks",
           "picture",
+          "pipeline",
           "topics",
           "groups",
           "brokers",
