@@ -186,9 +186,7 @@ class Pipeline {
       await page.keyboard.press("Enter");
     }
     const jobs = page.getByRole("table", { name: "Jobs" }).locator("tbody tr");
-    await expect
-      .poll(() => jobs.allInnerTexts(), patiently)
-      .toEqual([expect.stringMatching(/→ revenue.*running/s)]);
+    await expect.poll(() => jobs.allInnerTexts(), patiently).toEqual([expect.stringMatching(/→ revenue.*running/s)]);
     await page.getByRole("textbox", { name: "Statements" }).fill(jobQuery);
     await page.getByRole("button", { name: "Run" }).click();
     const rows = page.getByRole("table", { name: "Result" }).locator("tbody tr");
