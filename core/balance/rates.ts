@@ -1,0 +1,41 @@
+// The bytes per second into and out of one partition, from samples of its size and offsets.
+
+export interface RateSample {
+  readonly atMs: number;
+  readonly leader: number;
+  /** The size of the leader's log. */
+  readonly sizeBytes: number;
+  readonly endOffset: number;
+  /** The records that groups have consumed since the previous sample. */
+  readonly recordsRead: number;
+}
+
+export class PartitionRates {
+  bytesInPerSecond = 0;
+  bytesOutPerSecond = 0;
+  last: RateSample;
+  private readonly firstMs: number;
+  private recordBytes: number;
+
+  constructor(first: RateSample) {
+    this.last = first;
+    this.firstMs = first.atMs;
+    this.recordBytes = first.sizeBytes / Math.max(1, first.endOffset);
+  }
+
+  /** The rates are plain means until `windowMs` has passed, and exponential moving averages afterwards. */
+  add(sample: RateSample, windowMs: number): void {
+    const { last } = this;
+    const elapsedMs = sample.atMs - last.atMs;
+    if (elapsedMs <= 0) return;
+    const records = Math.max(0, sample.endOffset - last.endOffset);
+    // Retention and compaction shrink a log, and replicas differ in size. The records then have their last known size.
+    const growth = sample.leader === last.leader ? sample.sizeBytes - last.sizeBytes : 0;
+    if (growth > 0 && records > 0) this.recordBytes = growth / records;
+    const weight = Math.min(1, elapsedMs / Math.min(windowMs, sample.atMs - this.firstMs));
+    const perRecord = (this.recordBytes * 1000) / elapsedMs;
+    this.bytesInPerSecond += weight * (records * perRecord - this.bytesInPerSecond);
+    this.bytesOutPerSecond += weight * (sample.recordsRead * perRecord - this.bytesOutPerSecond);
+    this.last = sample;
+  }
+}

@@ -1,0 +1,81 @@
+// Pictures of clusters for the planner's tests and its bench.
+import { seededRandom } from "../../base/index.ts";
+import {
+  type BrokerPicture,
+  type ClusterPicture,
+  type DirectoryPicture,
+  type Move,
+  type PartitionPicture,
+  partitionName,
+} from "../index.ts";
+
+export const gigabyte = 1e9;
+
+export function directory(more: Partial<DirectoryPicture> = {}): DirectoryPicture {
+  return { path: "/a", totalBytes: null, usableBytes: null, isCordoned: false, isDraining: false, ...more };
+}
+
+export function broker(nodeId: number, more: Partial<BrokerPicture> = {}): BrokerPicture {
+  const directories = more.fencedMs == null ? [directory()] : [];
+  return {
+    nodeId,
+    rack: null,
+    host: `host${nodeId}`,
+    fencedMs: null,
+    isDraining: false,
+    share: 1,
+    directories,
+    ...more,
+  };
+}
+
+export function partition(
+  index: number,
+  replicas: readonly number[],
+  more: Partial<PartitionPicture> = {},
+): PartitionPicture {
+  return {
+    topic: "t",
+    partition: index,
+    replicas,
+    paths: replicas.map(() => "/a"),
+    leader: replicas[0]!,
+    isr: replicas,
+    offlineReplicas: [],
+    sizeBytes: gigabyte,
+    bytesInPerSecond: 0,
+    bytesOutPerSecond: 0,
+    freedom: "free",
+    leaderRacks: [],
+    avoided: [],
+    ...more,
+  };
+}
+
+/** Topics of 12 partitions whose sizes and rates differ by 100 times, at random on the brokers 1 to `brokerCount`. */
+export function randomPartitions(seed: number, count: number, brokerCount: number): PartitionPicture[] {
+  const random = seededRandom(seed);
+  let [size, rate] = [0, 0];
+  return Array.from({ length: count }, (_, index) => {
+    if (index % 12 === 0) [size, rate] = [1e7 * 100 ** random.fraction(), 1e4 * 100 ** random.fraction()];
+    const replicas = new Set<number>();
+    while (replicas.size < Math.min(3, brokerCount)) replicas.add(1 + random.below(brokerCount));
+    const weight = 0.5 + random.fraction();
+    return partition(index % 12, [...replicas], {
+      topic: `t${Math.floor(index / 12)}`,
+      sizeBytes: Math.round(size * weight),
+      bytesInPerSecond: rate * weight,
+      bytesOutPerSecond: 2 * rate * weight,
+    });
+  });
+}
+
+/** The picture once the moves are done. */
+export function moved({ brokers, partitions }: ClusterPicture, moves: readonly Move[]): ClusterPicture {
+  const targets = new Map(moves.map((move) => [partitionName(move), move.replicas]));
+  const after = partitions.map((one) => {
+    const replicas = targets.get(partitionName(one));
+    return replicas === undefined ? one : { ...one, replicas, isr: replicas, leader: replicas[0]! };
+  });
+  return { brokers, partitions: after };
+}
