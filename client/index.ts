@@ -48,6 +48,7 @@ export type {
   ElectionKind,
   OngoingReassignment,
   Reassignment,
+  ReassignmentOptions,
 } from "./admin/replicas.ts";
 export type {
   DeletedShareGroupOffsets,

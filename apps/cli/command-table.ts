@@ -182,9 +182,11 @@ export const commandTable: readonly CommandRow[] = [
     .map((row) => ({
       name: row.name,
       summary: `start ${titleWithArticle(row)}, beside any Kafka cluster`,
-      load: async (io: CliIo) =>
-        row.name === "console"
-          ? (await import("./console/console-command.ts")).createConsoleCommand(io, row)
-          : (await import("./services/service-command.ts")).createServiceCommand(io, row),
+      async load(io: CliIo) {
+        if (row.name === "console") return (await import("./console/console-command.ts")).createConsoleCommand(io, row);
+        if (row.name === "balancer")
+          return (await import("./balance/balancer-command.ts")).createBalancerCommand(io, row);
+        return (await import("./services/service-command.ts")).createServiceCommand(io, row);
+      },
     })),
 ];

@@ -196,7 +196,7 @@ export class Admin implements AsyncDisposable {
   /** Moves replicas to other brokers, or cancels a reassignment. */
   alterReassignments(
     list: readonly replicas.Reassignment[],
-    options: CallOptions = {},
+    options: replicas.ReassignmentOptions = {},
   ): Promise<replicas.AlteredReassignment[]> {
     return replicas.alterReassignments(this.#calls, list, options);
   }

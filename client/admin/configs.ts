@@ -1,4 +1,5 @@
 // Describes and changes the configuration of topics, brokers, groups and client metrics, and lists the resources that have one.
+import { groupBy } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
 import {
   type AdminCalls,
@@ -122,15 +123,6 @@ function brokerOf(resource: ConfigResource): number | null {
   return isBroker && resource.name !== "" ? Number(resource.name) : null;
 }
 
-function byBroker<Resource extends ConfigResource>(resources: readonly Resource[]): Map<number | null, Resource[]> {
-  const groups = new Map<number | null, Resource[]>();
-  for (const resource of resources) {
-    const broker = brokerOf(resource);
-    groups.set(broker, [...(groups.get(broker) ?? []), resource]);
-  }
-  return groups;
-}
-
 /** Describes the configuration of these resources. Resolves with the results in the order of `resources`. */
 export async function describeConfigs(
   calls: AdminCalls,
@@ -139,7 +131,7 @@ export async function describeConfigs(
 ): Promise<DescribedConfigs[]> {
   await calls.learnBrokers(options);
   const described = await Promise.all(
-    [...byBroker(resources)].map(async ([broker, asked]) => {
+    [...groupBy(resources, brokerOf)].map(async ([broker, asked]) => {
       const body = {
         resources: asked.map(({ type, name }) => ({
           resourceType: configResourceTypes[type],
@@ -186,7 +178,7 @@ export async function alterConfigs(
 ): Promise<AlteredConfigs[]> {
   await calls.learnBrokers(options);
   const altered = await Promise.all(
-    [...byBroker(alterations)].map(async ([broker, asked]) => {
+    [...groupBy(alterations, brokerOf)].map(async ([broker, asked]) => {
       const body = {
         resources: asked.map(({ type, name, changes }) => ({
           resourceType: configResourceTypes[type],

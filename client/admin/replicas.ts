@@ -16,6 +16,12 @@ export interface Reassignment extends TopicPartitionInput {
   readonly replicas: readonly number[] | null;
 }
 
+/** Options of `alterReassignments`. */
+export interface ReassignmentOptions extends CallOptions {
+  /** Refuses a reassignment that would change the number of replicas (KIP-860). Needs Kafka 4.1. Default: false. */
+  readonly keepsReplicationFactor?: boolean;
+}
+
 /** A partition, and whether its reassignment was started or cancelled. */
 export interface AlteredReassignment extends TopicPartitionInput, ItemResult {}
 
@@ -63,13 +69,14 @@ export async function electLeaders(
 export async function alterReassignments(
   calls: AdminCalls,
   list: readonly Reassignment[],
-  options: CallOptions,
+  options: ReassignmentOptions,
 ): Promise<AlteredReassignment[]> {
   const topics = [...groupByTopic(list)].map(([name, partitions]) => ({
     name,
     partitions: partitions.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
   }));
-  const answer = await calls.controller(ApiKey.AlterPartitionReassignments, { topics }, options, (whole) =>
+  const body = { topics, allowReplicationFactorChange: options.keepsReplicationFactor !== true };
+  const answer = await calls.controller(ApiKey.AlterPartitionReassignments, body, options, (whole) =>
     throwCode(whole.errorCode, "move replicas", whole.errorMessage),
   );
   return answer.responses.flatMap(({ name, partitions }) =>

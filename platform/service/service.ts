@@ -48,6 +48,8 @@ export interface Service<D extends ServiceDefinitions = ServiceDefinitions> {
   readonly listenerPrefix?: string;
   /** The setting that names the Kafka group in which the service's instances share their work, if they have one. */
   readonly groupSetting?: string;
+  /** That group itself, if no setting changes it. */
+  readonly groupId?: string;
   /** The media types of JSON responses, the default first. Default: application/json. */
   readonly mediaTypes?: MediaTypes;
   /** Returns the body of the response to a request that has failed. Default: `{"error_code": 404, "message": "…"}`. */

@@ -191,12 +191,9 @@ async function startInstance<D extends ServiceDefinitions>(
         otherPorts,
         setting: beside === undefined ? "listeners" : `${service.name}.listeners`,
       }));
-    if (prefix !== null && service.groupSetting !== undefined)
-      removePredecessors(
-        admin,
-        settings.formatValue(service.groupSetting) ?? "",
-        (id) => id.startsWith(prefix) && id !== clientId,
-      ).catch((err: unknown) =>
+    const groupId = service.groupSetting === undefined ? service.groupId : settings.formatValue(service.groupSetting);
+    if (prefix !== null && groupId != null)
+      removePredecessors(admin, groupId, (id) => id.startsWith(prefix) && id !== clientId).catch((err: unknown) =>
         logger.info({ err }, "members that an earlier process has left in the group stay until their sessions end"),
       );
     const others = new Map<string, HttpHandler>();

@@ -81,6 +81,14 @@ const panelsOf: Readonly<Record<string, readonly Panel[]>> = {
     ["Pull queries", "reqps", rate("blumfeld_ksql_pull_queries_total{}")],
     ["Push queries", "none", "blumfeld_ksql_push_queries{}"],
   ],
+  balancer: [
+    ["Moves in progress", "none", "blumfeld_balancer_moves_running{}"],
+    ["Moves planned", "none", "blumfeld_balancer_moves_planned{}"],
+    ["Moves ended", "ops", rate("blumfeld_balancer_moves_total{}", "outcome"), "outcome"],
+    ["Copied", "Bps", rate("blumfeld_balancer_copied_bytes_total{}")],
+    ["Throttle for each broker", "Bps", "blumfeld_balancer_throttle_bytes{}"],
+    ["Findings that no move can fix", "none", "blumfeld_balancer_obstacles{}"],
+  ],
   console: [byRoute],
 };
 

@@ -172,6 +172,17 @@ export const publishedPackages: readonly PublishedPackage[] = [
     uses: ["@blumfeld/client"],
   },
   {
+    name: "@blumfeld/balancer",
+    folder: "platform/balancer",
+    description: "Keeps the replicas of any Kafka cluster complete, apart and evenly spread, inside a Node program.",
+    keywords: ["kafka", "balancer", "reassignment"],
+    entries: { ".": "platform/balancer/index.ts" },
+    commands: {},
+    isClient: true,
+    needsRequire: true,
+    uses: ["@blumfeld/client"],
+  },
+  {
     name: "@blumfeld/console",
     folder: "apps/console",
     description: "A web console for any Kafka cluster and the services around it, inside a Node program.",

@@ -45,6 +45,7 @@ const corePackages = [
   "controller",
   "coordinator",
   "security",
+  "balance",
 ];
 
 /** The packages of the platform. Each may import only those before it in this list. */
@@ -61,6 +62,7 @@ const platformPackages = [
   "ksql",
   "rest-proxy",
   "mqtt",
+  "balancer",
 ];
 
 const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
@@ -83,6 +85,7 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/ksql", "platform/ksql"],
   ["@blumfeld/rest-proxy", "platform/rest-proxy"],
   ["@blumfeld/mqtt", "platform/mqtt"],
+  ["@blumfeld/balancer", "platform/balancer"],
   ["@blumfeld/console", "apps/console"],
   ["@blumfeld/operations", "apps/operations"],
   ["@blumfeld/terminal", "apps/terminal"],

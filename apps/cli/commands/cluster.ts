@@ -2,9 +2,11 @@
 
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
-import { type CliIo, report } from "@blumfeld/terminal/io";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { addBalanceCommands } from "../balance/balance-commands.ts";
 import { nodeFacts, nodesText } from "../cluster/node-list.ts";
 import { addReplicaCommands } from "../cluster/replica-commands.ts";
 
@@ -22,7 +24,9 @@ Examples:
   blum cluster quorum
   blum cluster elect                           leadership back to each partition's preferred replica
   blum cluster reassign orders 2,3,1           where orders' replicas are to be; shows the moves, --yes makes them
-  blum cluster balance                         the moves that make brokers hold equally many; --yes makes them
+  blum cluster balance                         the moves that even out load and size, with reasons; --yes makes them
+  blum cluster drain 3                         empty broker 3
+  blum cluster remove 3                        empty it, wait for its stop, and unregister it
   blum cluster moves --cancel                  cancel the moves in progress
   blum cluster --bootstrap broker.example:9092 --json`;
 
@@ -33,7 +37,12 @@ export function createClusterCommand(io: CliIo): Command {
   withConnection(command.command("status", { isDefault: true }).description("brokers, controller and quorum"))
     .option("--features", "features and their levels")
     .option("--disks", "the brokers' log directories")
-    .action((flags: ClusterFlags) => cluster(io, flags));
+    .allowExcessArguments()
+    .action((flags: ClusterFlags, { args }: Command) => {
+      if (args.length === 0) return cluster(io, flags);
+      const names = command.commands.map((one) => one.name()).join(", ");
+      throw new CliFailure(`unknown command 'cluster ${args[0]}'`, `choose from ${names}`, exitCode.usage);
+    });
   withConnection(
     command
       .command("nodes")
@@ -48,6 +57,7 @@ export function createClusterCommand(io: CliIo): Command {
       .description("the voters and observers of the metadata quorum, and how far each is behind"),
   ).action((flags: ConnectionFlags) => quorum(io, flags));
   addReplicaCommands(io, command);
+  addBalanceCommands(io, command);
   return command;
 }
 

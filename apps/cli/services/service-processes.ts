@@ -33,7 +33,9 @@ export class ServiceProcesses {
         `choose from ${["all", ...table.map(({ name }) => name)].join(", ")}`,
         exitCode.usage,
       );
-    const rows = names.includes("all") ? table : table.filter(({ name }) => names.includes(name));
+    const rows = table.filter(
+      ({ isOnlyByName, name }) => names.includes(name) || (names.includes("all") && !isOnlyByName),
+    );
     this.#io = io;
     this.#flags = flags;
     this.#services = rows.map(

@@ -33,6 +33,8 @@ export interface ServiceRow {
   readonly neighbours?: Readonly<Record<string, string>>;
   /** The service's process collects garbage whenever its heap has grown by this much. Default: V8 decides. */
   readonly heapGrowthPercent?: number;
+  /** Whether `--with all` omits the service, because starting it changes the cluster. */
+  readonly isOnlyByName?: boolean;
   /** Whether the service mostly waits, so that a small young generation costs it little CPU time. */
   readonly isMostlyIdle?: boolean;
   load(): Promise<Service>;

@@ -49,6 +49,13 @@ export const serviceTable: readonly ServiceRow[] = [
   sqlRow,
   ksqlRow,
   {
+    name: "balancer",
+    title: "Balancer",
+    isOnlyByName: true,
+    listenerPrefix: "listeners.https.",
+    load: async () => (await import("@blumfeld/balancer")).balancerService,
+  },
+  {
     name: "console",
     title: "Web console",
     isMostlyIdle: true,

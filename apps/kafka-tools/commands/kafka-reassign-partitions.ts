@@ -1,10 +1,10 @@
 // `kafka-reassign-partitions`: moves replicas according to JSON files: proposes, starts, checks, lists and cancels moves, and throttles them.
 import type { Admin } from "@blumfeld/client";
-import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
+import type { PlannedMove } from "@blumfeld/operations/cluster/reassignment-plan";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { MoveWatch } from "@blumfeld/terminal/move-watch";
+import { MoveThrottle } from "@blumfeld/terminal/move-throttle";
 import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, required, withController } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
@@ -174,7 +174,7 @@ async function execute(io: CliIo, admin: Admin, flags: ReassignFlags, wanted: re
   const moves = wanted.map((place, at): PlannedMove => ({ ...place, from: now[at]!.replicas }));
   if (flags.throttle !== undefined) {
     const bytes = parseWhole("--throttle", flags.throttle, 1);
-    await new MoveWatch(io, admin, moves).replaceThrottle(bytes);
+    await new MoveThrottle(admin, moves).replaceThrottle(bytes);
     io.out(
       `Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.\nThe inter-broker throttle limit was set to ${bytes} B/s\n`,
     );
@@ -230,8 +230,7 @@ async function liftThrottles(io: CliIo, admin: Admin, wanted: readonly Place[]):
   io.out(
     `\nClearing broker-level throttles on broker${brokers.length === 1 ? "" : "s"} ${brokers.join(",")}\nClearing topic-level throttles on topic${topics.length === 1 ? "" : "s"} ${topics.join(",")}\n`,
   );
-  await new MoveWatch(
-    io,
+  await new MoveThrottle(
     admin,
     wanted.map((place) => ({ ...place, from: brokers })),
   ).replaceThrottle(null);

@@ -19,6 +19,8 @@ const tables: Record<ServiceName, (world: World) => Promise<Table>> = {
   mqtt: mqttTable,
   sql: sqlTable,
   ksql: ksqlTable,
+  // It has only the routes that every service has. The ACLs of its topic decide who sees and steers it.
+  balancer: async () => ({ values: {}, rows: {} }),
   console: consoleTable,
 };
 

@@ -1,4 +1,5 @@
 // Says in a sentence why a group is behind, for findings and logs. The page has richer texts of its own.
+import { durationText } from "@blumfeld/operations/base/duration-text";
 import type { Cause } from "../../contract/index.ts";
 import type { GroupState } from "./group-watch.ts";
 
@@ -22,12 +23,4 @@ function reasonOf(cause: Cause): string {
     case "slow":
       return `${Math.round(cause.written)} records a second are written and ${Math.round(cause.done)} read`;
   }
-}
-
-export function durationText(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 86_400) return `${Math.floor(seconds / 3_600)} h ${Math.floor((seconds % 3_600) / 60)} min`;
-  return `${Math.floor(seconds / 86_400)} d ${Math.floor((seconds % 86_400) / 3_600)} h`;
 }

@@ -1,15 +1,11 @@
-// Follows moves of replicas between brokers: waits until they are done, shows a progress bar at a terminal, and sets and removes the throttle that limits their
-// speed.
+// Sets and removes the throttle that an operator has asked for with the moves of a command.
 
 import type { Admin } from "@blumfeld/client";
-import { groupBy, sleep } from "@blumfeld/core/base";
-import { systemTimers } from "@blumfeld/host/process";
-import type { PlannedMove } from "@blumfeld/operations/cluster/balance-plan";
-import type { SingleBar } from "cli-progress";
-import type { CliIo } from "./io.ts";
+import { groupBy } from "@blumfeld/core/base";
+import type { PlannedMove } from "@blumfeld/operations/cluster/reassignment-plan";
 
-const pollMs = 300;
 const rateSettings = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
+const directoryRateSetting = "replica.alter.log.dirs.io.max.bytes.per.second";
 const replicaSettings = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 interface Throttled {
@@ -19,14 +15,12 @@ interface Throttled {
   readonly values: readonly (readonly [string, string | null])[];
 }
 
-export class MoveWatch {
-  readonly #io: CliIo;
+export class MoveThrottle {
   readonly #admin: Admin;
   readonly #wanted: readonly PlannedMove[];
   #before: readonly Throttled[] = [];
 
-  constructor(io: CliIo, admin: Admin, wanted: readonly PlannedMove[]) {
-    this.#io = io;
+  constructor(admin: Admin, wanted: readonly PlannedMove[]) {
     this.#admin = admin;
     this.#wanted = wanted;
   }
@@ -34,8 +28,10 @@ export class MoveWatch {
   /** Throttles the replicas that are copied, and remembers the throttles that were there before. */
   async throttle(bytesPerSecond: number): Promise<void> {
     const copied = this.#wanted.filter(({ from, replicas }) => replicas.some((id) => !from.includes(id)));
-    if (copied.length === 0) return;
-    const brokers = new Set(copied.flatMap(({ from, replicas }) => [...from, ...replicas]));
+    const within = this.#wanted.flatMap(({ directories = [] }) => directories.map(({ brokerId }) => brokerId));
+    const rates = within.length > 0 ? [...rateSettings, directoryRateSetting] : rateSettings;
+    const brokers = new Set([...copied.flatMap(({ from, replicas }) => [...from, ...replicas]), ...within]);
+    if (brokers.size === 0) return;
     const topics = groupBy(copied, ({ topic }) => topic);
     // A broker that is down cannot be asked, and copies nothing.
     const { nodes } = await this.#admin.describeCluster();
@@ -45,12 +41,12 @@ export class MoveWatch {
         .map(({ nodeId }) => ({ type: "broker" as const, name: String(nodeId) })),
       ...[...topics.keys()].map((name) => ({ type: "topic" as const, name })),
     ];
-    const described = await this.#admin.describeConfigs(resources, { keys: [...rateSettings, ...replicaSettings] });
+    const described = await this.#admin.describeConfigs(resources, { keys: [...rates, ...replicaSettings] });
     this.#before = resources.map((resource, at) => {
       const { entries, error } = described[at]!;
       if (error !== null) throw error;
       const own = entries.filter(({ source }) => source === `dynamic-${resource.type}`);
-      const names = resource.type === "broker" ? rateSettings : replicaSettings;
+      const names = resource.type === "broker" ? rates : replicaSettings;
       return { ...resource, values: names.map((name) => [name, own.find((one) => one.name === name)?.value ?? null]) };
     });
     await this.#alter(({ name, type }, setting, before) => {
@@ -94,36 +90,5 @@ export class MoveWatch {
     );
     const refused = altered.find(({ error }) => error !== null);
     if (refused !== undefined) throw refused.error!;
-  }
-
-  /** Resolves with true when all moves are done, or with false if `stopped` aborts before that. */
-  async untilDone(stopped: AbortSignal): Promise<boolean> {
-    const total = this.#wanted.length;
-    let bar: SingleBar | null = null;
-    if (this.#io.isTerminal) {
-      const { default: cliProgress } = await import("cli-progress");
-      bar = new cliProgress.SingleBar(
-        {
-          format: "moving partitions {bar} {value} of {total}, {eta_formatted} left; Ctrl-C gives them up",
-          clearOnComplete: true,
-        },
-        cliProgress.Presets.shades_classic,
-      );
-      bar.start(total, 0);
-    }
-    try {
-      for (;;) {
-        const ongoing = new Set(
-          (await this.#admin.listReassignments()).map(({ partition, topic }) => `${topic}-${partition}`),
-        );
-        const left = this.#wanted.filter(({ partition, topic }) => ongoing.has(`${topic}-${partition}`)).length;
-        bar?.update(total - left);
-        if (left === 0) return true;
-        if (stopped.aborted) return false;
-        await sleep(systemTimers, pollMs);
-      }
-    } finally {
-      bar?.stop();
-    }
   }
 }

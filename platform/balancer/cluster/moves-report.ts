@@ -1,0 +1,69 @@
+// What moves in a cluster and why, for the command line and the console.
+import type { Admin, OngoingReassignment } from "@blumfeld/client";
+import { isSameList, type Move, partitionName, targetsOf } from "@blumfeld/core/balance";
+import {
+  type BalancerStatus,
+  type Drain,
+  type FinishedMove,
+  readBalancer,
+  type StoredBalancer,
+} from "../state/index.ts";
+import { Reassignments, targetOf } from "./reassignments.ts";
+
+export interface RunningMove extends OngoingReassignment {
+  readonly directories: Move["directories"];
+  /** Null: the move is an operator's. */
+  readonly reason: string | null;
+  readonly startedMs: number | null;
+  readonly bytes: number;
+  readonly copiedBytes: number;
+  /** Why the move cannot continue; null if nothing is known to hold it up. */
+  readonly stuck: string | null;
+}
+
+export interface MovesReport {
+  readonly moves: readonly RunningMove[];
+  readonly balancer: StoredBalancer["presence"];
+  /** Null unless a balancer is running. */
+  readonly status: BalancerStatus | null;
+  readonly drains: readonly (Drain & { readonly brokerId: number })[];
+  /** The latest first. */
+  readonly finished: readonly FinishedMove[];
+}
+
+export async function reportMoves(admin: Admin): Promise<MovesReport> {
+  const { presence, state } = await readBalancer(admin);
+  const ongoing = await admin.listReassignments();
+  const names = new Set(ongoing.map(partitionName));
+  for (const [name, { directories, partition, replicas, topic }] of state.move)
+    if (directories.length > 0 && !names.has(name))
+      ongoing.push({ topic, partition, replicas, addingReplicas: [], removingReplicas: [] });
+  const copies = await new Reassignments(admin).copies(ongoing);
+  const active = new Set((await admin.describeCluster()).nodes.map(({ nodeId }) => nodeId));
+  const moves = ongoing.map((one): RunningMove => {
+    const stored = state.move.get(partitionName(one));
+    const intention = stored !== undefined && isSameList(stored.replicas, targetOf(one)) ? stored : null;
+    const own = copies.get(partitionName(one)) ?? [];
+    const written = own.filter(({ brokerId, isFuture }) => isFuture || one.addingReplicas.includes(brokerId));
+    const targets = intention === null ? one.addingReplicas : targetsOf(intention);
+    const dead = targets.find((id) => !active.has(id));
+    const hasSource = one.replicas.some((id) => active.has(id) && !one.addingReplicas.includes(id));
+    return {
+      ...one,
+      directories: intention?.directories ?? [],
+      reason: intention?.reason ?? null,
+      startedMs: intention?.startedMs ?? null,
+      bytes: targets.length * Math.max(0, ...own.map(({ sizeBytes }) => sizeBytes)),
+      copiedBytes: written.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      stuck:
+        dead !== undefined ? `broker ${dead} is down` : hasSource ? null : "every broker that has its records is down",
+    };
+  });
+  return {
+    moves,
+    balancer: presence,
+    status: presence === "running" ? (state.status.get("now") ?? null) : null,
+    drains: [...state.drain].flatMap(([id, drain]) => (drain.isRemoved ? [] : [{ ...drain, brokerId: Number(id) }])),
+    finished: state.history,
+  };
+}

@@ -1,0 +1,115 @@
+// Starts, follows and cancels moves.
+import {
+  type Admin,
+  KafkaError,
+  type LogDirDescription,
+  type OngoingReassignment,
+  type ReassignmentOptions,
+} from "@blumfeld/client";
+import { addedBy, type Move, type MoveState, type PartitionName, partitionName } from "@blumfeld/core/balance";
+import { groupBy, groupByTopic } from "@blumfeld/core/base";
+
+/** For calls that every broker gets, so that one that has just died delays the others' results no longer than this. */
+export const brokerCall = { timeoutMs: 5_000 };
+
+/** A broker that does not have the replica yet responds with this, and remembers the directory for it. */
+const remembered = "REPLICA_NOT_AVAILABLE";
+
+export const targetOf = ({ removingReplicas, replicas }: OngoingReassignment): number[] =>
+  replicas.filter((id) => !removingReplicas.includes(id));
+
+type Copy = LogDirDescription["replicas"][number] & { readonly brokerId: number; readonly path: string };
+
+export class Reassignments {
+  readonly #admin: Admin;
+
+  constructor(admin: Admin) {
+    this.#admin = admin;
+  }
+
+  /** Returns the errors of the moves that were refused, by their partitions' names. */
+  async start(
+    moves: readonly Move[],
+    { keepsReplicationFactor, signal }: ReassignmentOptions,
+  ): Promise<Map<string, KafkaError>> {
+    const refused = new Map<string, KafkaError>();
+    const placed = moves.flatMap(({ directories, partition, topic }) =>
+      directories.map((one) => ({ topic, partition, ...one })),
+    );
+    for (const one of await this.#admin.moveReplicas(placed, { signal }))
+      if (one.error !== null && one.error.code !== remembered) refused.set(partitionName(one), one.error);
+    const wanted = moves.filter((move) => !refused.has(partitionName(move)));
+    const altered = await this.#admin.alterReassignments(wanted, { keepsReplicationFactor, signal }).catch((error) => {
+      // Kafka before 4.1 cannot make that check.
+      if (!(error instanceof KafkaError) || error.code !== "UNSUPPORTED_VERSION") throw error;
+      return this.#admin.alterReassignments(wanted, { signal });
+    });
+    for (const one of altered) if (one.error !== null) refused.set(partitionName(one), one.error);
+    return refused;
+  }
+
+  /** In the order of `moves`. */
+  async states(moves: readonly Move[]): Promise<MoveState[]> {
+    if (moves.length === 0) return [];
+    const ongoing = new Map((await this.#admin.listReassignments()).map((one) => [partitionName(one), one]));
+    const described = await this.#admin.describeTopics([...groupByTopic(moves).keys()]);
+    const failed = described.find(({ error }) => error !== null && error.code !== "UNKNOWN_TOPIC_OR_PARTITION");
+    if (failed !== undefined) throw failed.error;
+    const topics = new Map(described.map(({ name, partitions }) => [name, partitions]));
+    const copies = await this.copies(
+      moves.filter((move) => ongoing.has(partitionName(move)) || move.directories.length > 0),
+    );
+    return moves.map((move) => {
+      const reassignment = ongoing.get(partitionName(move));
+      const own = copies.get(partitionName(move)) ?? [];
+      const within = move.directories
+        .filter(({ brokerId }) => move.from.includes(brokerId))
+        .map(({ brokerId, path }) => own.find((copy) => copy.brokerId === brokerId && copy.path === path));
+      const written = [...within, ...own.filter(({ brokerId }) => addedBy(move).includes(brokerId))];
+      return {
+        partition: topics.get(move.topic)![move.partition] ?? null,
+        reassignedTo: reassignment === undefined ? null : targetOf(reassignment),
+        directories: within.some((copy) => copy?.isFuture)
+          ? "copying"
+          : within.includes(undefined)
+            ? "absent"
+            : "arrived",
+        copiedBytes: written.reduce((sum, copy) => sum + (copy?.sizeBytes ?? 0), 0),
+      };
+    });
+  }
+
+  /** The replicas stay where they were. */
+  async cancel(moves: readonly (PartitionName & Pick<Move, "directories">)[], signal?: AbortSignal): Promise<void> {
+    if (moves.length === 0) return;
+    const cancelled = moves.map(({ partition, topic }) => ({ topic, partition, replicas: null }));
+    const results = await this.#admin.alterReassignments(cancelled, { signal });
+    const refused = results.find(({ error }) => error !== null && error.code !== "NO_REASSIGNMENT_IN_PROGRESS");
+    if (refused !== undefined) throw refused.error;
+    // Naming its present directory ends a replica's move to another. A cordoned one refuses, and the move completes.
+    const copies = await this.copies(moves.filter(({ directories }) => directories.length > 0));
+    const back = [...copies.values()].flatMap((own) =>
+      own.filter((copy) => !copy.isFuture && own.some((other) => other.isFuture && other.brokerId === copy.brokerId)),
+    );
+    await this.#admin.moveReplicas(back, { signal });
+  }
+
+  /** A preferred replica that is not in sync is left to the controller, which tries again by itself. */
+  async elect(partitions: readonly PartitionName[], signal?: AbortSignal): Promise<void> {
+    if (partitions.length > 0) await this.#admin.electLeaders("preferred", partitions, { signal });
+  }
+
+  /** The logs that the active brokers have of these partitions, by the partitions' names. */
+  async copies(partitions: readonly PartitionName[]): Promise<Map<string, Copy[]>> {
+    if (partitions.length === 0) return new Map();
+    const topics = [...groupByTopic(partitions)].map(([name, own]) => ({
+      name,
+      partitions: own.map((one) => one.partition),
+    }));
+    const directories = await this.#admin.describeLogDirs(null, { ...brokerCall, topics });
+    const all = directories.flatMap(({ brokerId, path, replicas }) =>
+      replicas.map((one) => ({ ...one, brokerId, path })),
+    );
+    return groupBy(all, partitionName);
+  }
+}

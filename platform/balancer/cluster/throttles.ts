@@ -1,0 +1,138 @@
+// Sets and removes the balancer's replication throttles (KIP-73), and leaves an operator's alone.
+//
+// The balancer's values carry a mark, so any instance can tell them apart without knowing who set them or when: a rate
+// ends in `rateMark`, and a topic's list names a broker that cannot exist for each partition that the balancer has added.
+import { type Admin, type ConfigAlteration, type ConfigChange, type ConfigEntry, KafkaError } from "@blumfeld/client";
+import { addedBy, type Move, targetsOf } from "@blumfeld/core/balance";
+import { groupByTopic } from "@blumfeld/core/base";
+import { brokerCall } from "./reassignments.ts";
+
+const rateMark = 74_747;
+const rateStep = 100_000;
+const markBroker = 2_147_483_647;
+const topicsPerRequestMax = 1_000;
+
+const rateSettings = {
+  sent: "leader.replication.throttled.rate",
+  received: "follower.replication.throttled.rate",
+  within: "replica.alter.log.dirs.io.max.bytes.per.second",
+} as const;
+const leaderList = "leader.replication.throttled.replicas";
+const followerList = "follower.replication.throttled.replicas";
+
+export interface ThrottledMove extends Move {
+  readonly bytesInPerSecond: number;
+}
+
+export interface WantedThrottles {
+  readonly moves: readonly ThrottledMove[];
+  /** For each broker, on top of what producers write to its moving partitions. */
+  readonly bytesPerSecond: number;
+  /** Where to look for throttles that no move needs any more. */
+  readonly brokerIds: Iterable<number>;
+  readonly topics: Iterable<string>;
+}
+
+export class Throttles {
+  readonly #admin: Admin;
+
+  constructor(admin: Admin) {
+    this.#admin = admin;
+  }
+
+  /** Makes the balancer's throttles those that the moves need. Returns the brokers that have not responded. */
+  async apply(wanted: WantedThrottles, signal?: AbortSignal): Promise<number[]> {
+    const moves = groupByTopic(wanted.moves.filter((move) => addedBy(move).length > 0));
+    const topics = [...new Set([...wanted.topics, ...moves.keys()])];
+    for (let at = 0; at < topics.length; at += topicsPerRequestMax) {
+      const resources = topics.slice(at, at + topicsPerRequestMax).map((name) => ({ type: "topic" as const, name }));
+      await this.#reconcile(resources, [leaderList, followerList], signal, (topic, setting, entry) =>
+        listChange(setting, entry?.value ?? "", moves.get(topic) ?? []),
+      );
+    }
+    const silent: number[] = [];
+    const reconcile = async (id: number): Promise<void> => {
+      const rates = ratesOf(id, wanted);
+      try {
+        await this.#reconcile(
+          [{ type: "broker", name: String(id) }],
+          Object.values(rateSettings),
+          signal,
+          (_, setting, entry) => rateChange(setting, entry, rates.get(setting)),
+        );
+      } catch (error) {
+        if (!(error instanceof KafkaError) || error.code.endsWith("AUTHORIZATION_FAILED")) throw error;
+        silent.push(id);
+      }
+    };
+    await Promise.all([...wanted.brokerIds].map(reconcile));
+    return silent;
+  }
+
+  async #reconcile(
+    resources: readonly Omit<ConfigAlteration, "changes">[],
+    keys: readonly string[],
+    signal: AbortSignal | undefined,
+    changeOf: (resource: string, setting: string, entry: ConfigEntry | undefined) => ConfigChange | null,
+  ): Promise<void> {
+    const described = await this.#admin.describeConfigs(resources, { ...brokerCall, keys });
+    const alterations = described
+      .filter(({ error }) => error === null)
+      .map(({ entries, name, type }) => {
+        const own = entries.filter(({ source }) => source !== "default");
+        const changes = keys.flatMap(
+          (key) =>
+            changeOf(
+              name,
+              key,
+              own.find((entry) => entry.name === key),
+            ) ?? [],
+        );
+        return { type, name, changes };
+      })
+      .filter(({ changes }) => changes.length > 0);
+    const altered = await this.#admin.alterConfigs(alterations, { ...brokerCall, signal });
+    const failed = [...described, ...altered].find(
+      ({ error }) => error !== null && error.code !== "UNKNOWN_TOPIC_OR_PARTITION",
+    );
+    if (failed !== undefined) throw failed.error;
+  }
+}
+
+/** Below what is written to its partitions, a move would never end. A leader counts that once for each follower. */
+function ratesOf(id: number, { bytesPerSecond, moves }: WantedThrottles): Map<string, number> {
+  const rates = new Map<string, number>();
+  const add = (setting: string, bytes: number) => rates.set(setting, (rates.get(setting) ?? bytesPerSecond) + bytes);
+  for (const move of moves) {
+    const { bytesInPerSecond, from } = move;
+    const added = addedBy(move);
+    if (from.includes(id) && added.length > 0)
+      add(rateSettings.sent, bytesInPerSecond * (from.length - 1 + added.length));
+    if (targetsOf(move).includes(id))
+      add(added.includes(id) ? rateSettings.received : rateSettings.within, bytesInPerSecond);
+  }
+  return rates;
+}
+
+function rateChange(name: string, entry: ConfigEntry | undefined, wanted: number | undefined): ConfigChange | null {
+  const isOwn = entry?.source === "dynamic-broker" && Number(entry.value) % rateStep === rateMark;
+  if (entry !== undefined && !isOwn) return null;
+  if (wanted === undefined) return isOwn ? { name, operation: "delete" } : null;
+  const value = String(Math.floor(wanted / rateStep) * rateStep + rateMark);
+  return value === entry?.value ? null : { name, operation: "set", value };
+}
+
+function listChange(name: string, text: string, moves: readonly Move[]): ConfigChange | null {
+  const present = new Set(text.split(/[\s,]+/).filter((entry) => entry !== ""));
+  if (present.has("*")) return null;
+  const partitionOf = (entry: string): number => Number.parseInt(entry, 10);
+  const operators = [...present].filter((entry) => !present.has(`${partitionOf(entry)}:${markBroker}`));
+  const own = moves
+    .filter(({ partition }) => !operators.some((entry) => partitionOf(entry) === partition))
+    .flatMap((move) =>
+      [...(name === leaderList ? move.from : addedBy(move)), markBroker].map((id) => `${move.partition}:${id}`),
+    );
+  const wanted = [...operators, ...own];
+  if (wanted.length === present.size && wanted.every((entry) => present.has(entry))) return null;
+  return wanted.length === 0 ? { name, operation: "delete" } : { name, operation: "set", value: wanted.join() };
+}

@@ -1,0 +1,61 @@
+// Reads the balancer's topic once, with the permissions of whoever asks.
+import type { Admin, LogBatch } from "@blumfeld/client";
+import { type Tuning, tuningOf } from "./settings.ts";
+import { BalancerState, balancerGroup, balancerTopic } from "./state.ts";
+
+export interface StoredBalancer {
+  /** "absent": no balancer has ever run on this cluster. "hidden": the user may not read its topic or see its group. */
+  readonly presence: "absent" | "hidden" | "stopped" | "running";
+  readonly state: BalancerState;
+  readonly tuning: Tuning;
+  /** The invalid records that were skipped. */
+  readonly damagedCount: number;
+}
+
+const where = { topic: balancerTopic, partition: 0 };
+
+export async function readBalancer(admin: Admin): Promise<StoredBalancer> {
+  const state = new BalancerState();
+  let damagedCount = 0;
+  const stored = (presence: StoredBalancer["presence"]): StoredBalancer => {
+    const tuning = tuningOf({ ...state.status.get("now")?.settings, ...Object.fromEntries(state.setting) });
+    return { presence, state, tuning, damagedCount };
+  };
+  const { error, partitions } = (await admin.describeTopics([balancerTopic]))[0]!;
+  if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return stored("absent");
+  if (error?.code === "TOPIC_AUTHORIZATION_FAILED") return stored("hidden");
+  if (error !== null) throw error;
+  // Commands must still be able to repair a cluster that has lost this topic's brokers.
+  if (partitions[0]!.leader < 0) return stored("stopped");
+  let offset = (await admin.listOffsets([{ ...where, spec: "earliest" }]))[0]!.offset;
+  for (let retries = 0; ; ) {
+    const part = (await admin.readLogs([{ ...where, offset }]))[0]!;
+    if (part.error?.code === "TOPIC_AUTHORIZATION_FAILED") return stored("hidden");
+    if (part.error !== null) {
+      if (!part.error.retriable || retries++ === 3) throw part.error;
+      // This waits until the partition has a leader again.
+      await admin.listOffsets([{ ...where, spec: "latest" }]);
+      continue;
+    }
+    for (const batch of part.batches) damagedCount += applyBatch(state, batch);
+    if (part.nextOffset <= offset || part.nextOffset >= part.highWatermark) break;
+    offset = part.nextOffset;
+  }
+  const group = (await admin.describeGroups([balancerGroup]))[0]!;
+  if (group.error?.code === "GROUP_AUTHORIZATION_FAILED") return stored("hidden");
+  return stored(group.members.length > 0 ? "running" : "stopped");
+}
+
+/** Returns the number of invalid records. */
+function applyBatch(state: BalancerState, batch: LogBatch): number {
+  if (batch.mark !== null || batch.transactionEnd === "aborted") return 0;
+  let damagedCount = 0;
+  for (const cursor = batch.cursor(); cursor.next(); ) {
+    try {
+      state.apply(cursor.key?.toString() ?? null, cursor.value?.toString() ?? null);
+    } catch {
+      damagedCount++;
+    }
+  }
+  return damagedCount;
+}

@@ -1,0 +1,117 @@
+// The records of the balancer's compacted topic. A key is `KIND/NAME`, and a value is JSON. Commands write settings and
+// drains; the active balancer writes the rest.
+import type { Move, Obstacle } from "@blumfeld/core/balance";
+import { type BalancerMode, type SettingTexts, settingProblems } from "./settings.ts";
+
+export const balancerTopic = "_balancer";
+/** The group in which the instances elect the active one, and the transactional id that fences the others. */
+export const balancerGroup = "_balancer";
+export const finishedCountMax = 100;
+
+/** An operator's wish that a broker or some of its directories be empty. */
+export interface Drain {
+  /** Null: the whole broker. */
+  readonly paths: readonly string[] | null;
+  /** Whether the broker was unregistered afterwards. A broker that registers with its id then starts without a cordon. */
+  readonly isRemoved: boolean;
+}
+
+/** A move, stored before the cluster is changed and until its throttle is gone. */
+export interface Intention extends Move {
+  readonly startedMs: number;
+  readonly downBrokers: readonly number[];
+}
+
+export interface FinishedMove extends Move {
+  readonly number: number;
+  readonly startedMs: number;
+  readonly endedMs: number;
+  /** Why the move was not completed; null if it was. */
+  readonly failure: string | null;
+}
+
+export interface Rest {
+  readonly sinceMs: number;
+  readonly isOperators: boolean;
+}
+
+/** Its lists have the first entries, and its counts say how many there are. */
+export interface BalancerStatus {
+  readonly mode: BalancerMode;
+  readonly settings: SettingTexts;
+  /** Null while nothing moves. */
+  readonly throttleBytesPerSecond: number | null;
+  readonly planned: readonly Move[];
+  readonly plannedCount: number;
+  readonly plannedBytes: number;
+  readonly obstacles: readonly Obstacle[];
+  readonly obstacleCount: number;
+}
+
+interface Values {
+  /** By the setting's name. */
+  setting: string;
+  /** By the broker's id. */
+  drain: Drain;
+  /** By the partition's name. */
+  move: Intention;
+  rest: Rest;
+  /** By `number` modulo `finishedCountMax`. */
+  finished: FinishedMove;
+  /** Has the name `now`. */
+  status: BalancerStatus;
+}
+type Kind = keyof Values;
+
+export interface StateRecord {
+  readonly key: string;
+  readonly value: string | null;
+}
+
+export function stateRecord<K extends Kind>(kind: K, name: string | number, value: Values[K] | null): StateRecord {
+  return { key: `${kind}/${name}`, value: value === null ? null : JSON.stringify(value) };
+}
+
+const isMove = (one: Move): boolean =>
+  typeof one.topic === "string" &&
+  [one.partition, ...one.from, ...one.replicas, ...one.directories.map(({ brokerId }) => brokerId)].every(
+    Number.isInteger,
+  );
+
+const checks: { readonly [K in Kind]: (value: Values[K], name: string) => boolean } = {
+  setting: (value, name) => typeof value === "string" && settingProblems({ [name]: value }).length === 0,
+  drain: ({ paths }, name) => /^\d+$/.test(name) && (paths === null || Array.isArray(paths)),
+  move: (one, name) => isMove(one) && Array.isArray(one.downBrokers) && name === `${one.topic}-${one.partition}`,
+  rest: ({ sinceMs }) => Number.isFinite(sinceMs),
+  finished: (one) => isMove(one) && Number.isInteger(one.number),
+  status: (one) => one.planned.every(isMove) && Array.isArray(one.obstacles),
+};
+
+export class BalancerState {
+  readonly setting = new Map<string, string>();
+  readonly drain = new Map<string, Drain>();
+  readonly move = new Map<string, Intention>();
+  readonly rest = new Map<string, Rest>();
+  readonly finished = new Map<string, FinishedMove>();
+  readonly status = new Map<string, BalancerStatus>();
+  /** Counts the changes of settings and drains, after which a plan is out of date. */
+  wishCount = 0;
+
+  /** Throws if the record is invalid. Skips kinds that a later release has added. */
+  apply(key: string | null, text: string | null): void {
+    const [kind, name = ""] = (key ?? "").split("/") as [Kind, string?];
+    if (!Object.hasOwn(checks, kind)) return;
+    if (text === null) this[kind].delete(name);
+    else {
+      const value = JSON.parse(text) as never;
+      if (!checks[kind](value, name)) throw new Error(`the value of ${key} is invalid`);
+      this[kind].set(name, value);
+    }
+    if (kind === "setting" || kind === "drain") this.wishCount++;
+  }
+
+  /** The latest first. */
+  get history(): FinishedMove[] {
+    return [...this.finished.values()].sort((a, b) => b.number - a.number);
+  }
+}
