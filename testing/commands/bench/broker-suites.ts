@@ -1,6 +1,7 @@
 // The table of the measures of brokers and clusters, with their sizes.
 import { rmSync } from "node:fs";
 import { dirname } from "node:path";
+import { balanceSuite } from "./balance/balance-suite.ts";
 import { brokerMeasures } from "./broker-measures.ts";
 import { busyDiskMeasure } from "./busy-disk-measure.ts";
 import { clusterFigures, measureCluster } from "./cluster-measures.ts";
@@ -158,6 +159,7 @@ export function brokerSuites(options: Options): Suite[] {
     securitySuite(options),
     logSuite(options),
     clusterSuite(options),
+    balanceSuite(options),
     ownSuite("controller", controllerFigures, rounds, () => measureController(isQuick ? 50_000 : 1_000_000)),
     ownSuite("idle-partitions", idleFigures, 1, () =>
       isQuick ? measureIdle(1_000, 2, command) : measureIdle(20_000, 20, command),

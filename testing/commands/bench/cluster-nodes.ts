@@ -1,7 +1,7 @@
 // A cluster of three Blumfeld or three Apache Kafka nodes on this machine: combined nodes, static voters, and the same settings for both.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { formatStorage } from "@blumfeld/core/controller";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
@@ -27,7 +27,10 @@ interface BenchNode {
   service: Service;
 }
 
+type Place = Omit<BenchNode, "service">;
+
 export interface ClusterOptions {
+  readonly kafkaVersion?: string;
   /** They override the settings that Blumfeld and Apache Kafka nodes both get. */
   readonly properties?: Readonly<Record<string, string | number>>;
   /**
@@ -56,35 +59,10 @@ export class BenchCluster {
     options: ClusterOptions = {},
   ): Promise<BenchCluster> {
     const directory = mkdtempSync(join(tmpdir(), "blumfeld-bench-cluster-"));
-    const places: Omit<BenchNode, "service">[] = [];
-    for (const id of nodeIds) {
-      const home = join(directory, `node-${id}`);
-      mkdirSync(home);
-      places.push({
-        id,
-        port: await freePort(),
-        controllerPort: await freePort(),
-        securePort: await freePort(),
-        propertiesFile: join(home, "server.properties"),
-        logFile: join(home, "node.log"),
-      });
-    }
-    const voters = places.map(({ controllerPort, id }) => `${id}@127.0.0.1:${controllerPort}`).join(",");
-    for (const place of places) {
-      const data = join(directory, `node-${place.id}`, "data");
-      writeFileSync(place.propertiesFile, propertiesOf(place, data, voters, options));
-      formatStorage({
-        disk: new FileDisk(),
-        random: systemRandom,
-        nowMs: Date.now(),
-        nodeId: place.id,
-        clusterId,
-        logDirectories: [data],
-        metadataDirectory: data,
-        standalone: null,
-      });
-    }
-    const line = await startLine(name, command, options.heap);
+    const places: Place[] = [];
+    for (const id of nodeIds) places.push(await placeOf(directory, id));
+    for (const place of places) format(place, places, options);
+    const line = await startLine(name, command, options.heap, options.kafkaVersion);
     const nodes = places.map((place) => ({ ...place, service: startNode(place, line) }));
     const cluster = new BenchCluster(stopMsMax(name, command), directory, nodes);
     try {
@@ -119,21 +97,66 @@ export class BenchCluster {
     node.service = startNode(node, line);
   }
 
+  /** Starts a further node that is only a broker, with the command line `line`. Resolves when it responds. */
+  async addBroker(line: string, others: ClusterOptions["properties"] = {}): Promise<Service> {
+    const place = await placeOf(this.directory, this.nodes.length + 1);
+    const properties = { ...others, "process.roles": "broker", listeners: `PLAINTEXT://127.0.0.1:${place.port}` };
+    format(place, this.nodes.slice(0, nodeIds.length), { properties });
+    const service = startNode(place, line);
+    this.nodes.push({ ...place, service });
+    await waitForBroker(place.port, readyMsMax, () => service.exitCode());
+    return service;
+  }
+
   async stop(): Promise<void> {
     await Promise.all(this.nodes.map(({ service }) => service.stop(this.stopMsMax)));
     rmSync(this.directory, { recursive: true, force: true });
   }
 }
 
-function startNode({ logFile, propertiesFile }: Omit<BenchNode, "service">, line: string): Service {
+async function placeOf(directory: string, id: number): Promise<Place> {
+  const home = join(directory, `node-${id}`);
+  mkdirSync(home);
+  return {
+    id,
+    port: await freePort(),
+    controllerPort: await freePort(),
+    securePort: await freePort(),
+    propertiesFile: join(home, "server.properties"),
+    logFile: join(home, "node.log"),
+  };
+}
+
+function format(place: Place, controllers: readonly Place[], options: ClusterOptions): void {
+  const voters = controllers.map(({ controllerPort, id }) => `${id}@127.0.0.1:${controllerPort}`).join(",");
+  const data = join(dirname(place.propertiesFile), "data");
+  writeFileSync(place.propertiesFile, propertiesOf(place, data, voters, options));
+  formatStorage({
+    disk: new FileDisk(),
+    random: systemRandom,
+    nowMs: Date.now(),
+    nodeId: place.id,
+    clusterId,
+    logDirectories: [data],
+    metadataDirectory: data,
+    standalone: null,
+  });
+}
+
+function startNode({ logFile, propertiesFile }: Place, line: string): Service {
   const command = line.replaceAll("{props}", `'${propertiesFile}'`);
   return startService("bash", ["-c", `exec ${command}`], { cwd: projectDir, logFile });
 }
 
 /** The command line that starts one node, with `{props}` in the place of its properties file. */
-export async function startLine(name: SubjectName, command: string | undefined, heap = "400m"): Promise<string> {
+export async function startLine(
+  name: SubjectName,
+  command: string | undefined,
+  heap = "400m",
+  version?: string,
+): Promise<string> {
   if (name === "blumfeld") return command ?? ourCommand;
-  const { classPath, logArguments } = await fetchKafkaJars();
+  const { classPath, logArguments } = await fetchKafkaJars(version);
   return [
     javaCommand(),
     `-Xms${heap}`,
@@ -147,7 +170,7 @@ export async function startLine(name: SubjectName, command: string | undefined, 
 }
 
 function propertiesOf(
-  { controllerPort, id, port, securePort }: Omit<BenchNode, "service">,
+  { controllerPort, id, port, securePort }: Place,
   dataDirectory: string,
   voters: string,
   { isSecure = false, properties: others }: ClusterOptions,

@@ -9,6 +9,7 @@ export const usage = `npm run bench -- [MEASURE…] [options]
                     idle-groups offset-commit rebalance-classic rebalance-consumer transactions share-group load-offsets
                     (coordinators: all of these),
                     replication followers production (needs Java) busy-disk (cluster: all of these, each on three nodes),
+                    balance-join (a fourth broker joins and is drained), balance-plan, balance-idle (balance: all of these),
                     clients: this project's client beside kafkajs, @platformatic/kafka, node-rdkafka, librdkafka (Python) and Java's tools; one by name too:
                     clients-blumfeld, clients-kafkajs …; with --against kafka the broker is Apache Kafka,
                     security: TLS, log-ins, access control entries, a scrape of the metrics,

@@ -31,6 +31,7 @@ const replication = [
   "broker/partition",
   "broker/controller",
 ];
+const balancer = ["core/balance", "platform/balancer", "apps/cli/balance"];
 const connectors = (...names: string[]): string[] => names.map((name) => `platform/connectors/${name}`);
 
 export const longRuns: readonly LongRun[] = [
@@ -48,7 +49,7 @@ export const longRuns: readonly LongRun[] = [
     seconds: 60,
   },
   { name: "sim-quorum", folders: ["core/quorum"], full: check("sim quorum --seeds 1000"), seconds: 60 },
-  { name: "sim-cluster", folders: replication, full: check("sim cluster --seeds 50"), seconds: 60 },
+  { name: "sim-cluster", folders: [...replication, ...balancer], full: check("sim cluster --seeds 50"), seconds: 60 },
   {
     name: "sim-connect",
     folders: ["platform/connect"],
@@ -202,6 +203,7 @@ export const longRuns: readonly LongRun[] = [
     seconds: 90,
   },
   { name: "rest", folders: ["platform/rest-proxy"], full: compat("rest"), seconds: 60 },
+  { name: "balancer", folders: balancer, full: compat("balancer"), seconds: 300, isAlone: true },
   { name: "mqtt", folders: ["platform/mqtt"], full: compat("mqtt"), seconds: 60 },
   {
     name: "connect",

@@ -1,4 +1,6 @@
 // All runs of `npm run compat`. To add one, add an entry to `runs`.
+
+import { balancerRun, runBalancer } from "./balancer/run.ts";
 import { cdcRuns, runCdc } from "./cdc/runs.ts";
 import { clientRun, runClient } from "./client/run.ts";
 import { clusterToolsName, runClusterTools } from "./cluster-tools/run.ts";
@@ -102,6 +104,7 @@ const runs: readonly Run[] = [
   { names: [delayedRun], isOnlyByName: true, places: 2, run: runDelayed },
   { names: [clusterToolsName], isOnlyByName: true, places: 2, run: onOwnBrokers(runClusterTools) },
   { names: [transactionAnswersRun], isOnlyByName: true, places: 2, run: onOwnBrokers(runTransactionAnswers) },
+  { names: [balancerRun], isOnlyByName: true, places: 2, run: runBalancer },
   { names: [tierRun], isOnlyByName: true, run: runTier },
   { names: [dataDirsRun], isOnlyByName: true, run: runDataDirs },
   { names: securityRuns, isOnlyByName: true, run: onOwnBrokers((options, names) => runSecurity(names, options)) },

@@ -2,6 +2,7 @@
 // second case, seeds are run only until one of them shows the bug. `main` starts several such processes, and gives each a share of the seeds.
 import { runClusterSeed } from "./cluster/cluster-sim.ts";
 import { runConnectSeed } from "./connect/workers-sim.ts";
+import { balancerBugs } from "./planted/balancer-bugs.ts";
 import { type ClusterBug, clusterBugs } from "./planted/cluster-bugs.ts";
 import { quorumBugs } from "./planted/quorum-bugs.ts";
 import { runQuorumSeed } from "./quorum/quorum-sim.ts";
@@ -17,7 +18,7 @@ const historySeeds = 4;
 
 export const suites = {
   quorum: { run: runQuorumSeed, bugs: quorumBugs, plantedSeeds: 400 },
-  cluster: { run: runClusterSeed, bugs: clusterBugs, plantedSeeds: 200 },
+  cluster: { run: runClusterSeed, bugs: [...clusterBugs, ...balancerBugs], plantedSeeds: 200 },
   connect: { run: runConnectSeed, bugs: [], plantedSeeds: 0 },
 } as const;
 

@@ -176,7 +176,7 @@ export class ClusterFaults {
   /** Whether the node may lose unsynced data: every partition must have its committed records on another node that is up. */
   private mayLoseData(node: ClusterNode): boolean {
     if (node.process === null || this.parts.nodes.some(({ hasLostData }) => hasLostData)) return false;
-    if (this.parts.nodes.some((other) => other !== node && !other.isReady)) return false;
+    if (this.parts.nodes.some((other) => other !== node && !other.isReady && !other.isAbsent)) return false;
     const image = this.newestImage();
     if (image === null) return false;
     for (const { partitions } of image.topics.byName.values())
@@ -185,7 +185,7 @@ export class ClusterFaults {
     return true;
   }
 
-  private newestImage(): MetadataImage | null {
+  newestImage(): MetadataImage | null {
     let newest: MetadataNode | null = null;
     for (const { process } of this.parts.nodes) {
       const metadata = process?.metadata ?? null;
@@ -198,7 +198,8 @@ export class ClusterFaults {
   /** Whether the node's replicas are in sync again and its disk no longer fails. */
   private isTrustworthy(node: ClusterNode): boolean {
     const image = this.newestImage();
-    if (!node.isReady || image === null || Object.keys(node.disk.faults).length > 0) return false;
+    if (node.isAbsent && image?.cluster.isActive(node.id) === true) return false;
+    if ((!node.isReady && !node.isAbsent) || image === null || Object.keys(node.disk.faults).length > 0) return false;
     for (const { partitions } of image.topics.byName.values())
       for (const { isr, replicas } of partitions)
         if (replicas.includes(node.id) && !isr.includes(node.id)) return false;
@@ -211,6 +212,14 @@ export class ClusterFaults {
     this.parts.world.trace.add(`${node.name} ${how}`);
     node.kill();
     this.startLater(node);
+  }
+
+  /** Destroys the machine with its disk. Returns false if the guarantees would not survive that now. */
+  killForGood(node: ClusterNode): boolean {
+    if (!this.mayLoseData(node)) return false;
+    node.isAbsent = true;
+    this.losePower(node);
+    return true;
   }
 
   losePower(node: ClusterNode): void {
@@ -269,7 +278,7 @@ export class ClusterFaults {
         return;
       }
       const untilBack = (): void => {
-        if (node.isReady || this.isOver) next(index + 1);
+        if (node.isReady || node.isAbsent || this.isOver) next(index + 1);
         else world.at(200, null, untilBack);
       };
       if (!this.stop(node, untilBack)) next(index + 1);
@@ -289,11 +298,13 @@ export class ClusterFaults {
   }
 
   private move(): void {
-    const { admin, nodes, topics, world } = this.parts;
+    const { admin, topics, world } = this.parts;
+    // A move to a broker that dies would never end, and the balancer leaves an operator's moves alone.
+    const nodes = this.parts.nodes.filter(({ fate }) => fate !== "dies");
     const { name, partitions } = world.pick(topics)!;
     const partition = world.below(partitions);
     const from = world.below(nodes.length);
-    const replicas = [0, 1, 2].map((step) => ((from + step) % nodes.length) + 1);
+    const replicas = [0, 1, 2].map((step) => nodes[(from + step) % nodes.length]!.id);
     if (world.chance(0.5)) replicas.reverse();
     world.trace.add(`${name}-${partition} is moved to ${replicas}`);
     this.operate("move", admin.alterReassignments([{ topic: name, partition, replicas }]));

@@ -38,8 +38,16 @@ export class NodeProcess extends ClusterProcess {
   }
 }
 
+export const fates = ["stays", "joins", "is drained", "dies"] as const;
+export type Fate = (typeof fates)[number];
+
 export interface ClusterPlan {
+  /** The nodes that are both broker and controller. */
   readonly nodeCount: number;
+  /** What happens to each further node, which is only a broker. With this, the balancer runs. */
+  readonly fates?: readonly Fate[];
+  /** Whether the nodes take three racks in turn. */
+  readonly hasRacks?: boolean;
   /** Whether voters are records in the metadata log (KIP-853). A controller with a new disk then joins by itself. */
   readonly isDynamic: boolean;
   /** `replica.fetch.max.bytes`. With 1, a follower gets one batch per fetch, so it takes long to catch up. Default: Kafka's. */
@@ -49,6 +57,11 @@ export interface ClusterPlan {
 export class ClusterNode {
   readonly id: number;
   readonly name: string;
+  readonly rack: string | null;
+  /** Null for a controller. */
+  readonly fate: Fate | null;
+  /** Whether the machine has not been set up yet, or is gone for good. Nothing starts it then. */
+  isAbsent: boolean;
   disk: FaultyDisk;
   process: NodeProcess | null = null;
   /** Whether the node has lost unsynced data and its replicas are not in sync again yet. */
@@ -68,6 +81,9 @@ export class ClusterNode {
     this.world = parts.world;
     this.links = parts.links;
     this.plan = parts.plan;
+    this.rack = parts.plan.hasRacks === true ? `rack${id % 3}` : null;
+    this.fate = parts.plan.fates?.[id - parts.plan.nodeCount - 1] ?? null;
+    this.isAbsent = this.fate === "joins";
     this.disk = this.newDisk();
   }
 
@@ -88,6 +104,11 @@ export class ClusterNode {
     const { id, plan } = this;
     const ids = Array.from({ length: plan.nodeCount }, (_, index) => index + 1);
     const controllers = ids.map((each) => `node${each}:${controllerPort}`);
+    const brokerAlone = {
+      "process.roles": "broker",
+      "controller.quorum.auto.join.enable": false,
+      listeners: `PLAINTEXT://${this.name}:${brokerPort}`,
+    };
     const properties = {
       "process.roles": "broker,controller",
       "node.id": id,
@@ -98,6 +119,8 @@ export class ClusterNode {
       listeners: `PLAINTEXT://${this.name}:${brokerPort},CONTROLLER://${this.name}:${controllerPort}`,
       "log.dirs": "/data",
       ...(plan.fetchBytesMax === undefined ? {} : { "replica.fetch.max.bytes": plan.fetchBytesMax }),
+      ...(this.rack === null ? {} : { "broker.rack": this.rack }),
+      ...(this.fate === null ? {} : brokerAlone),
       ...clusterSettings,
     };
     return configureNode({ properties }).settings;
@@ -111,7 +134,7 @@ export class ClusterNode {
   }
 
   start(): void {
-    if (this.process !== null) return;
+    if (this.process !== null || this.isAbsent) return;
     const { links, world } = this;
     const process = new NodeProcess(this.name);
     this.process = process;

@@ -6,9 +6,10 @@ import { randomUuid } from "@blumfeld/core/base";
 import type { Voter } from "@blumfeld/core/quorum";
 import { SimLinks } from "@blumfeld/host/simulated";
 import { InvariantBroken, type SimProcess, SimWorld } from "../world.ts";
+import { Balancing } from "./balancing.ts";
 import { ClusterChecker } from "./cluster-checker.ts";
 import { ClusterFaults } from "./cluster-faults.ts";
-import { ClusterNode, type ClusterPlan, ClusterProcess, controllerPort } from "./cluster-node.ts";
+import { ClusterNode, type ClusterPlan, ClusterProcess, controllerPort, fates } from "./cluster-node.ts";
 import { Copies } from "./load/copies.ts";
 import { type Load, readTopic, SimClients } from "./load/load.ts";
 import { Orders } from "./load/orders.ts";
@@ -23,6 +24,8 @@ const startMsMax = 60_000;
 const commitTopic = "__consumer_offsets";
 /** How long the final comparison may take. This is long enough for the record locks and transactions of killed clients to expire. */
 const judgingMsMax = 60_000;
+/** Seeds that this divides run the balancer. */
+const balancedEvery = 3;
 const faultsMsMin = 8_000;
 const faultsMsMax = 25_000;
 
@@ -60,7 +63,7 @@ export async function runClusterSeed(
   scenario: ClusterScenario | null = null,
 ): Promise<ClusterSimResult> {
   const world = new SimWorld(seed, { keepsTrace });
-  const sim = new ClusterSim(world, scenario);
+  const sim = new ClusterSim(world, scenario, seed % balancedEvery === 0);
   let failure: string | null = null;
   try {
     await sim.run();
@@ -81,6 +84,18 @@ export async function runClusterSeed(
   };
 }
 
+function drawPlan(world: SimWorld, isBalanced: boolean): ClusterPlan {
+  const plan = {
+    nodeCount: world.pick([3, 3, 3, 4, 5])!,
+    isDynamic: world.chance(0.5),
+    ...(world.chance(0.3) ? { fetchBytesMax: 1 } : {}),
+  };
+  if (!isBalanced) return plan;
+  // Two deaths would be more than a third of the brokers, which only an operator may replace.
+  const drawn = [world.pick(fates)!, world.pick(fates.filter((fate) => fate !== "dies"))!];
+  return { ...plan, nodeCount: 3, fates: drawn, hasRacks: world.chance(0.5) };
+}
+
 class ClusterSim {
   private readonly world: SimWorld;
   private readonly links: SimLinks<SimProcess>;
@@ -93,22 +108,20 @@ class ClusterSim {
   private readonly faults: ClusterFaults;
   private readonly scenario: ClusterScenario | null;
 
-  constructor(world: SimWorld, scenario: ClusterScenario | null) {
+  constructor(world: SimWorld, scenario: ClusterScenario | null, isBalanced: boolean) {
     this.world = world;
     this.scenario = scenario;
     this.links = new SimLinks(world);
-    const plan = scenario ?? {
-      nodeCount: world.pick([3, 3, 3, 4, 5])!,
-      isDynamic: world.chance(0.5),
-      ...(world.chance(0.3) ? { fetchBytesMax: 1 } : {}),
-    };
+    const plan = scenario ?? drawPlan(world, isBalanced);
     const { nodeCount } = plan;
     this.plan = plan;
-    const ids = Array.from({ length: nodeCount }, (_, index) => index + 1);
+    const ids = Array.from({ length: nodeCount + (plan.fates?.length ?? 0) }, (_, index) => index + 1);
     this.nodes = ids.map((id) => new ClusterNode(id, { world, links: this.links, plan }));
     this.checker = new ClusterChecker(world);
     this.clients = new SimClients(world, this.links, nodeCount);
-    this.loads = scenario?.loads(this.clients) ?? this.drawLoads();
+    const balancing = { world, nodes: this.nodes, clients: this.clients, faults: () => this.faults };
+    const loads = scenario?.loads(this.clients) ?? this.drawLoads();
+    this.loads = plan.fates === undefined ? loads : [...loads, new Balancing(balancing)];
     this.admin = new Admin(this.clients.optionsIn(new ClusterProcess("operator")));
     const topics = this.loads.flatMap((load) => load.topics);
     const { admin, clients, links, nodes } = this;
@@ -121,6 +134,10 @@ class ClusterSim {
 
   get confirmedCount(): number {
     return this.loads.reduce((sum, load) => sum + load.confirmedCount, 0);
+  }
+
+  private get present(): ClusterNode[] {
+    return this.nodes.filter(({ isAbsent }) => !isAbsent);
   }
 
   private drawLoads(): Load[] {
@@ -137,12 +154,12 @@ class ClusterSim {
       for (const node of this.nodes) node.format();
       return;
     }
-    const voters: Voter[] = this.nodes.map(({ id, name }) => ({
+    const voters: Voter[] = this.nodes.slice(0, this.plan.nodeCount).map(({ id, name }) => ({
       id,
       directoryId: randomUuid(random),
       endpoints: [{ name: "CONTROLLER", host: name, port: controllerPort }],
     }));
-    for (const node of this.nodes) node.format({ kind: "named", voters });
+    for (const node of this.nodes) node.format(node.fate === null ? { kind: "named", voters } : { kind: "none" });
   }
 
   /**
@@ -165,8 +182,8 @@ class ClusterSim {
     const { admin, clients, links, loads, nodes, scenario, world } = this;
     this.format();
     for (const node of nodes) world.at(world.below(1000), null, () => node.start());
-    await world.runUntil(startMsMax, () => nodes.every(({ isReady }) => isReady));
-    if (nodes.some(({ isReady }) => !isReady)) throw new InvariantBroken("the cluster did not start");
+    await world.runUntil(startMsMax, () => this.present.every(({ isReady }) => isReady));
+    if (this.present.some(({ isReady }) => !isReady)) throw new InvariantBroken("the cluster did not start");
     const topics = loads.flatMap((load) => load.topics).map((topic) => ({ ...topic, replicationFactor: 3 }));
     await this.done(admin.createTopics(topics), 30_000, "the topics were not made");
     for (const load of loads)
@@ -222,7 +239,7 @@ class ClusterSim {
 
   private unwell(): string[] {
     const problems: string[] = [];
-    for (const { isReady, name } of this.nodes) if (!isReady) problems.push(`${name} is not ready`);
+    for (const { isReady, name } of this.present) if (!isReady) problems.push(`${name} is not ready`);
     if (problems.length === 0) problems.push(...this.outOfSync());
     for (const load of this.loads) {
       const open = load.open();
@@ -237,7 +254,7 @@ class ClusterSim {
    * any node has decides what the latest state is.
    */
   private outOfSync(): string[] {
-    const images = this.nodes.map(({ process }) => process!.metadata!.image);
+    const images = this.present.map(({ process }) => process!.metadata!.image);
     const newest = images.reduce((one, other) => (other.highestOffset > one.highestOffset ? other : one));
     const problems: string[] = [];
     for (const { partitions, name } of newest.topics.byName.values())
@@ -245,7 +262,7 @@ class ClusterSim {
         if (isr.length < replicas.length) problems.push(`${name}-${index} is in sync on ${isr} alone`);
         for (const [at, image] of images.entries())
           if (image.topics.get(name)?.partitions[index]?.partitionEpoch !== partitionEpoch)
-            problems.push(`${this.nodes[at]!.name} does not know who leads ${name}-${index}`);
+            problems.push(`${this.present[at]!.name} does not know who leads ${name}-${index}`);
       }
     return problems;
   }
