@@ -3,7 +3,7 @@
 // It begins when a broker is outside the tolerance, and continues until all are within half of it. The moves are kept
 // only if together they gain more than chance could take back. Both keep a cluster from moving back and forth.
 import { amount, type Broker, type Cause, type Layout, type Placed } from "./layout.ts";
-import { type Measure, replicaMeasures, Scale } from "./measures.ts";
+import { leaderMeasures, type Measure, replicaMeasures, Scale } from "./measures.ts";
 
 /** The least gain of a broker that is worth any moves, as a part of the tolerance. */
 const gainMin = 0.2;
@@ -15,6 +15,8 @@ const tolerancePartMax = 0.8;
 const moveOverhead = 0.1;
 /** The least gain for each byte copied, where moving a mean partition has about 1. */
 const efficiencyMin = 0.1;
+/** How much more a measure weighs than the next. */
+const precedence = 30;
 /** Large enough to decide between equal choices, and no others. */
 const topicWeight = 1e-4;
 
@@ -47,7 +49,11 @@ export class Evening {
       return [{ broker, distanceMax: distance - gainMin * scale.tolerance - scale.noise(broker) }];
     });
     if (goals.length === 0) return false;
-    const hasGained = () => goals.some(({ broker, distanceMax }) => Math.abs(scale.excess(broker)) <= distanceMax);
+    const measures = this.isOfLeaders ? leaderMeasures : replicaMeasures;
+    const before = unevenness(layout, measures);
+    const hasGained = () =>
+      goals.some(({ broker, distanceMax }) => Math.abs(scale.excess(broker)) <= distanceMax) &&
+      unevenness(layout, measures) < before;
     const directly = (): boolean => {
       this.level();
       return hasGained();
@@ -58,16 +64,15 @@ export class Evening {
 
   /**
    * For a broker that has its share of the load but not of the bytes: large partitions go one way, and busy ones the
-   * other. Returns whether no broker is worse off in either measure.
+   * other. Returns whether the load is as even as before.
    */
   private exchange(): boolean {
     const { layout } = this;
     const distances = (scale: Scale): number[] =>
-      layout.takers.map((one) => Math.max(tolerancePartMax * scale.tolerance, Math.abs(scale.excess(one))));
-    const scales = [this.scale, ...this.earlier];
-    const before = scales.flatMap(distances);
-    for (const { measure } of scales) new Evening(layout, measure, []).level();
-    return scales.flatMap(distances).every((distance, at) => distance <= before[at]!);
+      layout.takers.map((one) => Math.max(scale.tolerance, Math.abs(scale.excess(one))));
+    const before = this.earlier.flatMap(distances);
+    for (const { measure } of [this.scale, ...this.earlier]) new Evening(layout, measure, []).level();
+    return this.earlier.flatMap(distances).every((distance, at) => distance <= before[at]!);
   }
 
   /** Each transfer lowers the sum of the squared excesses, so this ends. */
@@ -170,6 +175,15 @@ export class Evening {
     for (const scale of this.earlier) if (!keeps(scale, one, source, target)) return false;
     return true;
   }
+}
+
+/** One number for all measures, which everything that is kept must lower. So two measures cannot undo each other forever. */
+function unevenness(layout: Layout, measures: readonly Measure[]): number {
+  return measures.reduce((earlier, measure) => {
+    const scale = new Scale(layout, measure);
+    const beyond = (one: Broker) => Math.max(0, Math.abs(scale.excess(one)) - tolerancePartMax * scale.tolerance);
+    return layout.takers.reduce((sum, one) => sum + (beyond(one) / scale.unit) ** 2, earlier * precedence);
+  }, 0);
 }
 
 /** Whether a replica may go from `source` to `target` only to even them out. */

@@ -24,7 +24,7 @@ export const planDefaults: PlanOptions = {
 };
 
 /** A later measure's moves can make room for an earlier one's, so all are tried again, but at most this often. */
-const passesMax = 8;
+const passesMax = 50;
 
 export function planMoves(picture: ClusterPicture, options: PlanOptions): Plan {
   const layout = new Layout(picture, options);

@@ -27,6 +27,10 @@ export interface DrainageParts {
   readonly brokerId: number;
   /** Null: the whole broker. */
   readonly path: string | null;
+  /** Brokers that will be drained next, and so get nothing. */
+  readonly alsoLeaving?: readonly number[];
+  /** Whether no balancer runs, even if its group still has a member. */
+  readonly isAlone?: boolean;
 }
 
 const pollMs = 1_000;
@@ -44,9 +48,9 @@ export class Drainage {
     this.#observer = new Observer(parts.admin, systemClock);
   }
 
-  /** The moves that are needed if the brokers `alsoLeaving` go too. Throws CliFailure if the rest cannot take them. */
-  async plan(alsoLeaving: readonly number[] = []): Promise<Move[]> {
-    const { broker, ids, moves, refusal } = await this.#look(alsoLeaving);
+  /** The moves that are needed. Throws CliFailure if the rest cannot take them. */
+  async plan(): Promise<Move[]> {
+    const { broker, ids, moves, refusal } = await this.#look();
     if (refusal !== null) throw refusal;
     if (moves.length === 0) this.#check(broker, ids);
     return moves;
@@ -124,8 +128,8 @@ export class Drainage {
     return directory === undefined || directory.replicas.length > 0;
   }
 
-  async #look(alsoLeaving: readonly number[] = []) {
-    const { admin, brokerId, path } = this.parts;
+  async #look() {
+    const { admin, alsoLeaving = [], brokerId, isAlone = false, path } = this.parts;
     const stored = await readBalancer(admin);
     const { presence, state, tuning } = stored;
     const earlier = state.drain.get(String(brokerId))?.paths;
@@ -152,7 +156,11 @@ export class Drainage {
       refusal:
         first === undefined ? null : new CliFailure(`${this.name} cannot be drained: ${first.reason}${others}`, step),
       isDelegated:
-        presence === "running" && isActing(tuning.mode) && state.status.size > 0 && (await isReachable(admin, stored)),
+        !isAlone &&
+        presence === "running" &&
+        isActing(tuning.mode) &&
+        state.status.size > 0 &&
+        (await isReachable(admin, stored)),
       movesMax: tuning.movesMax,
     };
   }

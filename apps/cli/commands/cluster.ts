@@ -1,5 +1,6 @@
 // `blum cluster`: the cluster's nodes and leaders, its features and its log directories.
 
+import { groupBy } from "@blumfeld/core/base";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -37,12 +38,13 @@ export function createClusterCommand(io: CliIo): Command {
   withConnection(command.command("status", { isDefault: true }).description("brokers, controller and quorum"))
     .option("--features", "features and their levels")
     .option("--disks", "the brokers' log directories")
-    .allowExcessArguments()
-    .action((flags: ClusterFlags, { args }: Command) => {
-      if (args.length === 0) return cluster(io, flags);
-      const names = command.commands.map((one) => one.name()).join(", ");
-      throw new CliFailure(`unknown command 'cluster ${args[0]}'`, `choose from ${names}`, exitCode.usage);
-    });
+    .action((flags: ClusterFlags) => cluster(io, flags));
+  // Commander would pass an unknown word to `status`, as one argument too many.
+  command.hook("preSubcommand", ({ args: [word], commands }) => {
+    const names = commands.map((one) => one.name());
+    if (word !== undefined && !word.startsWith("-") && word !== "help" && !names.includes(word))
+      throw new CliFailure(`unknown command 'cluster ${word}'`, `choose from ${names.join(", ")}`, exitCode.usage);
+  });
   withConnection(
     command
       .command("nodes")
@@ -125,6 +127,9 @@ interface Facts {
 
 function clusterText({ clusterId, nodes, quorum }: Facts): string {
   const pairs: [string, string | number][] = [["cluster", clusterId]];
+  const hosts = groupBy(nodes, ({ host }) => host);
+  if (hosts.size > 1 && hosts.size < nodes.length)
+    pairs.push(["hosts", [...hosts].map(([host, own]) => `${host} (${own.length} brokers)`).join(", ")]);
   if (quorum !== null)
     pairs.push(
       ["controller", `node ${quorum.leaderId}, epoch ${quorum.leaderEpoch}`],
@@ -138,7 +143,7 @@ function clusterText({ clusterId, nodes, quorum }: Facts): string {
       { title: "RACK", cell: ({ rack }) => rack ?? "-" },
       { title: "STATE", cell: ({ isFenced }) => (isFenced === true ? "fenced" : "active") },
     ],
-    nodes,
+    [...hosts.values()].flat(),
   );
   return `${textPairs(pairs)}\n${table}`;
 }

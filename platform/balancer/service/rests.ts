@@ -51,7 +51,8 @@ export class Rests {
     const { from, replicas } = recent.move;
     // A broker whose metadata is behind still lists the old and the new replicas together.
     const during = [...new Set([...replicas, ...from])];
-    return recent.verdict.kind !== "done" || isSameList(one.replicas, replicas) || isSameList(one.replicas, during);
+    const undone = recent.verdict.kind === "done" ? [] : [from, during.filter((id) => from.includes(id))];
+    return [replicas, during, ...undone].some((list) => isSameList(one.replicas, list));
   }
 
   #marked(one: PartitionPicture): PartitionPicture {
