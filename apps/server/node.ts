@@ -94,6 +94,7 @@ export interface RunningNode {
   readonly controllerPort: number;
   readonly clusterId: string;
   replicasOutOfSync(): number;
+  registeredBrokers(): { nodeId: number; endpoints: { host: string; port: number }[] }[];
   close(): Promise<void>;
 }
 
@@ -169,7 +170,12 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   const controllerPort = controllerServer?.port ?? 0;
   const { host, port } = broker === null ? { host: "127.0.0.1", port: controllerPort } : boundAddress(broker, settings);
   const address = { host, port, controllerPort, bootstrap: formatHostAndPort(host, port) };
-  return { ...address, clusterId, replicasOutOfSync: () => replicasOutOfSync(node.image, nodeId) };
+  const registeredBrokers = () =>
+    [...node.image.cluster.brokers.values()].map(({ endpoints, id }) => ({
+      nodeId: id,
+      endpoints: [...endpoints.values()],
+    }));
+  return { ...address, clusterId, registeredBrokers, replicasOutOfSync: () => replicasOutOfSync(node.image, nodeId) };
 }
 
 /** Starts to write the audit log. Every node writes its own events to the audit topic. A controller without the broker role sends them to the brokers. */

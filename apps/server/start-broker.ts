@@ -49,6 +49,8 @@ export interface RunningBroker {
   readonly metricsUrl: string | null;
   /** The current settings. They change when a client alters the broker's configuration. */
   readonly settings: BrokerSettings;
+  /** Every broker that is registered in the cluster, fenced or not, with the addresses that it advertises. */
+  registeredBrokers(): { nodeId: number; endpoints: { host: string; port: number }[] }[];
   /** The metrics as Prometheus text, as /metrics serves them. */
   metrics(): Promise<string>;
   /** Closes connections, writes everything to disk and marks the shutdown as clean. Further calls have no effect. */
@@ -118,6 +120,7 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     dataDirectory: isInMemory ? null : settings.shape.logDirectories[0]!,
     metricsUrl: page?.url ?? null,
     settings,
+    registeredBrokers: node.registeredBrokers,
     metrics: () => registry.render(),
     close,
     [Symbol.asyncDispose]: close,

@@ -1,5 +1,5 @@
 // Metrics of the process, under the names that Prometheus dashboards expect.
-import { monitorEventLoopDelay } from "node:perf_hooks";
+import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 import { openFileCount, openFileCountMax } from "../process/index.ts";
 import type { MetricRegistry } from "./meter.ts";
 
@@ -60,5 +60,24 @@ export function measureProcess(registry: MetricRegistry): () => void {
       return Number.isFinite(seconds) ? seconds : 0;
     },
   );
-  return () => delay.disable();
+  const stopSampling = measureUtilization(registry);
+  return () => {
+    delay.disable();
+    stopSampling();
+  };
+}
+
+function measureUtilization(registry: MetricRegistry): () => void {
+  const marks = [performance.eventLoopUtilization(), performance.eventLoopUtilization()];
+  const timer = setInterval(() => marks.splice(0, 2, marks[1]!, performance.eventLoopUtilization()), 10_000).unref();
+  registry.gauge(
+    "nodejs_eventloop_utilization",
+    "Share of the last 10 to 20 seconds in which the event loop was busy, from 0 to 1.",
+    () => {
+      // A start keeps the loop busy, and must not look like overload.
+      const { active, idle } = performance.eventLoopUtilization(marks[0]);
+      return active / Math.max(active + idle, 10_000);
+    },
+  );
+  return () => clearInterval(timer);
 }

@@ -1,10 +1,10 @@
 // Manages the files of a cluster whose nodes all run on this machine. Each node has a folder in the data directory with its server.properties and its data. The
 // first start creates these folders, later starts use them.
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@blumfeld/core/base";
-import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
-import { awaitLock, FileDisk } from "@blumfeld/host/disk";
+import { formatHostAndPort, formatProperties, parseHostAndPort, parseProperties } from "@blumfeld/core/model/settings";
+import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -21,11 +21,20 @@ import {
   planCluster,
   restoreNodeFolders,
 } from "blumfeld";
-import { orphanMsMax } from "./stop-request.ts";
+import { awaitOrphans } from "./supervisor.ts";
 
 export interface LocalNode {
   readonly nodeId: number;
   readonly propertiesFile: string;
+}
+
+export interface LocalNodes {
+  /** More than were asked for, if the cluster has to shrink. */
+  readonly nodes: readonly LocalNode[];
+  readonly controllerCount: number;
+  readonly hasGrown: boolean;
+  /** Whether the cluster was created with a balancer. On an older one, nothing moves until somebody asks for it. */
+  readonly isBalanced: boolean;
 }
 
 export interface LocalClusterOptions {
@@ -43,17 +52,15 @@ export interface LocalClusterOptions {
 }
 
 const propertiesName = "server.properties";
+const balancedName = "balanced";
 
 /** Returns the default data directory of `blum start --brokers`: `blumfeld-data-brokers`, or `blumfeld-data` if an earlier version created a cluster there. */
 export function brokersDirectory(): string {
   return clusterDirectory(new FileDisk(), resolve(defaultBrokersDirectory), resolve(defaultDataDirectory), "/data");
 }
 
-/**
- * Returns the nodes of the cluster in the data directory. Creates them if there are none. Throws CliFailure if the directory holds a cluster with another
- * number of brokers.
- */
-export async function localNodes(options: LocalClusterOptions): Promise<readonly LocalNode[]> {
+/** Returns the nodes of the cluster in the data directory, and locks it. Creates those that are missing. */
+export async function localNodes(options: LocalClusterOptions): Promise<LocalNodes> {
   const { brokerCount } = options;
   if (!Number.isInteger(brokerCount) || brokerCount < 1 || brokerCount > clusterBrokersMax)
     throw new CliFailure(
@@ -66,14 +73,29 @@ export async function localNodes(options: LocalClusterOptions): Promise<readonly
     options.onMoved(line);
   const fileOf = (nodeId: number): string => join(root, `node-${nodeId}`, propertiesName);
   const present = Array.from({ length: clusterBrokersMax }, (_, index) => fileOf(index + 1)).filter(existsSync).length;
-  if (present > 0 && present !== brokerCount)
+  if (present === 0) await create(options, root, fileOf);
+  const controllerCount = configureNode({ propertiesFile: fileOf(1) }).settings.shape.quorumVoters.length;
+  if (brokerCount < controllerCount)
     throw new CliFailure(
-      `${root} holds a cluster of ${present} brokers, not of ${brokerCount}`,
-      `start it with --brokers ${present}, or choose another directory with --data`,
+      `${root} holds a cluster of ${present} brokers, of which ${controllerCount} are its controllers and have to stay`,
+      `start it with --brokers ${controllerCount} or more, or choose another directory with --data`,
       exitCode.usage,
     );
-  if (present === 0) await create(options, root, fileOf);
-  return Array.from({ length: brokerCount }, (_, index) => ({ nodeId: index + 1, propertiesFile: fileOf(index + 1) }));
+  const nodes = Array.from({ length: Math.max(present, brokerCount) }, (_, index) => ({
+    nodeId: index + 1,
+    propertiesFile: fileOf(index + 1),
+    directory: join(dirname(fileOf(index + 1)), "data"),
+  }));
+  const first = dirname(fileOf(1));
+  await awaitOrphans(
+    { lockFile: join(first, "supervisor.lock"), name: root, flag: "--brokers" },
+    nodes,
+    options.onMoved,
+  );
+  const added = present === 0 ? [] : nodes.slice(present);
+  for (const { nodeId } of added) await add(options, nodeId, fileOf);
+  if (present === 0) writeFileSync(join(first, balancedName), "");
+  return { nodes, controllerCount, hasGrown: added.length > 0, isBalanced: existsSync(join(first, balancedName)) };
 }
 
 async function create(options: LocalClusterOptions, root: string, fileOf: (nodeId: number) => string): Promise<void> {
@@ -104,31 +126,45 @@ async function create(options: LocalClusterOptions, root: string, fileOf: (nodeI
   }
 }
 
-/**
- * Waits for the nodes of a supervisor that was killed, which are still stopping. `say` tells the user about the wait.
- * Throws CliFailure if their supervisor is alive. The lock that shows this is held until the process ends.
- */
-export async function awaitOrphans(nodes: readonly LocalNode[], say: (line: string) => void): Promise<void> {
-  const disk = new FileDisk();
-  const first = dirname(nodes[0]!.propertiesFile);
-  const own = join(first, "supervisor.lock");
-  if (disk.lock(own) === null)
-    throw new CliFailure(
-      `${dirname(first)} is in use by another \`blum start --brokers\` (${disk.lockHolder(own) ?? "its process is unknown"})`,
-      "stop that command, or choose another directory with --data",
-    );
-  for (const { nodeId, propertiesFile } of nodes) {
-    const file = join(dirname(propertiesFile), "data", ".lock");
-    if (!existsSync(file)) continue;
-    const free = disk.lock(file);
-    if (free === null) say(`waiting for node ${nodeId} of the previous start to stop`);
-    // If the node stays longer, the new one fails with an error that names the holder of the lock.
-    (free ?? (await awaitLock(file, 2 * orphanMsMax)))?.release();
-  }
+/** Adds a node that is only a broker, with the settings of the first and the port after that of the last. */
+async function add({ port }: LocalClusterOptions, nodeId: number, fileOf: (nodeId: number) => string): Promise<void> {
+  const taken = Array.from({ length: nodeId - 1 }, (_, index) => parseHostAndPort(clientAddressOf(fileOf(index + 1)))!);
+  const { host, port: lastPort } = taken.at(-1)!;
+  const [own] =
+    port === 0
+      ? await freePorts(
+          new TcpNetwork(),
+          host,
+          1,
+          taken.map((one) => one.port),
+        )
+      : [lastPort + 1];
+  const first = configureNode({ propertiesFile: fileOf(1) }).settings;
+  const { clusterId } = formatStorage(first, { clusterId: null, ignoreFormatted: true });
+  const properties = {
+    ...Object.fromEntries(pairsOf(fileOf(1))),
+    "process.roles": "broker",
+    "node.id": String(nodeId),
+    listeners: `PLAINTEXT://${formatHostAndPort(host, own!)}`,
+    "advertised.listeners": `PLAINTEXT://${formatHostAndPort(host, own!)}`,
+    "log.dirs": join(dirname(fileOf(nodeId)), "data"),
+  };
+  mkdirSync(properties["log.dirs"], { recursive: true });
+  formatStorage(configureNode({ properties }).settings, { clusterId, ignoreFormatted: true });
+  writeFileSync(fileOf(nodeId), formatProperties(Object.entries(properties)));
+}
+
+/** For a node that is empty, stopped and unregistered. */
+export function deleteNode({ propertiesFile }: LocalNode): void {
+  rmSync(propertiesFile);
+  rmSync(dirname(propertiesFile), { recursive: true });
+}
+
+function pairsOf(propertiesFile: string): Map<string, string> {
+  return new Map(parseProperties(readFileSync(propertiesFile, "utf8")).map(({ name, value }) => [name, value]));
 }
 
 /** The address of the node's listener for clients, read from its properties file. */
 export function clientAddressOf(propertiesFile: string): string {
-  const pairs = new Map(parseProperties(readFileSync(propertiesFile, "utf8")).map(({ name, value }) => [name, value]));
-  return /PLAINTEXT:\/\/([^,]+)/.exec(pairs.get("listeners") ?? "")?.[1] ?? "";
+  return /PLAINTEXT:\/\/([^,]+)/.exec(pairsOf(propertiesFile).get("listeners") ?? "")?.[1] ?? "";
 }

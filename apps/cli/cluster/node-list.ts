@@ -1,5 +1,6 @@
 // `blum cluster nodes`: each node with its role in the quorum, the partitions that it leads, its replicas, and how many of these are not in sync.
 import type { Admin } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 
@@ -82,6 +83,6 @@ export function nodesText(nodes: readonly NodeFacts[]): string {
       { title: "BEHIND", align: "right", cell: ({ behindCount }) => behindCount },
       { title: "SIZE", align: "right", cell: ({ sizeBytes }) => (sizeBytes === null ? "-" : bytesText(sizeBytes)) },
     ],
-    nodes,
+    [...groupBy(nodes, ({ address }) => address?.replace(/:\d+$/, "")).values()].flat(),
   );
 }

@@ -1,9 +1,14 @@
-// `blum start --brokers N`: runs each node in a process of its own. Starts all nodes together, restarts a node that dies, and stops them one after the other,
-// so that each can hand over its leadership. If the supervisor dies, the nodes stop by themselves, because their standard input ends.
+// Runs a node in a process of its own, and restarts it if it dies. If the supervisor dies, its nodes stop by themselves,
+// because their standard input ends.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { awaitLock, FileDisk } from "@blumfeld/host/disk";
 import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { controllerCountOf } from "blumfeld";
-import type { LocalNode } from "./local-nodes.ts";
+import type { RunningBroker } from "blumfeld";
+import type { Surroundings } from "../services/surroundings.ts";
+import { orphanMsMax } from "./stop-request.ts";
 import { registryBesideVariable, supervisedVariable } from "./supervised.ts";
 
 /** A line of a node's log is a warning if it contains this text. The log's lines are JSON. */
@@ -11,54 +16,43 @@ const warningLevel = '"level":40,';
 
 export interface SupervisorOptions {
   readonly io: CliIo;
-  readonly logLevel: string;
+  readonly logLevel: "debug" | "info" | "warn" | "error" | "silent";
   /** Tells the address of the Schema Registry beside the nodes, or null until it is ready. Undefined: there is none. */
   readonly registryUrl?: (() => string | null) | undefined;
 }
 
-export class Supervisor {
-  readonly #children: Node[];
-
-  constructor(nodes: readonly LocalNode[], options: SupervisorOptions) {
-    this.#children = nodes.map((node) => new Node(node, options));
-  }
-
-  /** Resolves when every node is ready. Rejects with the last log line of a node that cannot start. */
-  async start(): Promise<void> {
-    await Promise.all(this.#children.map((child) => child.start()));
-  }
-
-  /**
-   * Stops the nodes without the controller role first, one after another. Each node hands over its leadership before the next one stops, as long as a majority
-   * of the controllers runs.
-   */
-  async stop(): Promise<void> {
-    const controllerCount = controllerCountOf(this.#children.length);
-    for (const [at, child] of [...this.#children.entries()].reverse()) {
-      const hasMajority = Math.min(at + 1, controllerCount) > controllerCount / 2;
-      await child.stop(hasMajority);
-    }
-  }
-
-  /** The cluster's id, once the nodes are ready. */
-  get clusterId(): string {
-    return this.#children[0]!.clusterId;
-  }
-
-  /** Call this when the Schema Registry may have a new address. */
-  tellRegistry(): void {
-    for (const child of this.#children) child.tellRegistry();
-  }
-
-  killAll(): void {
-    for (const child of this.#children) child.kill();
-  }
+export interface Started extends Surroundings {
+  readonly dataDirectory: string;
+  readonly metricsUrl?: string | undefined;
 }
 
-class Node {
+/** The nodes of one `blum start`: a whole cluster, or the cores of a machine. */
+export interface Nodes {
+  readonly processes: readonly NodeProcess[];
+  /** Resolves when every node is ready; with null if they were stopped before that. */
+  start(): Promise<Started | null>;
+  stop(): Promise<void>;
+}
+
+/** What a supervised node prints when it is ready. */
+export interface ReadyNode extends Pick<RunningBroker, "bootstrap" | "clusterId" | "metricsUrl"> {
+  readonly registered: ReturnType<RunningBroker["registeredBrokers"]>;
+}
+
+export interface NodeCommand {
   readonly nodeId: number;
-  clusterId = "";
-  readonly #node: LocalNode;
+  /** The options of `blum start`. */
+  readonly args: readonly string[];
+  readonly restartMs?: number;
+  /** Marks a line of the log as this node's. */
+  label(line: string): string;
+}
+
+export class NodeProcess {
+  readonly nodeId: number;
+  /** Null while the node is not running or not ready. */
+  ready: ReadyNode | null = null;
+  readonly #node: NodeCommand;
   readonly #options: SupervisorOptions;
   readonly #restarter: Restarter;
   #child: Child | null = null;
@@ -68,39 +62,41 @@ class Node {
    */
   #isLeftAlone = false;
   #lastWords = "";
+  #stopped: Promise<void> | null = null;
 
-  constructor(node: LocalNode, options: SupervisorOptions) {
+  constructor(node: NodeCommand, options: SupervisorOptions) {
     this.nodeId = node.nodeId;
     this.#node = node;
     this.#options = options;
     this.#restarter = new Restarter({
       run: (events) => this.#run(events),
+      delayMs: node.restartMs,
       onRestart: (how, delayMs) => this.#say(`ended ${how}; starts again in ${delayMs} ms`),
       onReadyAgain: () => this.#say("ready again"),
     });
   }
 
-  get pid(): number | undefined {
-    return this.#child?.pid;
-  }
-
-  async start(): Promise<void> {
+  /** Null: it was stopped before it was ready. Rejects with the last log line of a node that cannot start. */
+  async start(): Promise<ReadyNode | null> {
     try {
       await this.#restarter.start();
+      return this.ready;
     } catch (error) {
       throw new Error(`node ${this.nodeId}: ${(error as Error).message} before it was ready: ${this.#lastWords}`);
     }
   }
 
-  stop(hasMajority: boolean): Promise<void> {
+  stop(hasMajority = true): Promise<void> {
     this.#isLeftAlone = !hasMajority;
-    return this.#restarter.stop();
+    this.#stopped ??= this.#restarter.stop();
+    return this.#stopped;
   }
 
   kill(): void {
     this.#restarter.kill();
   }
 
+  /** Call this when the Schema Registry may have a new address. */
   tellRegistry(): void {
     const url = this.#options.registryUrl?.();
     if (url != null) this.#child?.send(url);
@@ -110,14 +106,14 @@ class Node {
     const { args, command } = ownCommand();
     const child = new Child({
       command,
-      args: [...args, "start", "--config", this.#node.propertiesFile, "--json", "--log-level", this.#options.logLevel],
+      args: [...args, "start", ...this.#node.args, "--json", "--log-level", this.#options.logLevel],
       environment: {
         [supervisedVariable]: "1",
         [registryBesideVariable]: this.#options.registryUrl === undefined ? "" : "1",
       },
       onOutput: (line) => {
         if (!line.includes('"ready":true')) return this.#say(line);
-        this.clusterId = (JSON.parse(line) as { clusterId: string }).clusterId;
+        this.ready = JSON.parse(line) as ReadyNode;
         events.ready();
       },
       onError: (line) => {
@@ -126,6 +122,7 @@ class Node {
       },
       onExit: (code, signal) => {
         this.#child = null;
+        this.ready = null;
         events.ended(endText(code, signal));
       },
     });
@@ -136,6 +133,31 @@ class Node {
 
   #say(line: string): void {
     if (this.#isLeftAlone && line.includes(warningLevel)) return;
-    this.#options.io.error(`node-${this.nodeId} | ${line}\n`);
+    this.#options.io.error(`${this.#node.label(line)}\n`);
+  }
+}
+
+/**
+ * Waits for the nodes of a supervisor that was killed, which are still stopping. `say` tells the user about the wait.
+ * Throws CliFailure if their supervisor is alive. The lock that shows this is held until the process ends.
+ */
+export async function awaitOrphans(
+  { flag, lockFile, name }: { readonly lockFile: string; readonly name: string; readonly flag: string },
+  nodes: readonly { readonly nodeId: number; readonly directory: string }[],
+  say: (line: string) => void,
+): Promise<void> {
+  const disk = new FileDisk();
+  if (disk.lock(lockFile) === null)
+    throw new CliFailure(
+      `${name} is in use by another \`blum start ${flag}\` (${disk.lockHolder(lockFile) ?? "its process is unknown"})`,
+      "stop that command, or choose another directory with --data",
+    );
+  for (const { directory, nodeId } of nodes) {
+    const file = join(directory, ".lock");
+    if (!existsSync(file)) continue;
+    const free = disk.lock(file);
+    if (free === null) say(`waiting for node ${nodeId} of the previous start to stop`);
+    // If the node stays longer, the new one fails with an error that names the holder of the lock.
+    (free ?? (await awaitLock(file, 2 * orphanMsMax)))?.release();
   }
 }

@@ -1,8 +1,8 @@
 // `blum doctor`: checks a cluster and says for each finding what to do next.
 
-import { checkOpenFiles } from "@blumfeld/operations/doctor/brokers";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Finding } from "@blumfeld/operations/doctor/finding";
+import { checkProcesses } from "@blumfeld/operations/doctor/processes";
 import { colors } from "@blumfeld/terminal/colors";
 import { bootstrapOf, type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
@@ -12,7 +12,7 @@ const examples = `
 Examples:
   blum doctor
   blum doctor --bootstrap kafka.example:9092 --command-config admin.properties
-  blum doctor --metrics 127.0.0.1:9400       open files too, which only a broker's metrics tell
+  blum doctor --metrics 127.0.0.1:9400       open files and event loops too, which only a broker's metrics tell
 
 Exit code ${exitCode.failed} where there is a problem. Works with any Kafka cluster; nothing is changed.`;
 
@@ -32,7 +32,7 @@ export function createDoctorCommand(io: CliIo): Command {
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const findings = await withAdmin(io, flags, async (admin) => [
     ...(await checkCluster(admin, bootstrapOf(io, flags))),
-    ...(flags.metrics === undefined ? [] : await checkOpenFiles(flags.metrics.split(","))),
+    ...(flags.metrics === undefined ? [] : await checkProcesses(flags.metrics.split(","))),
   ]);
   report(io, flags, { findings }, () => findings.map(lineOf).join(""));
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;

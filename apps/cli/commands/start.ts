@@ -1,19 +1,20 @@
-// `blum start`: runs one node in this process until a signal stops it. With --brokers it runs several nodes, each in a process of its own.
+// `blum start`: runs one node in this process until a signal stops it. With --brokers or --cores it runs several nodes, each in a process of its own.
 import { existsSync } from "node:fs";
-import { join, relative, resolve } from "node:path";
-import { version } from "@blumfeld/core/base";
-import { colors } from "@blumfeld/terminal/colors";
+import { join, resolve } from "node:path";
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import type { RunningBroker, StartOptions } from "blumfeld";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { loadServer, type Server } from "../base/load-server.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
+import { announce } from "../cluster/ready-line.ts";
 import { onParentGone, onStopRequest, orphanMsMax } from "../cluster/stop-request.ts";
+import { supervisedVariable } from "../cluster/supervised.ts";
+import type { Nodes, SupervisorOptions } from "../cluster/supervisor.ts";
 import { registryOfSupervisor } from "../cluster/supervisor-registry.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
-import { howToConnect } from "../secure/how-to-connect.ts";
+import { refuseFewerCores } from "../cores/core-directories.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { ServiceProcesses } from "../services/service-processes.ts";
 import { type ServiceRow, serviceTable } from "../services/service-table.ts";
@@ -29,6 +30,8 @@ interface StartFlags {
   readonly memory?: boolean;
   readonly secure?: boolean;
   readonly brokers?: string;
+  readonly balancer?: boolean;
+  readonly cores?: string;
   readonly with?: string;
   readonly demo?: boolean;
   readonly servicesHost?: string;
@@ -47,6 +50,7 @@ Examples:
   blum start --memory --listen 0               nothing is kept; a free port
   blum start --secure                          encrypted, with logins: certificates and users are made here
   blum start --brokers 3                       three brokers, each a process: ports 9092, 9093, 9094
+  blum start -c server.properties --cores all  a broker for each core of this machine
   blum start --with all                        with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB and console
   blum start --demo                            a shop's events flow through a schema, connectors, SQL and Streams
   blum start --set log.retention.hours=24 --metrics :9400
@@ -78,6 +82,12 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("--memory", "keep all data in memory; write nothing to disk")
     .option("--secure", "for development: SASL_SSL with certificates, users and ACLs that the first start creates")
     .option("--brokers <count>", "start a cluster of this many processes on this machine, in one data directory")
+    .option("--no-balancer", "with --brokers: run no balancer")
+    .addOption(
+      new Option("--cores <count>", "a broker for each of this many cores, or all, from one set of settings").conflicts(
+        ["brokers", "memory", "secure", "env", "demo"],
+      ),
+    )
     .option("--with <services>", "start these services too, each in its own process: names separated by commas, or all")
     .option("--demo", "start services and a generated pipeline to look at; nothing is kept without --data")
     .option(
@@ -102,7 +112,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       const given = { ...flags, set: flags.set.filter((text) => !forConsole.includes(text)), forConsole };
       const beside = await servicesOf(io, given, services);
       const own = beside === null ? given : { ...given, set: beside.brokerSettings };
-      await (flags.brokers === undefined ? start(io, own, beside) : startNodes(io, own, beside));
+      await ((flags.brokers ?? flags.cores) === undefined ? start(io, own, beside) : startNodes(io, own, beside));
     });
 }
 
@@ -123,79 +133,64 @@ async function servicesOf(
   return new ServiceProcesses(io, { ...flags, with: flags.with }, services);
 }
 
-/** Runs a process for each broker. When a signal arrives, stops the brokers one after the other. */
-async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcesses | null): Promise<void> {
+async function localCluster(flags: StartFlags, supervision: SupervisorOptions): Promise<Nodes> {
   if (flags.config !== undefined || flags.memory === true || flags.metrics !== undefined || flags.secure === true)
     throw new CliFailure(
       "--brokers creates its own nodes on disk",
       "omit --config, --memory, --metrics and --secure; the nodes' files are in --data",
       exitCode.usage,
     );
-  const [server, { awaitOrphans, brokersDirectory, clientAddressOf, localNodes }, { Supervisor }] = await Promise.all([
+  const [server, { brokersDirectory }, { LocalCluster }] = await Promise.all([
     import("blumfeld"),
     import("../cluster/local-nodes.ts"),
-    import("../cluster/supervisor.ts"),
+    import("../cluster/local-cluster.ts"),
   ]);
   const { defaultHost, defaultPort } = server;
   const { dataDirectory = brokersDirectory(), host = defaultHost, port = defaultPort } = optionsOf(flags, server);
-  const properties = parsePairs("--set", flags.set);
-  const brokerCount = Number(flags.brokers);
-  const onMoved = (line: string): void => io.error(`${line}\n`);
-  const nodes = await localNodes({ brokerCount, dataDirectory, host, port, properties, onMoved });
-  await awaitOrphans(nodes, onMoved);
-  const supervisor = new Supervisor(nodes, {
-    io,
-    logLevel: flags.logLevel,
-    registryUrl: services?.addressOf("registry"),
-  });
+  const hasOwn = flags.balancer !== false && !/\bbalancer\b/.test(flags.with ?? "");
+  const balancer = hasOwn ? flags.set.filter((text) => text.startsWith("balancer.")) : null;
+  const properties = parsePairs(
+    "--set",
+    flags.set.filter((text) => !balancer?.includes(text)),
+  );
+  const onMoved = (line: string): void => supervision.io.error(`${line}\n`);
+  const options = { brokerCount: Number(flags.brokers), dataDirectory, host, port, properties, onMoved };
+  return LocalCluster.plan(options, { ...supervision, balancer });
+}
+
+async function machine(flags: StartFlags, supervision: SupervisorOptions): Promise<Nodes> {
+  const [server, { coreCountOf, Machine }] = await Promise.all([import("blumfeld"), import("../cores/machine.ts")]);
+  return Machine.plan(coreCountOf(flags.cores!), withAdvertised(flags, optionsOf(flags, server)), supervision);
+}
+
+/** Runs a process for each broker, until a signal arrives. */
+async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcesses | null): Promise<void> {
+  const supervision = { io, logLevel: flags.logLevel, registryUrl: services?.addressOf("registry") };
+  const nodes = await (flags.cores === undefined ? localCluster : machine)(flags, supervision);
   let door: ConsoleDoor | null = null;
   const stop = async (): Promise<void> => {
     await Promise.all([services?.stop(), door?.stop()]);
-    await supervisor.stop();
+    await nodes.stop();
   };
   const stopped = new Promise<void>((resolve, reject) => {
     onStopRequest(io, (count) => {
       if (count > 1) {
         services?.killAll();
         door?.kill();
-        supervisor.killAll();
+        for (const one of nodes.processes) one.kill();
         io.exit(exitCode.interrupted);
       }
       stop().then(resolve, reject);
     });
   });
   try {
-    await supervisor.start();
-  } catch (error) {
-    await stop();
-    throw error;
-  }
-  const bootstrap = nodes.map(({ propertiesFile }) => clientAddressOf(propertiesFile)).join(",");
-  const readyMs = Math.round(performance.now());
-  const surroundings: Surroundings = {
-    bootstrap,
-    clusterId: supervisor.clusterId,
-    nodeId: nodes[0]!.nodeId,
-    host,
-    isBrokerOpen: !isLoopback(host),
-    isAnyPort: port === 0,
-    dataDirectory,
-    secureDirectory: null,
-  };
-  door = await consoleBeside(io, flags, surroundings, services);
-  const consoleUrl = door?.url;
-  if (flags.json === true)
-    io.out(
-      `${JSON.stringify({ ready: true, bootstrap, readyMs, brokers: brokerCount, dataDirectory, version, consoleUrl })}\n`,
-    );
-  else {
-    io.out(
-      `${colors.bold("blumfeld")} ${version}: ${brokerCount} brokers ready on ${colors.green(bootstrap)} in ${readyMs} ms (data in ${shortPath(dataDirectory)})\n`,
-    );
-    showConsole(io, door);
-  }
-  try {
-    await services?.start(surroundings, () => supervisor.tellRegistry());
+    const started = await nodes.start();
+    if (started === null) return await stopped;
+    door = await consoleBeside(io, flags, started, services);
+    announce(io, flags, { ...started, brokers: nodes.processes.length }, null, door);
+    await services?.start(started, () => {
+      for (const one of nodes.processes) one.tellRegistry();
+    });
   } catch (error) {
     await stop();
     throw error;
@@ -261,16 +256,19 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
     const starting = startBroker({ ...options, onFailure, onProgress }).finally(() => {
       if (givingUp !== null) clearTimeout(givingUp);
     });
-    starting.then(async (started) => {
-      bar.end();
-      broker = started;
-      secure?.nameBootstrap(started.bootstrap);
-      const surroundings = surroundingsOf(started, options, secure);
-      door = await consoleBeside(io, flags, surroundings, services);
-      announce(io, flags, started, secure, door);
-      if (isStopWanted) return stop();
-      services?.start(surroundings).catch(onFailure);
-    }, reject);
+    starting
+      .then(async (started) => {
+        bar.end();
+        broker = started;
+        if (flags.memory !== true && io.environment[supervisedVariable] !== "1") refuseFewerCores(started.settings, 1);
+        secure?.nameBootstrap(started.bootstrap);
+        const surroundings = surroundingsOf(started, options, secure);
+        door = await consoleBeside(io, flags, surroundings, services);
+        announce(io, flags, started, secure, door);
+        if (isStopWanted) return stop();
+        services?.start(surroundings).catch(onFailure);
+      }, reject)
+      .catch(onFailure);
   });
   await stopped;
 }
@@ -383,39 +381,4 @@ async function consoleBeside(
   if (!isConsoleWanted(flags)) return null;
   const { openConsoleDoor } = await import("../console/console-door.ts");
   return openConsoleDoor(io, flags, flags.forConsole ?? [], surroundings, services);
-}
-
-function showConsole(io: CliIo, door: ConsoleDoor | null): void {
-  if (door !== null) io.out(`Look at it in a browser: ${colors.green(door.url)}\n`);
-}
-
-function announce(
-  io: CliIo,
-  flags: StartFlags,
-  broker: RunningBroker,
-  secure: SecureFolder | null,
-  door: ConsoleDoor | null,
-): void {
-  const readyMs = Math.round(performance.now());
-  const { bootstrap, clusterId, dataDirectory, metricsUrl } = broker;
-  if (flags.json === true) {
-    const secureDirectory = secure?.path;
-    io.out(
-      `${JSON.stringify({ ready: true, bootstrap, readyMs, clusterId, dataDirectory, metricsUrl, version, secureDirectory, consoleUrl: door?.url })}\n`,
-    );
-    return;
-  }
-  const where = dataDirectory === null ? "in memory" : `data in ${shortPath(dataDirectory)}`;
-  const metrics = metricsUrl === null ? "" : `, metrics at ${metricsUrl}`;
-  io.out(
-    `${colors.bold("blumfeld")} ${version} ready on ${colors.green(bootstrap)} in ${readyMs} ms (${where}${metrics})\n`,
-  );
-  showConsole(io, door);
-  if (secure !== null) io.out(howToConnect(shortPath(secure.path)));
-}
-
-/** Returns the path relative to the working directory if it is inside that directory, otherwise unchanged. */
-function shortPath(path: string): string {
-  const near = relative(process.cwd(), path);
-  return near === "" ? "." : near.startsWith("..") ? path : near;
 }

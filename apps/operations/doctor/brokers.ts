@@ -1,15 +1,13 @@
-// Checks that every broker can be reached at its advertised address, has enough free disk space, and is not close to its limit of open files.
+// Checks that every broker can be reached at its advertised address, and has enough free disk space.
 
 import type { Admin, ClusterDescription } from "@blumfeld/client";
 import { version } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { callHttp } from "@blumfeld/host/http";
-import { type Finding, ok, problem, someOf, warning } from "./finding.ts";
+import { type Finding, ok, problem, warning } from "./finding.ts";
 
 const answerMsMax = 5000;
 /** The minimum share of free disk space. Less than `warning` is reported as a warning, less than `problem` as a problem. */
 const freeShareMin = { warning: 0.15, problem: 0.05 } as const;
-const openFilesShareMax = 0.8;
 
 function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || host.startsWith("127.");
@@ -88,35 +86,4 @@ export async function checkDisks(admin: Admin): Promise<Finding[]> {
           `${dirs.length === 1 ? "the log directory works and has" : `${dirs.length} log directories work and have`} free space`,
         ),
       ];
-}
-
-/** Reads the number of open files and its limit from the brokers' metrics pages, because Kafka's protocol does not report them. */
-export async function checkOpenFiles(pages: readonly string[]): Promise<Finding[]> {
-  const check = "open files";
-  const findings = await Promise.all(
-    pages.map(async (address): Promise<Finding | null> => {
-      const url = /^https?:/.test(address) ? address : `http://${address}/metrics`;
-      let text: string;
-      try {
-        text = (await callHttp(url, { timeoutMs: answerMsMax })).text();
-      } catch (error) {
-        return problem(
-          check,
-          `${url} does not respond: ${(error as Error).message}`,
-          "start the broker with --metrics HOST:PORT",
-        );
-      }
-      const readingOf = (name: string): number =>
-        Number(new RegExp(`^${name}(?:\\{[^}]*\\})? (\\S+)`, "m").exec(text)?.[1] ?? Number.NaN);
-      const [opened, most] = [readingOf("process_open_fds"), readingOf("process_max_fds")];
-      if (!(opened > most * openFilesShareMax)) return null;
-      return warning(
-        check,
-        `${address}: ${opened} of ${most} files are open`,
-        "raise the limit of open files (ulimit -n, LimitNOFILE)",
-      );
-    }),
-  );
-  const found = findings.filter((finding) => finding !== null);
-  return found.length > 0 ? found : [ok(check, `${someOf(pages)}: far from the limit`)];
 }

@@ -43,3 +43,13 @@ test("the brokers of two equal machines get equal shares", () => {
     expect(placement.filter(([leader]) => leader === id)).toHaveLength(10);
   }
 });
+
+test("on machines with a broker for each core, followers are on the leader's core", () => {
+  const placement = place(
+    [],
+    [..."aaaabbbbcccc"].map((host) => [host]),
+    3,
+  );
+  const sets = new Set(placement.map((replicas) => replicas.toSorted((a, b) => a - b).join()));
+  expect([...sets]).toEqual(["0,4,8", "1,5,9", "2,6,10", "3,7,11"]);
+});

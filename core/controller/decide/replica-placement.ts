@@ -21,6 +21,7 @@ interface Division {
 
 interface Turn {
   readonly divisions: readonly Division[];
+  readonly cores: ReadonlyMap<BrokerRegistration, number>;
   readonly replicationFactor: number;
   readonly turn: number;
   readonly shift: number;
@@ -49,12 +50,15 @@ export function placeReplicas(
     usable.filter((broker) => broker.fenced),
     divisions,
   );
+  const cores = coresOf(unfenced, divisions, replicationFactor);
   const start = random.uint32() % live.length;
   const shift = random.uint32() % live.length;
   const placement: number[][] = [];
   for (let index = 0; index < partitionCount; index++) {
     const round = Math.floor(index / live.length);
-    placement.push(placeOne(live, fenced, { divisions, replicationFactor, turn: start + index, shift: shift + round }));
+    placement.push(
+      placeOne(live, fenced, { cores, divisions, replicationFactor, turn: start + index, shift: shift + round }),
+    );
   }
   return placement;
 }
@@ -85,6 +89,17 @@ function divisionsOf(brokers: readonly BrokerRegistration[]): Division[] {
     .filter(({ groupCount }) => groupCount > 1 && groupCount < brokers.length);
 }
 
+/**
+ * Each broker's number on its host. Followers are preferably on the leader's core of other hosts, so that a broker
+ * fetches from one broker of each host and not from all. Empty unless there are enough hosts, all of the same size.
+ */
+function coresOf(brokers: readonly BrokerRegistration[], divisions: readonly Division[], hostCountMin: number) {
+  const [finest] = divisions.filter(({ weight }) => weight === 1).sort((a, b) => b.groupCount - a.groupCount);
+  const hosts = finest === undefined ? [] : [...groupBy(brokers, finest.groupOf).values()];
+  const areAlike = hosts.length >= hostCountMin && hosts.every(({ length }) => length === hosts[0]!.length);
+  return new Map(areAlike ? hosts.flatMap((own) => own.map((broker, core) => [broker, core] as const)) : []);
+}
+
 /** Orders the brokers so that neighbours are apart: first one broker of each group, then a second one of each, and so on. */
 function inTurns(
   brokers: readonly BrokerRegistration[],
@@ -107,7 +122,7 @@ function inTurns(
 function placeOne(
   live: readonly BrokerRegistration[],
   fenced: readonly BrokerRegistration[],
-  { divisions, replicationFactor, shift, turn }: Turn,
+  { cores, divisions, replicationFactor, shift, turn }: Turn,
 ): number[] {
   const replicas = [live[turn % live.length]!];
   const liveAt = (step: number): BrokerRegistration =>
@@ -123,7 +138,8 @@ function placeOne(
     for (let step = 0; step < (isLive ? live.length - 1 : fenced.length) && best.cost > costMin; step++) {
       const broker = isLive ? liveAt(step) : fenced[step]!;
       if (replicas.includes(broker)) continue;
-      const cost = weigh(({ groupOf }, groups) => groups.has(groupOf(broker)));
+      const otherCore = cores.get(broker) === cores.get(replicas[0]!) ? 0 : 0.5;
+      const cost = otherCore + weigh(({ groupOf }, groups) => groups.has(groupOf(broker)));
       if (cost < best.cost) best = { broker, cost };
     }
     replicas.push(best.broker);

@@ -236,6 +236,8 @@ const logNames: readonly string[] = [
   "compression.lz4.level",
   "compression.type",
   "compression.zstd.level",
+  "blumfeld.cores.id.step",
+  "blumfeld.cores.port.step",
   "blumfeld.log.group.commit.enable",
   "remote.fetch.max.wait.ms",
   "remote.list.offsets.request.timeout.ms",

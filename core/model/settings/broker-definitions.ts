@@ -158,6 +158,8 @@ export const nodeDefinitions = define({
   // Blumfeld's own settings; Kafka's tools do not see them.
   "blumfeld.audit.enable": blumfeldOnly(bool(false, medium)),
   "blumfeld.audit.topic": blumfeldOnly(string("audit-log", medium, nonEmptyString)),
+  "blumfeld.cores.id.step": blumfeldOnly(int(1000, low, atLeast(1))),
+  "blumfeld.cores.port.step": blumfeldOnly(int(1, low, atLeast(1))),
   "blumfeld.log.group.commit.enable": blumfeldOnly(bool(false, medium)),
   // Settings for the connection to the Schema Registry that the broker asks when it validates records. The names are those of Confluent Server.
   "confluent.basic.auth.credentials.source": blumfeldOnly(string("USER_INFO", medium)),

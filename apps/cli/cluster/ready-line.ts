@@ -1,0 +1,46 @@
+// What `blum start` prints when clients can connect.
+import { relative } from "node:path";
+import { version } from "@blumfeld/core/base";
+import { colors } from "@blumfeld/terminal/colors";
+import type { CliIo } from "@blumfeld/terminal/io";
+import type { RunningBroker } from "blumfeld";
+import type { ConsoleDoor } from "../console/console-door.ts";
+import { howToConnect } from "../secure/how-to-connect.ts";
+import type { SecureFolder } from "../secure/secure-folder.ts";
+import { supervisedVariable } from "./supervised.ts";
+
+interface Ready extends Pick<RunningBroker, "bootstrap" | "clusterId" | "dataDirectory"> {
+  readonly metricsUrl?: string | null | undefined;
+  /** Their number, if the command runs a process for each. */
+  readonly brokers?: number;
+  readonly registeredBrokers?: RunningBroker["registeredBrokers"];
+}
+
+export function announce(
+  io: CliIo,
+  flags: { readonly json?: boolean },
+  ready: Ready,
+  secure: SecureFolder | null,
+  door: ConsoleDoor | null,
+): void {
+  const readyMs = Math.round(performance.now());
+  const { bootstrap, brokers, clusterId, dataDirectory, metricsUrl } = ready;
+  if (flags.json === true) {
+    const registered = io.environment[supervisedVariable] === "1" ? ready.registeredBrokers?.() : undefined;
+    const facts = { ready: true, bootstrap, readyMs, brokers, clusterId, dataDirectory, metricsUrl, version };
+    io.out(`${JSON.stringify({ ...facts, secureDirectory: secure?.path, consoleUrl: door?.url, registered })}\n`);
+    return;
+  }
+  const who = `${colors.bold("blumfeld")} ${version}${brokers === undefined ? "" : `: ${brokers} brokers`}`;
+  const where = dataDirectory === null ? "in memory" : `data in ${shortPath(dataDirectory)}`;
+  const metrics = metricsUrl == null ? "" : `, metrics at ${metricsUrl}`;
+  io.out(`${who} ready on ${colors.green(bootstrap)} in ${readyMs} ms (${where}${metrics})\n`);
+  if (door !== null) io.out(`Look at it in a browser: ${colors.green(door.url)}\n`);
+  if (secure !== null) io.out(howToConnect(shortPath(secure.path)));
+}
+
+/** Returns the path relative to the working directory if it is inside that directory, otherwise unchanged. */
+function shortPath(path: string): string {
+  const near = relative(process.cwd(), path);
+  return near === "" ? "." : near.startsWith("..") ? path : near;
+}
