@@ -3,8 +3,8 @@ import { typeOfBrokerSetting } from "@blumfeld/core/model/settings";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import type { FirstTopic } from "blumfeld";
+import { supervisedVariable } from "../base/supervised.ts";
 import { jaasOption } from "./image-secrets.ts";
-import { supervisedVariable } from "./supervised.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -4,10 +4,10 @@ import { version } from "@blumfeld/core/base";
 import { colors } from "@blumfeld/terminal/colors";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { RunningBroker } from "blumfeld";
+import { supervisedVariable } from "../base/supervised.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
 import { howToConnect } from "../secure/how-to-connect.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
-import { supervisedVariable } from "./supervised.ts";
 
 interface Ready extends Pick<RunningBroker, "bootstrap" | "clusterId" | "dataDirectory"> {
   readonly metricsUrl?: string | null | undefined;

@@ -1,7 +1,7 @@
 // Lets a node of `blum start --brokers` check records by the Schema Registry that its supervisor runs.
 import { createInterface } from "node:readline";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { registryBesideVariable } from "./supervised.ts";
+import { registryBesideVariable } from "../base/supervised.ts";
 
 /**
  * Returns a function that tells the registry's address, or null until it is ready. Undefined if there is no such

@@ -7,9 +7,9 @@ import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from 
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { RunningBroker } from "blumfeld";
+import { orphanMsMax } from "../base/stop-request.ts";
+import { registryBesideVariable, supervisedVariable } from "../base/supervised.ts";
 import type { Surroundings } from "../services/surroundings.ts";
-import { orphanMsMax } from "./stop-request.ts";
-import { registryBesideVariable, supervisedVariable } from "./supervised.ts";
 
 /** A line of a node's log is a warning if it contains this text. The log's lines are JSON. */
 const warningLevel = '"level":40,';

@@ -1,6 +1,6 @@
 // Runs a service or a mirror until a signal stops the command, then closes it.
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
-import { onStopRequest } from "../cluster/stop-request.ts";
+import { onStopRequest } from "../base/stop-request.ts";
 
 export interface UntilStopped<Running> {
   /** Starts the service or mirror. `fail` ends the command with the given error, `end` without one. */

@@ -14,7 +14,7 @@ import {
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command, Option } from "commander";
-import { onParentGone } from "../cluster/stop-request.ts";
+import { onParentGone } from "../base/stop-request.ts";
 import { runUntilStopped } from "./run-until-stopped.ts";
 import { type ServiceRow, titleWithArticle } from "./service-table.ts";
 import { besideVariable } from "./surroundings.ts";

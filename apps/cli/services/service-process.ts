@@ -8,7 +8,7 @@ import type { BesideBroker, RunningService } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { supervisedVariable } from "../cluster/supervised.ts";
+import { supervisedVariable } from "../base/supervised.ts";
 import type { ServiceRow } from "./service-row.ts";
 import { lastPortOf, notePort } from "./services-folder.ts";
 import { besideVariable, type Surroundings } from "./surroundings.ts";

@@ -12,6 +12,7 @@ import {
   coordinatorProperties,
   coordinatorsMeasuredOnce,
 } from "./coordinator-measures.ts";
+import { coresFigures, measureCores } from "./cores-measures.ts";
 import { followersMeasure } from "./followers-measure.ts";
 import { logFigures, makeSegments, measureLog } from "./log-measures.ts";
 import type { Measure } from "./measure.ts";
@@ -160,6 +161,7 @@ export function brokerSuites(options: Options): Suite[] {
     logSuite(options),
     clusterSuite(options),
     balanceSuite(options),
+    ownSuite("cores", coresFigures, rounds, () => measureCores(isQuick ? 3 : 20)),
     ownSuite("controller", controllerFigures, rounds, () => measureController(isQuick ? 50_000 : 1_000_000)),
     ownSuite("idle-partitions", idleFigures, 1, () =>
       isQuick ? measureIdle(1_000, 2, command) : measureIdle(20_000, 20, command),

@@ -10,6 +10,7 @@ export const usage = `npm run bench -- [MEASURE…] [options]
                     (coordinators: all of these),
                     replication followers production (needs Java) busy-disk (cluster: all of these, each on three nodes),
                     balance-join (a fourth broker joins and is drained), balance-plan, balance-idle (balance: all of these),
+                    cores: several brokers of blum start --cores beside one,
                     clients: this project's client beside kafkajs, @platformatic/kafka, node-rdkafka, librdkafka (Python) and Java's tools; one by name too:
                     clients-blumfeld, clients-kafkajs …; with --against kafka the broker is Apache Kafka,
                     security: TLS, log-ins, access control entries, a scrape of the metrics,
