@@ -239,6 +239,7 @@ async function composeMetadata(
     storage,
     incarnationId,
     peers,
+    network,
     authorizer,
     logger: named(ports.logger, "kafka.controller"),
     log: openMetadataLog(settings, storage, ports),

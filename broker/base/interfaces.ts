@@ -24,6 +24,8 @@ export type ControllerOrigin = RequestOrigin & {
   /** The API and version of the client's request, if this node forwards the request unchanged. The node that answers must use the same version. */
   readonly apiKey?: ApiKey;
   readonly apiVersion?: number;
+  /** The connection on which the request has arrived at this node. */
+  readonly connection?: { whenClosed(callback: () => void): () => void };
 };
 
 /** The channel to the active controller: a function call if the controller is in this process, otherwise a request to another node. */

@@ -15,6 +15,7 @@ import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import type { RequestContext } from "../base/request-context.ts";
 import { GroupLags } from "../lag/group-lag.ts";
 import { registerLagMetrics } from "../lag/lag-metrics.ts";
+import { confirmLeadership } from "../partition/confirm-leadership.ts";
 import type { BrokerParts } from "../parts.ts";
 import { CoordinatorShards } from "./coordinator-shards.ts";
 import { groupConfigFrom } from "./group-config-source.ts";
@@ -36,7 +37,7 @@ export class GroupCoordinator {
   readonly host: CoordinatorShards<GroupShard, GroupRecord, GroupTimer>;
   readonly config: GroupConfig;
 
-  private readonly parts: Pick<BrokerParts, "clock" | "cluster">;
+  private readonly parts: Pick<BrokerParts, "clock" | "cluster" | "timers">;
 
   constructor(parts: BrokerParts) {
     this.parts = parts;
@@ -110,10 +111,18 @@ export class GroupCoordinator {
   }
 
   /**
-   * Whether another broker may have become the group's coordinator without this broker knowing. That is possible if this broker has lately had no contact with
-   * any controller or follower. Then it may lack changes that the other broker has committed. (Apache Kafka answers anyway.)
+   * Whether another broker may have become the group's coordinator without this broker knowing, and have committed changes
+   * that this one lacks. (Apache Kafka answers anyway.) A broker that is taken for dead is replaced at once, so no time
+   * is safe, and the followers are asked.
    */
-  mayBeReplaced(groupId: string): boolean {
+  async mayBeReplaced(groupId: string): Promise<boolean> {
+    const partition = this.host.leaderOf(groupId);
+    if (partition?.leaderReplicas == null) return false;
+    return this.isOutOfTouch(groupId) || !(await confirmLeadership(partition, this.parts.timers));
+  }
+
+  /** Whether this broker has lately had no contact with any controller or follower. That also covers a leader that is alone in sync. */
+  private isOutOfTouch(groupId: string): boolean {
     const { clock, cluster } = this.parts;
     if (!cluster.mayBeReplaced) return false;
     const replicas = this.host.leaderOf(groupId)?.leaderReplicas ?? null;

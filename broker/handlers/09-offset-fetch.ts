@@ -68,7 +68,7 @@ async function fetchGroup(
     return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED, topics: [] };
   // The client will continue a transaction from these offsets. If another broker has become the coordinator, they may be outdated, and the client would process
   // records again. So the request is refused.
-  if (isStableRequired && parts.coordinators.groups.mayBeReplaced(groupId))
+  if (isStableRequired && (await parts.coordinators.groups.mayBeReplaced(groupId)))
     return { groupId, errorCode: ErrorCode.NOT_COORDINATOR, topics: [] };
   const isById = context.apiVersion >= topicIdsFrom;
   const { asked, refusals } = resolve(parts, context, group, isById);

@@ -98,6 +98,7 @@ export class BrokerLifecycle {
   private isClosed = false;
   private failureCount = 0;
   private lastAnswerMs = 0;
+  private controllerEpoch = -1;
   /** When the broker sent the last heartbeat whose response said that the broker is not fenced; -Infinity if there was none. */
   private acceptedMs = Number.NEGATIVE_INFINITY;
   private hasLeft: (() => void) | null = null;
@@ -217,6 +218,13 @@ export class BrokerLifecycle {
   /** Sends a heartbeat now, because something has changed that heartbeats report. */
   heartbeatNow(): void {
     if (this.registeredEpoch >= 0) this.schedule(0);
+  }
+
+  /** A new active controller sees this broker die only once it has the connection of its heartbeats. */
+  onControllerEpoch(epoch: number): void {
+    const isNew = epoch !== this.controllerEpoch;
+    this.controllerEpoch = epoch;
+    if (isNew && this.timer !== null) this.schedule(1);
   }
 
   private onReported(directories: readonly Uuid[]): void {

@@ -12,6 +12,7 @@ import {
   type Clock,
   type Disk,
   type Logger,
+  type Network,
   type Random,
   randomUuid,
   sleep,
@@ -95,6 +96,8 @@ export interface MetadataNodeOptions {
   readonly controllerEndpoints: readonly RegisteredEndpoint[];
   /** Connections to other nodes. Without them this node can only be a cluster of its own. */
   readonly peers?: Peers;
+  /** With this, the active controller probes the ports of brokers that may have died. */
+  readonly network?: Network;
   readonly authorizer?: Authorizer;
   /** Called when the metadata log has failed, or when no controller has learned of a failed directory: the process cannot continue. */
   readonly onFailure: (error: unknown) => void;
@@ -254,6 +257,8 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       // process is held up, and this holds up the controller too.
       ownIncarnationId: incarnationId,
       sessionMs: settings.get("broker.session.timeout.ms"),
+      network: this.options.network,
+      listenerName: settings.shape.interBrokerListenerName,
       lastFollowed: () => this.quorum.lastFollowed,
       committedOffset: () => this.quorum.highWatermark - 1,
     });
@@ -351,6 +356,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
 
   private onMetadata(delta: MetadataDelta, features: ReturnType<typeof supportedFeatures>): void {
     this.lifecycle.onMetadata();
+    this.lifecycle.onControllerEpoch(this.quorum.leaderAndEpoch.epoch);
     void this.controllerSide?.registrar.onMetadata();
     if (delta.changedFeatures.size === 0) return;
     const refusal = unsupportedFeature(this.image, features);

@@ -306,6 +306,12 @@ export class Partition {
     this.noteMoved();
   }
 
+  /** Makes these followers fetch again at once, and has that fetch count for this partition even if nothing is new. */
+  askToFetch(followerIds: readonly number[]): void {
+    for (const brokerId of followerIds) this.host.replication.callFollower(brokerId);
+    this.noteMoved();
+  }
+
   private noteMoved(): void {
     if (this.waitingFollowers !== null) for (const fetch of this.waitingFollowers) fetch.onMoved?.();
   }

@@ -23,7 +23,7 @@ function start() {
   };
 }
 
-test("producer and consumer go on within seconds after the cluster has replaced a silent broker", async () => {
+test("producer and consumer go on within two seconds after the cluster has replaced a silent broker", async () => {
   const { cluster, common, fence, freeze } = start();
   const { time } = cluster;
   const producer = new Producer(common);
@@ -38,7 +38,7 @@ test("producer and consumer go on within seconds after the cluster has replaced 
   const fencedMs = time.monotonicMs();
   const [, messages] = await time.until(both);
   expect(messages.map((message) => message.valueText())).toEqual(["after"]);
-  expect(time.monotonicMs() - fencedMs).toBeLessThan(4000);
+  expect(time.monotonicMs() - fencedMs).toBeLessThan(2000);
   await time.until(Promise.all([producer.close(), consumer.close()]));
 });
 

@@ -5,8 +5,10 @@
 import type { TimerHandle } from "@blumfeld/core/base";
 import type { Deadlines } from "./deadlines.ts";
 
-/** How long an answer must be overdue before another broker is asked, and the time between two such questions. */
-export const silenceCheckMs = 2000;
+/** How long an answer must be overdue before another broker is asked. */
+export const silenceCheckMs = 1000;
+/** The time between two such questions. */
+const intervalMs = 500;
 
 export interface SilenceWatchOptions {
   readonly deadlines: Deadlines;
@@ -29,8 +31,8 @@ export class SilenceWatch {
   }
 
   /** Call this whenever the client begins to wait for a broker. */
-  arm(): void {
-    this.#timer ??= this.#options.deadlines.after(silenceCheckMs, () => {
+  arm(delayMs = silenceCheckMs): void {
+    this.#timer ??= this.#options.deadlines.after(delayMs, () => {
       this.#timer = null;
       this.#check();
     });
@@ -39,7 +41,7 @@ export class SilenceWatch {
   #check(): void {
     const { askBrokers, giveUp, nodes, overdueMs } = this.#options;
     const overdue = overdueMs();
-    if (overdue.size > 0) this.arm();
+    if (overdue.size > 0) this.arm(Math.max(intervalMs, silenceCheckMs - Math.max(...overdue.values())));
     const silent = silentNodes(overdue);
     if (silent.length === 0) return;
     const witness = nodes().find((node) => !silent.includes(node) && !this.#asked.has(node));

@@ -94,7 +94,13 @@ export class LogFetcher {
       ApiKey.Fetch,
       this.requestAt(this.reported, core.settings.fetchBytesMax),
       (response) => this.onResponse(turn, response),
-      () => this.retryAfter(turn),
+      (error) => {
+        const { role } = core;
+        const isRefused = (error as { cause?: { code?: unknown } } | null)?.cause?.code === "ECONNREFUSED";
+        if (isRefused && this.isCurrent(turn) && role instanceof Follower && target.id === role.leaderId)
+          role.onLeaderRefused();
+        this.retryAfter(turn);
+      },
     );
   }
 
@@ -170,8 +176,13 @@ export class LogFetcher {
       ({ host, port }) => !own.some((endpoint) => endpoint.host === host && endpoint.port === port),
     );
     const voters = core.voters.filter(({ id }) => id !== core.nodeId);
-    const known = [...bootstrap, ...voters];
+    const others = this.isLeaderGone ? voters.filter(({ id }) => id !== role.leaderId) : [];
+    const known = others.length > 0 ? others : [...bootstrap, ...voters];
     return known[core.randomBelow(known.length)] ?? null;
+  }
+
+  private get isLeaderGone(): boolean {
+    return this.core.role instanceof Follower && this.core.role.isLeaderGone;
   }
 
   private retryAfter(turn: number): void {
@@ -182,7 +193,7 @@ export class LogFetcher {
     const { core } = this;
     const turn = ++this.turn;
     const initialMs = Math.max(core.settings.retryBackoffMs, 1);
-    const delayMs = backoffMs(initialMs, initialMs * retryGrowthMax, this.failures++);
+    const delayMs = backoffMs(initialMs, initialMs * (this.isLeaderGone ? 2 : retryGrowthMax), this.failures++);
     core.options.timers.after(delayMs, () => {
       if (this.isCurrent(turn)) core.run(() => this.askNext());
     });

@@ -53,7 +53,7 @@ export class QuorumCore {
   readonly listeners: QuorumListener[];
   epoch: number;
   role: QuorumRole;
-  lastFollowed: { readonly leaderId: number; readonly heardMs: number } | null = null;
+  lastFollowed: { readonly leaderId: number; readonly heardMs: number; readonly isGone?: boolean } | null = null;
   /** How many elections this node has lost in a row. */
   electionTries = 0;
   failure: unknown = null;

@@ -24,6 +24,7 @@ export class FollowerState {
   /** The broker epoch in the follower's last fetch (KIP-903); null until its first fetch from this leader. */
   brokerEpoch: number | null = null;
   lastCaughtUpMs = Number.NEGATIVE_INFINITY;
+  fetchCount = 0;
   private lastFetchMs = Number.NEGATIVE_INFINITY;
   private lastFetchLeaderEndOffset = followerOffsetNone;
 
@@ -64,6 +65,7 @@ export class FollowerState {
     this.lastFetchLeaderEndOffset = Math.max(leaderEndOffset, this.lastFetchLeaderEndOffset);
     this.lastFetchMs = nowMs;
     this.brokerEpoch = brokerEpoch;
+    this.fetchCount++;
   }
 
   /** Whether the follower is at the leader's log end, or was caught up at some time in the last `lagMsMax` milliseconds. */

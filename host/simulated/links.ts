@@ -52,6 +52,7 @@ export class SimLinks<Owner extends LinkedProcess = LinkedProcess> {
   readonly world: LinkedWorld<Owner>;
   private readonly listening = new Map<string, Listening<Owner>>();
   private readonly cut = new Set<string>();
+  private readonly rejected = new Set<string>();
   private readonly connections = new Set<SimConnection<Owner>>();
   private nextPort = firstFreePort;
 
@@ -71,7 +72,16 @@ export class SimLinks<Owner extends LinkedProcess = LinkedProcess> {
     this.cut.add(`${from}>${to}`);
   }
 
+  /** As a firewall that rejects: each of the two processes sees the other's connections reset and its ports refuse. */
+  reject(one: string, other: string): void {
+    if (one === other) return;
+    this.rejected.add(`${one}>${other}`).add(`${other}>${one}`);
+    for (const connection of [...this.connections])
+      if (connection.owner.name === one && connection.peerName === other) connection.destroy();
+  }
+
   heal(): void {
+    this.rejected.clear();
     this.cut.clear();
   }
 
@@ -138,7 +148,12 @@ export class SimLinks<Owner extends LinkedProcess = LinkedProcess> {
       };
       const meet = (): void => {
         const target = this.listening.get(address);
-        if (target?.owner.isAlive !== true || (target.options.admit?.(owner.address ?? owner.name) ?? 0) < 0) {
+        const isRejected = this.rejected.has(`${owner.name}>${target?.owner.name}`);
+        if (
+          isRejected ||
+          target?.owner.isAlive !== true ||
+          (target.options.admit?.(owner.address ?? owner.name) ?? 0) < 0
+        ) {
           reject(refused("ECONNREFUSED"));
           return;
         }
@@ -271,6 +286,10 @@ export class SimConnection<Owner extends LinkedProcess = LinkedProcess> implemen
     this.isClosing = true;
     this.carry(() => this.peer.finish("peer closed"));
     this.links.world.at(0, this.owner, () => this.finish("closed"));
+  }
+
+  get peerName(): string {
+    return this.peer.owner.name;
   }
 
   destroy(): void {

@@ -1,7 +1,8 @@
-// Receives the brokers' heartbeats on the active controller, and fences brokers that stop sending them. Its timers run only while this node is the active
+// Receives the brokers' heartbeats on the active controller, and fences brokers that stop sending them or whose process is gone. Its timers run only while this node is the active
 // controller. The rules for fencing are in core.
-import type { Clock, Logger, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
+import type { Clock, Logger, Network, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import {
+  type BrokerRegistration,
   BrokerSessions,
   brokerHeartbeat,
   type Controller,
@@ -10,6 +11,8 @@ import {
   type HeartbeatAnswer,
 } from "@blumfeld/core/controller";
 import { type MetadataQuorum, NotLeader } from "@blumfeld/core/quorum";
+import type { ControllerOrigin } from "../../base/interfaces.ts";
+import { DeathWatch } from "./death-watch.ts";
 
 /**
  * How often the controller looks for missing heartbeats: this many times in each broker.session.timeout.ms. So a missing broker is fenced at most an eighth of
@@ -29,6 +32,9 @@ export interface BrokerWatchOptions {
   readonly lastFollowed: () => MetadataQuorum["lastFollowed"];
   /** Returns the offset of the last committed record of the metadata log. */
   readonly committedOffset: () => number;
+  /** For `DeathWatch`. Without a network, only sessions count. */
+  readonly network: Network | undefined;
+  readonly listenerName: string | null;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -36,12 +42,16 @@ export interface BrokerWatchOptions {
 
 export class BrokerWatch {
   private readonly options: BrokerWatchOptions;
+  private readonly deaths: DeathWatch | null;
   private sessions: BrokerSessions;
   private timer: TimerHandle | null = null;
 
   constructor(options: BrokerWatchOptions) {
     this.options = options;
     this.sessions = new BrokerSessions(options.sessionMs);
+    const { network } = options;
+    const onGone = (broker: BrokerRegistration) => this.fence(broker, "the broker's process is gone, so it is fenced");
+    this.deaths = network === undefined ? null : new DeathWatch({ ...options, network, onGone });
     options.controller.observe({ onActive: () => this.start(), onStandby: () => this.stop() });
   }
 
@@ -62,10 +72,14 @@ export class BrokerWatch {
       this.sessions.touch(id, heardMs, -1);
     }
     this.schedule();
+    const { brokers } = controller.image.cluster;
+    const gone =
+      before?.isGone === true && nowMs - before.heardMs < sessionMs ? brokers.get(before.leaderId) : undefined;
+    if (gone?.fenced === false) this.deaths?.onControllerGone(gone, brokers.values());
   }
 
   /** Handles a broker's heartbeat. Rejects if the controller refuses it. */
-  async heartbeat(heartbeat: Heartbeat): Promise<HeartbeatAnswer> {
+  async heartbeat(heartbeat: Heartbeat, origin: ControllerOrigin): Promise<HeartbeatAnswer> {
     const { clock, committedOffset, controller } = this.options;
     const { brokerId, currentMetadataOffset } = heartbeat;
     const answer = await controller.execute((context) => {
@@ -79,6 +93,7 @@ export class BrokerWatch {
       // A broker that shuts down frees its id at once, so that it can start again before its session has expired.
       else if (shouldShutDown) this.sessions.forget(brokerId);
       else this.sessions.touchFenced(brokerId, clock.monotonicMs());
+      this.deaths?.onHeartbeat(context.image.cluster.broker(brokerId)!, origin);
       return decision;
     });
     if (answer.state === "controlled shutdown") this.sessions.onControlledShutdown(brokerId, committedOffset());
@@ -96,24 +111,33 @@ export class BrokerWatch {
   }
 
   private check(): void {
-    const { clock, controller, logger, ownIncarnationId } = this.options;
+    const { clock, controller } = this.options;
     for (const brokerId of this.sessions.expired(clock.monotonicMs())) {
-      // The broker in the controller's own process is never fenced for a late heartbeat, because whatever delayed the heartbeat has delayed this check too.
-      if (controller.image.cluster.broker(brokerId)?.incarnationId === ownIncarnationId) continue;
-      this.sessions.forget(brokerId);
-      logger.warn({ brokerId }, "the broker sent no heartbeat and is fenced: other brokers lead its partitions");
-      controller
-        .execute((context) => fenceBroker(context, brokerId))
-        .catch((error: unknown) => {
-          // Another controller is active now, and will notice the missing heartbeats itself.
-          if (error instanceof NotLeader) return;
-          logger.error({ brokerId, error: String(error) }, "cannot fence a broker that sends no heartbeats");
-        });
+      const broker = controller.image.cluster.broker(brokerId);
+      if (broker === undefined) this.sessions.forget(brokerId);
+      else this.fence(broker, "the broker sent no heartbeat and is fenced");
     }
     this.schedule();
   }
 
+  private fence({ epoch, id: brokerId, incarnationId }: BrokerRegistration, why: string): void {
+    const { controller, logger, ownIncarnationId } = this.options;
+    const present = controller.image.cluster.broker(brokerId);
+    // The broker in the controller's own process is never fenced for a late heartbeat, because whatever delayed the heartbeat has delayed this check too.
+    if (incarnationId === ownIncarnationId || present?.epoch !== epoch) return;
+    this.sessions.forget(brokerId);
+    if (!present.fenced) logger.warn({ brokerId }, `${why}: other brokers lead its partitions`);
+    controller
+      .execute((context) => fenceBroker(context, brokerId))
+      .catch((error: unknown) => {
+        // Another controller is active now, and will notice the missing heartbeats itself.
+        if (error instanceof NotLeader) return;
+        logger.error({ brokerId, error: String(error) }, "cannot fence a broker that sends no heartbeats");
+      });
+  }
+
   private stop(): void {
+    this.deaths?.stop();
     this.timer?.cancel();
     this.timer = null;
   }

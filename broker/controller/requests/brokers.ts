@@ -60,15 +60,18 @@ export const onBrokerRegistration: ControllerHandler<typeof ApiKey.BrokerRegistr
 export const onBrokerHeartbeat: ControllerHandler<typeof ApiKey.BrokerHeartbeat> = async (request, origin, parts) => {
   requireOnCluster(parts, origin, AclOperation.ClusterAction);
   const { brokerId, cordonedLogDirs, offlineLogDirs, wantFence, wantShutDown } = request;
-  const { isCaughtUp, isFenced, shouldShutDown } = await parts.watch.heartbeat({
-    brokerId,
-    wantFence,
-    wantShutDown,
-    brokerEpoch: Number(request.brokerEpoch),
-    currentMetadataOffset: Number(request.currentMetadataOffset),
-    offlineDirectories: offlineLogDirs,
-    cordonedDirectories: cordonedLogDirs,
-  });
+  const { isCaughtUp, isFenced, shouldShutDown } = await parts.watch.heartbeat(
+    {
+      brokerId,
+      wantFence,
+      wantShutDown,
+      brokerEpoch: Number(request.brokerEpoch),
+      currentMetadataOffset: Number(request.currentMetadataOffset),
+      offlineDirectories: offlineLogDirs,
+      cordonedDirectories: cordonedLogDirs,
+    },
+    origin,
+  );
   return { throttleTimeMs, errorCode: ErrorCode.NONE, isCaughtUp, isFenced, shouldShutDown };
 };
 

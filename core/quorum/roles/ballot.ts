@@ -94,7 +94,10 @@ export class Ballot {
     }
     core.observe(partition.leaderEpoch, partition.leaderId, response.nodeEndpoints);
     if (role.isOver) return;
-    this.count(voter.id, partition.errorCode === ErrorCode.NONE && partition.voteGranted);
+    const isGranted = partition.errorCode === ErrorCode.NONE && partition.voteGranted;
+    // The voter may only not have noticed yet that the leader is gone.
+    if (!isGranted && this.options.isPre && core.lastFollowed?.isGone === true) this.askAgain(voter);
+    this.count(voter.id, isGranted);
   }
 
   private count(voterId: number, isGranted: boolean): void {

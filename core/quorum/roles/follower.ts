@@ -6,6 +6,9 @@ import type { QuorumCore } from "../quorum-core.ts";
 import { type LeaderPlace, QuorumRole } from "./role.ts";
 import { VoterUpdater } from "./voter-updater.ts";
 
+/** All followers see their leader die at the same moment. They stand this far apart, so that they do not split the vote. */
+const standingStepMs = 150;
+
 export class Follower extends QuorumRole {
   readonly name = "follower";
   private place: LeaderPlace;
@@ -18,6 +21,8 @@ export class Follower extends QuorumRole {
   private hasFetched = false;
   /** Whether the leader has failed to answer in time. An observer then also asks other nodes who leads. */
   isLeaderSilent = false;
+  /** Whether the leader's port has refused within the last fetch timeout, so that an election is about to end. */
+  isLeaderGone = false;
 
   constructor(core: QuorumCore, place: LeaderPlace) {
     super(core);
@@ -53,8 +58,23 @@ export class Follower extends QuorumRole {
     this.hasFetched = true;
     this.core.lastFollowed = { leaderId: this.place.id, heardMs: this.core.options.clock.monotonicMs() };
     this.isLeaderSilent = false;
+    this.isLeaderGone = false;
     // If the leader has resigned and there is no new leader yet, the election that is already scheduled is not postponed.
     if (this.electionTimer === null) this.awaitLeader();
+  }
+
+  /**
+   * Called when the leader's port refuses a connection. If it has answered before, its process is gone, and nobody waits
+   * for the fetch timeout. If only this node thinks so, it loses the pre-vote.
+   */
+  onLeaderRefused(): void {
+    const { core, leaderId } = this;
+    if (!this.hasFetched || this.isLeaderSilent) return;
+    this.isLeaderSilent = true;
+    this.isLeaderGone = true;
+    core.lastFollowed = { leaderId, heardMs: core.lastFollowed!.heardMs, isGone: true };
+    const rank = core.voters.filter(({ id }) => id !== leaderId && id < core.nodeId).length;
+    if (core.mayStand) this.electionTimer ??= this.after(rank * standingStepMs, () => core.toProspective());
   }
 
   private awaitLeader(): void {
@@ -65,6 +85,7 @@ export class Follower extends QuorumRole {
         return;
       }
       this.isLeaderSilent = true;
+      this.isLeaderGone = false;
       this.awaitLeader();
       this.core.fetcher.kick();
     });

@@ -13,6 +13,7 @@ import {
   coordinatorsMeasuredOnce,
 } from "./coordinator-measures.ts";
 import { coresFigures, measureCores } from "./cores-measures.ts";
+import { failoverMeasure } from "./failover-measure.ts";
 import { followersMeasure } from "./followers-measure.ts";
 import { logFigures, makeSegments, measureLog } from "./log-measures.ts";
 import type { Measure } from "./measure.ts";
@@ -132,10 +133,11 @@ function logSuite(options: Options): Suite {
 function clusterSuite(options: Options): Suite {
   const { command, isQuick, rounds } = options;
   const sizes = isQuick
-    ? { bytes: 50e6, warmUpBytes: 10e6, paceSeconds: 5, kills: 1 }
-    : { bytes: 500e6, warmUpBytes: 200e6, paceSeconds: 20, kills: 3 };
+    ? { bytes: 50e6, warmUpBytes: 10e6, paceSeconds: 5 }
+    : { bytes: 500e6, warmUpBytes: 200e6, paceSeconds: 20 };
   const measures = [
     { name: "replication", figures: clusterFigures, run: (name: SubjectName) => measureCluster(name, sizes, command) },
+    failoverMeasure(command),
     followersMeasure(command, isQuick ? { seconds: 3, warmUpSecondsMax: 2 } : { seconds: 6, warmUpSecondsMax: 45 }),
     productionMeasure(command, isQuick ? { seconds: 5, warmUpSeconds: 3 } : { seconds: 20, warmUpSeconds: 120 }),
     busyDiskMeasure(command, isQuick ? { seconds: 5, warmUpSecondsMax: 2 } : { seconds: 15, warmUpSecondsMax: 10 }),

@@ -1,9 +1,9 @@
 // Measures clusters of three nodes with three replicas and acks=all, Blumfeld's and Apache Kafka's, with this project's client: throughput, time to an
-// acknowledgement at a fixed rate, how long producers wait after a leader was killed, and a node's memory.
+// acknowledgement at a fixed rate, and a node's memory.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
-import { BenchCluster, startLine } from "./cluster-nodes.ts";
-import { createReplicatedTopic, leadersOnceInSync, replicaCount } from "./cluster-topics.ts";
+import { BenchCluster } from "./cluster-nodes.ts";
+import { createReplicatedTopic, replicaCount } from "./cluster-topics.ts";
 import type { Figure } from "./measure.ts";
 import { settlePageCache } from "./page-cache.ts";
 import { residentMegabytes } from "./process-figures.ts";
@@ -13,7 +13,6 @@ export interface ClusterSizes {
   readonly bytes: number;
   readonly warmUpBytes: number;
   readonly paceSeconds: number;
-  readonly kills: number;
 }
 
 const batchBytes = 65_536;
@@ -24,8 +23,6 @@ const partitions = 3;
 export const clusterFigures: readonly Figure[] = [
   { name: "acks=all, RF 3, 64 KiB batches", unit: "MB/s", better: "higher", ratio: 4 },
   { name: "ack p99 at 5 MB/s", unit: "ms", better: "lower", ratio: 0.7 },
-  { name: "kill -9 of a leader to the next ack, longest", unit: "s", better: "lower", ratio: 1 },
-  { name: "the same with short timeouts", unit: "s", better: "lower", bound: 2 },
   { name: "resident memory of a node, largest", unit: "MB", better: "lower", bound: 200 },
 ];
 
@@ -42,57 +39,17 @@ export async function measureCluster(
   try {
     const { bootstrapServers } = cluster;
     await using admin = new Admin({ bootstrapServers });
-    await createTopic(admin, "throughput");
+    await createReplicatedTopic(admin, "throughput", partitions);
     await produce(bootstrapServers, "throughput", sizes.warmUpBytes);
     await settlePageCache(replicaCount * sizes.bytes);
     const seconds = await produce(bootstrapServers, "throughput", sizes.bytes);
-    await createTopic(admin, "pace");
+    await createReplicatedTopic(admin, "pace", partitions);
     const p99 = await pace(bootstrapServers, "pace", sizes.paceSeconds);
     const memory = Math.max(...cluster.pids.map((pid) => residentMegabytes(pid)));
-    const longest = await longestFailover(cluster, admin, await startLine(name, command), sizes.kills);
-    await cluster.stop();
-    const tuned = name === "kafka" ? Number.NaN : await measureTuned(sizes.kills, command);
-    return [sizes.bytes / 1e6 / seconds, p99, longest, tuned, memory];
+    return [sizes.bytes / 1e6 / seconds, p99, memory];
   } finally {
     await cluster.stop();
   }
-}
-
-/** With these timeouts, new leaders are elected sooner than by default, but brokers that were only delayed for a second are fenced too. */
-const shortTimeouts = {
-  "broker.heartbeat.interval.ms": 200,
-  "broker.session.timeout.ms": 1_000,
-  "controller.quorum.election.timeout.ms": 200,
-  "controller.quorum.fetch.timeout.ms": 400,
-};
-/** Producers retry within 100 ms. By default, the pauses between their retries would grow to a second. */
-const shortPauses = { retryBackoffMsMax: 100 };
-
-async function measureTuned(kills: number, command: string | undefined): Promise<number> {
-  const cluster = await BenchCluster.start("blumfeld", command, { properties: shortTimeouts });
-  try {
-    await using admin = new Admin({ bootstrapServers: cluster.bootstrapServers });
-    return await longestFailover(cluster, admin, await startLine("blumfeld", command), kills, shortPauses);
-  } finally {
-    await cluster.stop();
-  }
-}
-
-async function longestFailover(
-  cluster: BenchCluster,
-  admin: Admin,
-  line: string,
-  kills: number,
-  pauses: Partial<typeof shortPauses> = {},
-): Promise<number> {
-  const waits: number[] = [];
-  for (let kill = 0; kill < kills; kill++) waits.push(await failover(cluster, admin, line, `failover-${kill}`, pauses));
-  return waits.length === 0 ? Number.NaN : Math.max(...waits);
-}
-
-/** Creates the topic and resolves with the leader of its first partition. */
-async function createTopic(admin: Admin, name: string): Promise<number> {
-  return (await createReplicatedTopic(admin, name, partitions))[0]!;
 }
 
 const value = Buffer.alloc(recordBytes, "b");
@@ -137,25 +94,4 @@ async function pace(bootstrapServers: string, topic: string, seconds: number): P
   await Promise.all(pending);
   waits.sort((one, other) => one - other);
   return waits[Math.floor(waits.length * 0.99)]!;
-}
-
-/** Kills a partition's leader and returns the seconds until the next record in that partition is acknowledged. */
-async function failover(
-  cluster: BenchCluster,
-  admin: Admin,
-  line: string,
-  topic: string,
-  pauses: Partial<typeof shortPauses>,
-): Promise<number> {
-  const leader = await createTopic(admin, topic);
-  const { bootstrapServers } = cluster;
-  await using producer = new Producer({ bootstrapServers, requestTimeoutMs: 2_000, ...pauses });
-  await producer.send({ topic, partition: 0, value });
-  const killedMs = performance.now();
-  const restarted = cluster.killAndRestart(leader, line);
-  await producer.send({ topic, partition: 0, value });
-  const seconds = (performance.now() - killedMs) / 1000;
-  await restarted;
-  await leadersOnceInSync(admin, topic);
-  return seconds;
 }

@@ -8,7 +8,7 @@ export const usage = `npm run bench -- [MEASURE…] [options]
                     (workloads: all of these). The default is plain and workloads,
                     idle-groups offset-commit rebalance-classic rebalance-consumer transactions share-group load-offsets
                     (coordinators: all of these),
-                    replication followers production (needs Java) busy-disk (cluster: all of these, each on three nodes),
+                    replication followers failover production (these two need Java) busy-disk (cluster: all of these, each on three nodes),
                     balance-join (a fourth broker joins and is drained), balance-plan, balance-idle (balance: all of these),
                     cores: several brokers of blum start --cores beside one,
                     clients: this project's client beside kafkajs, @platformatic/kafka, node-rdkafka, librdkafka (Python) and Java's tools; one by name too:

@@ -12,6 +12,8 @@ import type { SimClients } from "./load/load.ts";
 const faultKinds = [
   ...["kill", "kill", "kill", "power", "power", "power", "pause", "cut", "cut", "mend", "mend", "client", "client"],
   ...[
+    "false-alarm",
+    "false-alarm",
     "disk-error",
     "disk-full",
     "slow-disk",
@@ -90,6 +92,10 @@ export class ClusterFaults {
           if (world.chance(0.6)) links.cutLink(other.name, name);
         }
         world.trace.add(`${name} cut off`);
+        break;
+      case "false-alarm":
+        for (const other of nodes) if (world.chance(0.8)) links.reject(name, other.name);
+        world.trace.add(`${name} looks dead to other nodes`);
         break;
       case "mend":
         links.heal();

@@ -46,6 +46,8 @@ export interface ClusterPlan {
   readonly nodeCount: number;
   /** What happens to each further node, which is only a broker. With this, the balancer runs. */
   readonly fates?: readonly Fate[];
+  /** The brokers on each controller's host, itself included. Default: 1. */
+  readonly coreCount?: number;
   /** Whether the nodes take three racks in turn. */
   readonly hasRacks?: boolean;
   /** Whether voters are records in the metadata log (KIP-853). A controller with a new disk then joins by itself. */
@@ -57,6 +59,7 @@ export interface ClusterPlan {
 export class ClusterNode {
   readonly id: number;
   readonly name: string;
+  readonly host: string;
   readonly rack: string | null;
   /** Null for a controller. */
   readonly fate: Fate | null;
@@ -82,7 +85,9 @@ export class ClusterNode {
     this.links = parts.links;
     this.plan = parts.plan;
     this.rack = parts.plan.hasRacks === true ? `rack${id % 3}` : null;
-    this.fate = parts.plan.fates?.[id - parts.plan.nodeCount - 1] ?? null;
+    const { coreCount, nodeCount } = parts.plan;
+    this.host = coreCount === undefined ? this.name : `node${1 + ((id - 1) % nodeCount)}`;
+    this.fate = id <= nodeCount ? null : (parts.plan.fates?.[id - nodeCount - 1] ?? "stays");
     this.isAbsent = this.fate === "joins";
     this.disk = this.newDisk();
   }
@@ -107,7 +112,7 @@ export class ClusterNode {
     const brokerAlone = {
       "process.roles": "broker",
       "controller.quorum.auto.join.enable": false,
-      listeners: `PLAINTEXT://${this.name}:${brokerPort}`,
+      listeners: `PLAINTEXT://${this.host}:${brokerPort + id}`,
     };
     const properties = {
       "process.roles": "broker,controller",

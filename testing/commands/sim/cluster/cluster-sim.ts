@@ -115,7 +115,10 @@ class ClusterSim {
     const plan = scenario ?? drawPlan(world, isBalanced);
     const { nodeCount } = plan;
     this.plan = plan;
-    const ids = Array.from({ length: nodeCount + (plan.fates?.length ?? 0) }, (_, index) => index + 1);
+    const ids = Array.from(
+      { length: nodeCount * (plan.coreCount ?? 1) + (plan.fates?.length ?? 0) },
+      (_, index) => index + 1,
+    );
     this.nodes = ids.map((id) => new ClusterNode(id, { world, links: this.links, plan }));
     this.checker = new ClusterChecker(world);
     this.clients = new SimClients(world, this.links, nodeCount);

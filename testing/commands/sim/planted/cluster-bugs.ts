@@ -16,6 +16,7 @@ import { LeaderEpochCache, LogDirectory, ProducerState } from "@blumfeld/core/lo
 import { LeaderReplicas } from "@blumfeld/core/replication";
 import type { ClusterScenario } from "../cluster/cluster-sim.ts";
 import {
+  coordinatorShutOut,
   crashedHeir,
   decidedAndGone,
   laggardAlone,
@@ -42,6 +43,20 @@ export interface ClusterBug extends PlantedBug {
 }
 
 export const clusterBugs: readonly ClusterBug[] = [
+  {
+    name: "coordinator-trusts-its-lease",
+    what: "a coordinator takes itself for the leader without hearing from its followers",
+    history: coordinatorShutOut,
+    plant: () =>
+      replaceMethod(
+        Partition,
+        "askToFetch",
+        () =>
+          function () {
+            for (const follower of (this.leaderReplicas as LeaderReplicas).allFollowers()) follower.fetchCount += 2;
+          },
+      ),
+  },
   {
     name: "high-watermark-before-isr",
     what: "what the leader has written is committed",

@@ -1,11 +1,14 @@
 // To test the simulations, known bugs are put into the code on purpose. Each scenario in this file brings a cluster into the state in which one such bug
 // matters, and so shows it at once; random faults would need hundreds of seeds. Without the bug, every scenario passes.
+
+import { Admin } from "@blumfeld/client";
 import type { Transaction } from "@blumfeld/core/coordinator";
-import type { ClusterNode } from "../cluster/cluster-node.ts";
+import { brokerPort, type ClusterNode } from "../cluster/cluster-node.ts";
 import type { ClusterScenario, ScenarioParts } from "../cluster/cluster-sim.ts";
 import { Copies } from "../cluster/load/copies.ts";
 import { Orders } from "../cluster/load/orders.ts";
 import { Tasks } from "../cluster/load/tasks.ts";
+import { InvariantBroken } from "../world.ts";
 
 const ordersAlone: ClusterScenario["loads"] = (clients) => [new Orders(clients, { hasReaders: false })];
 
@@ -21,10 +24,15 @@ export const quickReturns: ClusterScenario = {
   isDynamic: false,
   lengthMs: 12_000,
   loads: ordersAlone,
-  plan: ({ nodes, world }) => {
+  plan: ({ clients, links, nodes, world }) => {
     for (const [index, node] of nodes.entries()) {
+      // Its last responses are lost with it, so producers send again what its followers have.
+      world.at(900 + index * 4_000, null, () => {
+        for (const name of clients.processes.keys()) links.cutLink(node.name, name);
+      });
       world.at(1_000 + index * 4_000, null, () => {
         node.kill({ writes: "all", names: "none" });
+        links.heal();
         node.start();
       });
     }
@@ -111,6 +119,38 @@ export const coordinatorCutOff: ClusterScenario = {
       }
     });
     world.at(14_000, null, () => links.heal());
+  },
+};
+
+/**
+ * A group's coordinator looks dead to the other nodes, and is replaced at once. One client commits an offset at the new
+ * coordinator, and another then asks the old one.
+ */
+export const coordinatorShutOut: ClusterScenario = {
+  nodeCount: 3,
+  isDynamic: false,
+  lengthMs: 6_000,
+  loads: ordersAlone,
+  plan: (parts) => {
+    const { clients, links, nodes, world } = parts;
+    const where = { topic: "orders", partition: 0 };
+    clients.run("committer", async (options, process) => {
+      await using early = new Admin(options);
+      await early.alterGroupOffsets("shut-out", [{ ...where, offset: 1 }]);
+      const [old] = replicasOf(parts, "__consumer_offsets");
+      for (const { name } of nodes) links.reject(old!.name, name);
+      await clients.sleep(process, 500);
+      await using late = new Admin({
+        ...options,
+        bootstrapServers: `${nodes.find((one) => one !== old)!.name}:${brokerPort}`,
+      });
+      await late.alterGroupOffsets("shut-out", [{ ...where, offset: 2 }]);
+      const [found] = await early.listGroupOffsets("shut-out", [where], { requireStable: true });
+      world.at(0, null, () => {
+        if (found!.offset !== 2)
+          throw new InvariantBroken(`the stable offset is ${found!.offset} after 2 was committed`);
+      });
+    });
   },
 };
 
