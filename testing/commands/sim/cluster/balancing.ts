@@ -123,7 +123,7 @@ export class Balancing implements Load {
     if (node.fate === "joins") {
       node.isAbsent = false;
       node.start();
-    } else this.leaving.add(node.id);
+    } else if (node.fate !== "stays") this.leaving.add(node.id);
     if (node.fate !== "is drained") return;
     clients.run(`drainer${node.id}`, async (options, process) => {
       process.isKillable = false;
