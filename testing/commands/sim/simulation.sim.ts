@@ -5,6 +5,12 @@ import { runClusterSeed } from "./cluster/cluster-sim.ts";
 import { runConnectSeed } from "./connect/workers-sim.ts";
 import { quorumBugs } from "./planted/quorum-bugs.ts";
 import { runQuorumSeed } from "./quorum/quorum-sim.ts";
+import { suites } from "./runs.ts";
+
+test("every planted bug still has its place in the code", () => {
+  for (const { name, plant } of [...quorumBugs, ...suites.cluster.bugs])
+    expect.soft(() => plant()(), name).not.toThrow();
+});
 
 describe("a simulated quorum", () => {
   test("holds what it promises", async () => {
@@ -45,6 +51,11 @@ describe("a simulated cluster", () => {
     expect(first.failure, first.trace).toBeNull();
     expect(first.committedCount).toBeGreaterThan(100);
     expect(again.hash).toBe(first.hash);
+  }, 60_000);
+
+  test("ends balanced, and with only the operator's throttles", async () => {
+    const { failure, trace } = await runClusterSeed(6);
+    expect(failure, trace).toBeNull();
   }, 60_000);
 });
 

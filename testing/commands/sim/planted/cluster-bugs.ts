@@ -89,7 +89,7 @@ export const clusterBugs: readonly ClusterBug[] = [
     plant: () =>
       replaceMethod(
         LeaderReplicas,
-        "wishToExpand",
+        "expansionOfIsr",
         (original) =>
           function (brokerId) {
             const { epochStartOffset } = this;
