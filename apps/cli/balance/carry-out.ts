@@ -1,7 +1,7 @@
 // Makes moves from the command line, without the balancer, and waits until they are done. A stop signal cancels them.
 import { Reassignments } from "@blumfeld/balancer/cluster";
 import type { Admin } from "@blumfeld/client";
-import { addedBy, type Move, movesToStart, partitionName, verdictOn } from "@blumfeld/core/balance";
+import { addedBy, isSameList, type Move, movesToStart, partitionName, verdictOn } from "@blumfeld/core/balance";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
@@ -79,12 +79,18 @@ class Run {
   }
 
   async #start(moves: readonly Move[]): Promise<void> {
+    const states = await this.#reassignments.states(moves);
+    const changed = moves.find(
+      ({ from }, at) => !isSameList(from.toSorted(), (states[at]!.partition?.replicas ?? from).toSorted()),
+    );
+    if (changed !== undefined)
+      throw new CliFailure(`somebody has reassigned ${partitionName(changed)} since this plan was made`, again);
     const refused = await this.#reassignments.start(moves, {});
     for (const move of moves) {
       this.#waiting.delete(move);
       if (!refused.has(partitionName(move))) this.#running.set(move, performance.now());
     }
-    if (refused.size > 0) throw [...refused.values()][0];
+    for (const error of refused.values()) if (error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
   }
 
   /** Returns the bytes that the unfinished moves have copied. */

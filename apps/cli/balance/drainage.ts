@@ -1,6 +1,6 @@
 // Empties a broker or one of its log directories. A balancer that is acting makes the moves, and the command only waits;
 // otherwise the command makes them.
-import { Observer, Reassignments, reportMoves, setCordon } from "@blumfeld/balancer/cluster";
+import { brokerCall, Observer, Reassignments, reportMoves, setCordon } from "@blumfeld/balancer/cluster";
 import {
   balancerTopic,
   type Drain,
@@ -34,6 +34,7 @@ export interface DrainageParts {
 }
 
 const pollMs = 1_000;
+const handoverLooksMax = 10;
 /** A drain that has begun outlasts an obstacle for this many looks, since another broker may only be restarting. */
 const blockedCountMax = 30;
 
@@ -52,6 +53,7 @@ export class Drainage {
   async plan(): Promise<Move[]> {
     const { broker, ids, moves, refusal } = await this.#look();
     if (refusal !== null) throw refusal;
+    await this.#refuseHiddenTopics();
     if (moves.length === 0) this.#check(broker, ids);
     return moves;
   }
@@ -63,9 +65,13 @@ export class Drainage {
       const step = "omit --throttle; `blum balancer set throttle.bytes.max=BYTES` limits its moves";
       throw new CliFailure("the balancer makes these moves, with a throttle of its own", step, exitCode.usage);
     }
-    if (broker?.fencedMs === null && !(await setCordon(admin, brokerId, path, true)))
+    const isActive = broker?.fencedMs === null;
+    if (isActive && !(await setCordon(admin, brokerId, path, true, { validateOnly: true })))
       io.error(`new partitions may still be placed on ${this.name}: cordons need metadata.version 4.3-IV0\n`);
     await this.store(drain);
+    // Apache Kafka refuses even to reorder replicas if one is on a cordoned broker, so the cordon comes second.
+    if (broker?.directories.some(({ isCordoned }) => !isCordoned)) await this.#handOver();
+    if (isActive) await setCordon(admin, brokerId, path, true);
     const progress = new MoveProgress(io);
     await untilStopped(io, (stop) => this.#untilEmpty(throttle, progress, stop)).finally(() => progress.end());
   }
@@ -97,11 +103,39 @@ export class Drainage {
       await writeState(client, [stateRecord("drain", brokerId, drain)]);
   }
 
+  /** Whatever leadership is left afterwards goes with its replica. */
+  async #handOver(): Promise<void> {
+    const { admin, io } = this.parts;
+    for (let count = 0; count < handoverLooksMax; count++) {
+      const { handovers, isDelegated, movesMax } = await this.#look();
+      if (handovers.length === 0) return;
+      if (!isDelegated)
+        return carryOut(io, admin, handovers, { throttle: null, movesMax }).catch((error: { code?: string }) => {
+          if (error.code !== "INVALID_REPLICA_ASSIGNMENT") throw error;
+        });
+      await sleep(systemTimers, pollMs);
+    }
+  }
+
+  /** A broker would seem empty while it still has replicas of topics that this user cannot see. */
+  async #refuseHiddenTopics(): Promise<void> {
+    const { admin } = this.parts;
+    const names = new Set(
+      (await admin.describeLogDirs(null, brokerCall)).flatMap(({ replicas }) => replicas.map(({ topic }) => topic)),
+    );
+    for (const { name } of await admin.listTopics()) names.delete(name);
+    const unlisted = names.size === 0 ? [] : await admin.describeTopics([...names]);
+    if (unlisted.some(({ error }) => error?.code === "TOPIC_AUTHORIZATION_FAILED"))
+      throw new CliFailure(
+        `${this.name} cannot be drained: this user may not describe every topic`,
+        "it needs the permission describe on topic:*",
+      );
+  }
+
   async #untilEmpty(throttle: number | null, progress: MoveProgress, stop: AbortSignal): Promise<void> {
     const { admin, brokerId, io, path } = this.parts;
-    let hasHandedOver = false;
     for (let blockedCount = 0; !stop.aborted; ) {
-      const { handovers, isDelegated, isUsed, moves, movesMax, refusal } = await this.#look();
+      const { isDelegated, isUsed, moves, movesMax, refusal } = await this.#look();
       const running = (await reportMoves(admin)).moves.filter(({ replicas }) => replicas.includes(brokerId));
       blockedCount = refusal === null ? 0 : blockedCount + 1;
       if (blockedCount > blockedCountMax) throw refusal;
@@ -112,10 +146,7 @@ export class Drainage {
         const runningBytes = running.reduce((sum, { bytes, copiedBytes }) => sum + bytes - copiedBytes, 0);
         progress.show(moves.length + running.length, bytesOf(moves) + runningBytes);
         await sleep(systemTimers, pollMs, stop);
-      } else {
-        await carryOut(io, admin, hasHandedOver ? moves : handovers, { throttle, movesMax });
-        hasHandedOver = true;
-      }
+      } else await carryOut(io, admin, moves, { throttle, movesMax });
     }
     const step = `\`blum cluster moves\` shows it, and \`blum cluster drain ${brokerId} --cancel\` ends it`;
     throw new CliFailure("stopped waiting; the drain continues", step, exitCode.interrupted);
@@ -132,7 +163,8 @@ export class Drainage {
     const { admin, alsoLeaving = [], brokerId, isAlone = false, path } = this.parts;
     const stored = await readBalancer(admin);
     const { presence, state, tuning } = stored;
-    const earlier = state.drain.get(String(brokerId))?.paths;
+    const last = state.drain.get(String(brokerId));
+    const earlier = last?.isRemoved === false ? last.paths : undefined;
     const drain = {
       paths: path === null || earlier === null ? null : [...new Set([...(earlier ?? []), path])],
       isRemoved: false,

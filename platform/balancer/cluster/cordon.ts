@@ -6,14 +6,20 @@ const name = "cordoned.log.dirs";
 const cordonLevelMin = 30;
 
 /** `path` null: all directories. The broker must be running. Returns false if the cluster is too old for cordons. */
-export async function setCordon(admin: Admin, brokerId: number, path: string | null, isOn: boolean): Promise<boolean> {
+export async function setCordon(
+  admin: Admin,
+  brokerId: number,
+  path: string | null,
+  isOn: boolean,
+  options: { readonly validateOnly?: boolean } = {},
+): Promise<boolean> {
   const { features } = await admin.describeFeatures();
   if (!features.some((one) => one.name === "metadata.version" && one.finalized >= cordonLevelMin)) return false;
   const directories = await admin.describeLogDirs([brokerId], { topics: [] });
   const paths = directories.filter((one) => (path === null || one.path === path ? isOn : one.isCordoned));
   const value = path === null ? "*" : paths.map((one) => one.path).join();
   const change: ConfigChange = paths.length === 0 ? { name, operation: "delete" } : { name, operation: "set", value };
-  const [altered] = await admin.alterConfigs([{ type: "broker", name: String(brokerId), changes: [change] }]);
+  const [altered] = await admin.alterConfigs([{ type: "broker", name: String(brokerId), changes: [change] }], options);
   if (altered!.error !== null) throw altered!.error;
   return true;
 }

@@ -1,7 +1,7 @@
 // Takes pictures of a cluster for the planner. From one to the next it remembers rates, and since when brokers are fenced.
 import type { Admin, LogDirDescription, NodeDescription, TopicDescription } from "@blumfeld/client";
 import type { BrokerPicture, ClusterPicture, DirectoryPicture, PartitionPicture } from "@blumfeld/core/balance";
-import { type Clock, groupBy } from "@blumfeld/core/base";
+import { type Clock, groupBy, uuidZero } from "@blumfeld/core/base";
 import type { Drain, Tuning } from "../state/index.ts";
 import { brokerCall, targetOf } from "./reassignments.ts";
 import { type Measured, Traffic } from "./traffic.ts";
@@ -64,7 +64,7 @@ export class Observer {
         rack,
         host,
         fencedMs: isFenced === true ? nowMs - this.#fencedSinceMs.get(nodeId)! : null,
-        isDraining: drain?.paths === null,
+        isDraining: drain?.paths === null && !drain.isRemoved,
         share: busy.includes(nodeId) ? 0.5 : 1,
         directories: isFenced === true ? [] : directoriesOf(own.get(nodeId) ?? [], drain),
       };
@@ -88,7 +88,7 @@ function draftsOf({ id, name: topic, partitions }: TopicDescription, tuning: Tun
   const leaderRacks = tuning.leaderRacksOf(topic);
   return partitions.map(({ isr, leader, offlineReplicas, partition, replicas }) => ({
     topic,
-    topicId: id,
+    topicId: id === uuidZero ? topic : id,
     partition,
     replicas,
     paths: replicas.map(() => null),

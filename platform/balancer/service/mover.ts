@@ -41,6 +41,8 @@ interface Progress {
 interface Ended {
   readonly move: Intention;
   readonly verdict: Verdict;
+  /** Whether the cluster has refused to begin it, and so would probably refuse again. */
+  readonly isRefused?: boolean;
 }
 
 export class Mover {
@@ -98,7 +100,8 @@ export class Mover {
       const why = ready.includes(move)
         ? refused.get(partitionName(move))?.message
         : "the partition has changed, or the target does not respond";
-      if (why !== undefined) return [{ move, verdict: { kind: "failed", why } }];
+      if (why !== undefined)
+        return [{ move, verdict: { kind: "failed", why }, isRefused: refused.has(partitionName(move)) }];
       logger.info(
         { partition: partitionName(move), from: move.from, to: move.replicas },
         `move started: ${move.reason}`,
@@ -159,12 +162,15 @@ export class Mover {
     const first = (state.history[0]?.number ?? -1) + 1;
     const endedMs = clock.wallMs();
     const records: StateRecord[] = [];
-    const finished = ended.map(({ move, verdict }, at) => {
+    const finished = ended.map(({ isRefused, move, verdict }, at) => {
       const name = partitionName(move);
       const { downBrokers: _, ...told } = move;
       const one = { ...told, number: first + at, endedMs, failure: "why" in verdict ? verdict.why : null };
       const isOperators = verdict.kind === "overtaken";
-      if (isOperators || (!isSafetyRule(move.rule) && (verdict.kind === "done" || verdict.kind === "vanished")))
+      if (
+        isOperators ||
+        (!isSafetyRule(move.rule) && (isRefused || verdict.kind === "done" || verdict.kind === "vanished"))
+      )
         records.push(stateRecord("rest", name, { sinceMs: endedMs, isOperators }));
       records.push(stateRecord("finished", one.number % finishedCountMax, one), stateRecord("move", name, null));
       this.recent.set(name, { move, verdict, atMs: clock.monotonicMs() });

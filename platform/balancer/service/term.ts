@@ -74,7 +74,8 @@ export class Term {
   async #plan(tuning: Tuning): Promise<void> {
     const { state } = this.#parts;
     const { wishCount } = state;
-    const restCount = state.rest.size;
+    const restraints = (): number => state.rest.size + this.#mover.recent.size;
+    const restraintCount = restraints();
     const picture = await this.#rests.mark(await this.#observer.picture(tuning, state.drain), tuning.restMs);
     this.#pace.observe(await this.#health(picture), state.move.size > 0, tuning);
     await this.#mover.adapt(picture, this.#pace.bytesPerSecond(tuning));
@@ -82,7 +83,7 @@ export class Term {
     const open = picture.brokers.map(({ directories, nodeId }) => [nodeId, directories.map((one) => one.isCordoned)]);
     const premises = JSON.stringify([wishCount, open]);
     if (premises !== this.#premises || !isActing(tuning.mode)) this.#waiting = [];
-    if (premises !== this.#premises || state.rest.size < restCount) this.#settled = null;
+    if (premises !== this.#premises || restraints() < restraintCount) this.#settled = null;
     this.#premises = premises;
     this.#obstacles = [];
     if (tuning.mode !== "off") this.#choose(picture, tuning);

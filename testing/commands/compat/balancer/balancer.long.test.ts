@@ -99,7 +99,9 @@ test.each([
       (await admin.listReassignments()).length === 0 && `${await throttlesOf(admin)}` === "2 50000000";
     await using first = await startServiceProcess("balancer", bootstrapServers, flags);
     const fourth = await cluster.addBroker(await startLine(name, undefined, undefined, kafkaVersion), properties);
-    await expect.poll(onFourth, patiently).toBeGreaterThan(0);
+    await expect
+      .poll(() => admin.listReassignments(), patiently)
+      .toContainEqual(expect.objectContaining({ topic: "ballast" }));
     process.kill(first.pid, "SIGKILL");
     expect(await throttlesOf(admin)).toContainEqual(expect.stringMatching(/^4 \d+$/));
     await command("balancer", "set", "throttle.bytes.min=20000000");
@@ -108,7 +110,8 @@ test.each([
     await filled();
 
     expect(await command("cluster", "drain", "4")).toContain("broker 4 is empty");
-    expect(await onFourth()).toBe(0);
+    await expect.poll(onFourth, patiently).toBe(0);
+    expect(await command("cluster", "moves")).toMatch(/gives up its leadership first$/m);
     await command("cluster", "drain", "4", "--cancel");
     await filled();
     await fourth.kill();
