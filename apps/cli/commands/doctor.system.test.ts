@@ -32,6 +32,8 @@ test("a healthy broker has no problem, and its open files are looked at", async 
     "replicas",
     "transactions",
     "features",
+    "hot topics",
+    "groups",
     "open files",
   ]);
 });

@@ -1,12 +1,11 @@
 // `blum doctor`: checks a cluster and says for each finding what to do next.
 
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
-import type { Finding } from "@blumfeld/operations/doctor/finding";
 import { checkProcesses } from "@blumfeld/operations/doctor/processes";
-import { colors } from "@blumfeld/terminal/colors";
-import { bootstrapOf, type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
+import { bootstrapOf, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
+import { findingLine, type SampleFlags, withSample } from "../diagnosis/sample-output.ts";
 
 const examples = `
 Examples:
@@ -16,7 +15,7 @@ Examples:
 
 Exit code ${exitCode.failed} where there is a problem. Works with any Kafka cluster; nothing is changed.`;
 
-interface DoctorFlags extends ConnectionFlags {
+interface DoctorFlags extends SampleFlags {
   readonly metrics?: string;
 }
 
@@ -25,21 +24,16 @@ export function createDoctorCommand(io: CliIo): Command {
     new Command("doctor").description("Check a cluster for problems, and show what to do about them."),
   )
     .option("--metrics <host:port,…>", "the brokers' metrics pages, for what the protocol does not tell")
+    .option("--sample <seconds>", "how long to watch the groups that are behind, if there are any", "6")
     .addHelpText("after", examples)
     .action((flags: DoctorFlags) => examine(io, flags));
 }
 
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const findings = await withAdmin(io, flags, async (admin) => [
-    ...(await checkCluster(admin, bootstrapOf(io, flags))),
+    ...(await withSample(io, flags, (options) => checkCluster(admin, bootstrapOf(io, flags), options))),
     ...(flags.metrics === undefined ? [] : await checkProcesses(flags.metrics.split(","))),
   ]);
-  report(io, flags, { findings }, () => findings.map(lineOf).join(""));
+  report(io, flags, { findings }, () => findings.map(findingLine).join(""));
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;
-}
-
-const signs = { ok: colors.green("✓"), warning: colors.yellow("!"), problem: colors.red("✗") } as const;
-
-function lineOf({ check, level, nextStep, text }: Finding): string {
-  return `${signs[level]} ${check.padEnd(12)}  ${text}\n${nextStep === null ? "" : `${" ".repeat(16)}${colors.dim(nextStep)}\n`}`;
 }

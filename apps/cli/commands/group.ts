@@ -1,4 +1,5 @@
 // `blum group`: lists consumer groups and their lag, resets their offsets, undoes a reset, deletes groups.
+
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
@@ -8,6 +9,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { addWhyCommand } from "../diagnosis/diagnosis-commands.ts";
 import { lagOf, lagsOf, type PartitionLag, secondsText } from "../groups/lag.ts";
 import { type ResetFlags, reset } from "../groups/reset.ts";
 
@@ -15,6 +17,7 @@ const examples = `
 Examples:
   blum group list
   blum group describe orders
+  blum group why orders
   blum group reset orders --topic payments --to earliest             shows what would be read again
   blum group reset orders --topic payments --to earliest --yes
   blum group reset orders --to 2026-01-31T08:00:00Z --yes            the first records from then on
@@ -35,11 +38,13 @@ export function createGroupCommand(io: CliIo): Command {
   withConnection(group.command("describe <group>").description("members, offsets and lag")).action(
     (name: string, flags: ConnectionFlags) => describe(io, name, flags),
   );
+  addWhyCommand(group, io);
   const resetting = group
     .command("reset <group>")
     .description("change the committed offsets of a group without members");
   withYes(withPlace(withConnection(resetting)))
     .option("-t, --topic <topic,…>", "only these topics (default: all with committed offsets)")
+    .option("-p, --partition <number>", "only this partition of the topics")
     .option("--shift <records>", "move by this many records: forwards, or backwards if negative")
     .option("--duration <time>", "the first record of the last 30s, 15m, 2h, 3d or PT1H30M")
     .option("--undo", "the offsets from before the last reset")

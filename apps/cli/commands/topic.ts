@@ -1,4 +1,5 @@
 // `blum topic`: creates, lists, describes, alters, truncates and deletes topics.
+
 import type { Admin, KafkaError, ListedTopic, TopicDescription } from "@blumfeld/client";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { collect, parsePairs, parseWhole } from "@blumfeld/terminal/connection/flags";
@@ -6,6 +7,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { type Column, textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { addHotCommand } from "../diagnosis/diagnosis-commands.ts";
 import { addReplayCommand } from "../records/replay-command.ts";
 import { addTruncateCommand } from "./truncate-topic.ts";
 
@@ -24,6 +26,7 @@ Examples:
   blum topic create orders --partitions 6 --set retention.ms=86400000
   blum topic list
   blum topic describe orders
+  blum topic hot orders
   blum topic alter orders --partitions 12 --set cleanup.policy=compact --unset retention.ms
   blum topic truncate orders --before 2026-01-31             shows what would go; --yes deletes it
   blum topic delete orders`;
@@ -57,6 +60,7 @@ export function createTopicCommand(io: CliIo): Command {
     .option("-s, --set <name=value>", "set a setting; may be repeated", collect, [])
     .option("-u, --unset <name>", "remove a setting, so that the brokers' value applies; may be repeated", collect, [])
     .action((name: string, flags: TopicFlags) => alter(io, name, flags));
+  addHotCommand(topic, io);
   addTruncateCommand(topic, io);
   addReplayCommand(topic, io);
   withConnection(

@@ -5,7 +5,13 @@ import { carryOut, type OffsetGoal, planMoves, planUndo } from "@blumfeld/operat
 import { byPartition } from "@blumfeld/operations/groups/offsets";
 import { carryOutShareMoves, planShareMoves, type ShareMove } from "@blumfeld/operations/groups/share-moves";
 import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
-import { isConfirmed, type PlaceFlags, type PlanFlags, placesIn } from "@blumfeld/terminal/connection/flags";
+import {
+  isConfirmed,
+  type PlaceFlags,
+  type PlanFlags,
+  parseWhole,
+  placesIn,
+} from "@blumfeld/terminal/connection/flags";
 import { durationMsOf } from "@blumfeld/terminal/connection/place-options";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
@@ -17,6 +23,7 @@ export interface ShareResetFlags extends ConnectionFlags, PlaceFlags, PlanFlags 
 }
 
 export interface ResetFlags extends ShareResetFlags {
+  readonly partition?: string;
   readonly shift?: string;
   readonly duration?: string;
   /** commander sets one option for both flags: `--undo` makes it true, `--no-undo` false. */
@@ -26,12 +33,19 @@ export interface ResetFlags extends ShareResetFlags {
 export async function reset(io: CliIo, name: string, flags: ResetFlags): Promise<void> {
   const nowMs = Date.now();
   const goal = goalOf(flags, nowMs);
+  const only = flags.partition === undefined ? null : parseWhole("--partition", flags.partition, 0);
   const { atMs, moves } = await withAdmin(io, flags, async (admin) => {
     const topics = flags.topic?.split(",") ?? null;
     const planned =
       goal.kind === "undo" ? await planUndo(admin, name, topics) : await planMoves(admin, name, topics, goal);
-    if (isConfirmed(flags)) await carryOut(admin, name, planned.moves, flags.undo !== false, nowMs);
-    return planned;
+    const chosen = planned.moves.filter(({ partition }) => only === null || partition === only);
+    if (only !== null && chosen.length === 0)
+      throw new CliFailure(
+        `group ${name} has no partition ${only} to reset`,
+        "`blum group describe` shows its partitions",
+      );
+    if (isConfirmed(flags)) await carryOut(admin, name, chosen, flags.undo !== false, nowMs);
+    return { ...planned, moves: chosen };
   });
   const partitions = [...moves].sort(byPartition).map(({ offset, partition, readAgain, skipped, to, topic }) => {
     return { topic, partition, from: offset, to, readAgain, skipped };

@@ -55,7 +55,36 @@ export interface MovesPage {
     readonly removing: readonly number[];
     readonly doneBytes: number | null;
     readonly totalBytes: number | null;
+    readonly directories: BalancerMove["directories"];
+    /** Null: the move is an operator's. */
+    readonly reason: string | null;
+    readonly stuck: string | null;
   })[];
+  readonly balancer: "absent" | "hidden" | "stopped" | "running";
+  readonly status: {
+    readonly mode: string;
+    readonly throttleBytesPerSecond: number | null;
+    readonly planned: readonly BalancerMove[];
+    readonly plannedCount: number;
+    readonly plannedBytes: number;
+    readonly obstacles: readonly { readonly reason: string }[];
+    readonly obstacleCount: number;
+  } | null;
+  readonly drains: readonly { readonly brokerId: number; readonly paths: readonly string[] | null }[];
+  /** The latest first. */
+  readonly finished: readonly (BalancerMove & {
+    readonly number: number;
+    readonly endedMs: number;
+    readonly failure: string | null;
+  })[];
+}
+
+export interface BalancerMove extends Place {
+  readonly from: readonly number[];
+  readonly replicas: readonly number[];
+  readonly directories: readonly { readonly brokerId: number; readonly path: string }[];
+  readonly bytes: number;
+  readonly reason: string;
 }
 
 export interface TransactionsPage {

@@ -23,6 +23,7 @@ export interface ConnectorForm {
   readonly leading?: readonly string[];
   /** Whether the connector logs in to another system, which `api/connector-try` tests. */
   readonly hasConnection?: boolean;
+  readonly isSink?: boolean;
 }
 
 export interface ConnectorField {

@@ -1,4 +1,5 @@
 // GET api/groups, GET api/group: how far consumer groups, share groups and streams groups are behind, and why.
+import type { Cause } from "@blumfeld/operations/diagnosis/cause";
 import type { Failure, Part, Permissions, Place, Thing } from "./common.ts";
 
 export type GroupType = "classic" | "consumer" | "share" | "streams" | "unknown";
@@ -23,29 +24,7 @@ export interface GroupRow {
   readonly cause: Cause | null;
 }
 
-/** Why a group is behind: the first of these causes that applies. In the list of groups, null means that the group keeps up. */
-export type Cause =
-  | { readonly kind: "nobody"; readonly sinceMs: number | null }
-  /** `times`: how often the console has found the group rebalancing in the last ten minutes. It may find one long rebalance several times. */
-  | { readonly kind: "rebalancing"; readonly times: number }
-  /**
-   * The group's committed offset in a partition has not moved for a while, although there are records after it. `still`: the number of such partitions.
-   * `partitions`: the number of all partitions for which the group has offsets.
-   */
-  | ({
-      readonly kind: "stuck";
-      readonly offset: number;
-      readonly sinceMs: number;
-      readonly still: number;
-      readonly partitions: number;
-    } & Place)
-  | ({ readonly kind: "transaction"; readonly transactionalId: string | null; readonly sinceMs: number | null } & Place)
-  | ({ readonly kind: "uneven"; readonly share: number } & Place)
-  /**
-   * The group reads too slowly. `written` and `done`: records that are written and read each second. `caughtUpMs`: how long the group needs to catch up at this
-   * pace; null: it never does.
-   */
-  | { readonly kind: "slow"; readonly written: number; readonly done: number; readonly caughtUpMs: number | null };
+export type { Cause };
 
 export type GroupAction = "moveOffsets" | "removeMembers" | "delete";
 

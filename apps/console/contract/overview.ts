@@ -90,3 +90,9 @@ export interface ChangeRow {
   /** The principal who has made the change. Null if the cluster keeps no record of it. */
   readonly by: string | null;
 }
+
+/** `GET api/topic-hot` and `api/group-why` watch for ten seconds. With `stored`, they judge at once what is stored. */
+export interface DiagnosisRoute {
+  readonly query: { readonly name: string; readonly stored?: string };
+  readonly answer: { readonly findings: readonly Omit<Finding, "about">[] };
+}

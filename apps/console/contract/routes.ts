@@ -10,7 +10,7 @@ import type { ConnectorDraft, ConnectorForm, ConnectorTry, PluginRow } from "./c
 import type { ConnectorPage, ConnectorRow } from "./connectors.ts";
 import type { GroupPage, GroupRow } from "./groups.ts";
 import type { KsqlQueryList, KsqlQueryPage } from "./ksql.ts";
-import type { Changes, Checks, Overview, Picture } from "./overview.ts";
+import type { Changes, Checks, DiagnosisRoute, Overview, Picture } from "./overview.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type {
   Decoding,
@@ -105,6 +105,8 @@ export interface GetRoutes {
   };
   readonly "api/brokers": { readonly query: object; readonly answer: BrokersPage };
   readonly "api/quorum": { readonly query: object; readonly answer: QuorumPage };
+  readonly "api/topic-hot": DiagnosisRoute;
+  readonly "api/group-why": DiagnosisRoute;
   readonly "api/moves": { readonly query: object; readonly answer: MovesPage };
   readonly "api/transactions": { readonly query: object; readonly answer: TransactionsPage };
   readonly "api/features": { readonly query: object; readonly answer: FeaturesPage };

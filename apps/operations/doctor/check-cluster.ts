@@ -1,12 +1,19 @@
 // Runs all checks of `blum doctor` that need nothing but the cluster itself. The web console shows them too.
+
 import type { Admin } from "@blumfeld/client";
+import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { type Finding, problem } from "./finding.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
+import { checkGroups, checkHotTopics } from "./traffic.ts";
 
 /** `bootstrap`: the address that was used to reach the cluster. */
-export async function checkCluster(admin: Admin, bootstrap: string): Promise<Finding[]> {
+export async function checkCluster(
+  admin: Admin,
+  bootstrap: string,
+  options: SampleOptions = { sampleMs: 0 },
+): Promise<Finding[]> {
   const cluster = await admin.describeCluster({ includeFencedBrokers: true });
   const partitions = guarded("replicas", () => lookAtPartitions(admin, cluster.nodes));
   const quorum = guarded("quorum", () => askQuorum(admin));
@@ -23,8 +30,13 @@ export async function checkCluster(admin: Admin, bootstrap: string): Promise<Fin
       Array.isArray(seen) ? [] : guarded("transactions", () => checkTransactions(admin, seen)),
     ),
     guarded("features", () => checkFeatures(admin)),
+    partitions.then((seen) =>
+      Array.isArray(seen) ? [] : guarded("hot topics", () => checkHotTopics(admin, seen, options)),
+    ),
+    guarded("groups", () => checkGroups(admin, options)),
   ]);
-  return lists.flat();
+  // A hot partition may be found for its topic, and again for each group that it holds up.
+  return [...new Map(lists.flat().map((one) => [`${one.check} ${one.text}`, one])).values()];
 }
 
 /** If a check throws an error, returns the error as a finding, so that the other checks still run. */

@@ -17,6 +17,9 @@ interface Place extends PartitionDescription {
 export interface SeenPartitions {
   readonly replicas: readonly Finding[];
   readonly count: number;
+  readonly topicCount: number;
+  /** The topics whose partitions are all in `led`. */
+  readonly wholeTopics: readonly { readonly topic: string; readonly partitions: number }[];
   /** The partitions to check for open transactions: the first `partitionsLookedIntoMax` that have a leader. */
   readonly led: readonly { readonly topic: string; readonly partition: number }[];
 }
@@ -25,6 +28,8 @@ export interface SeenPartitions {
 export async function lookAtPartitions(admin: Admin, brokers: readonly BrokerPlace[]): Promise<SeenPartitions> {
   const replicas = new ReplicaCheck(brokers);
   const led: { readonly topic: string; readonly partition: number }[] = [];
+  const wholeTopics: SeenPartitions["wholeTopics"][number][] = [];
+  let topicCount = 0;
   for await (const page of admin.describeAllTopics()) {
     // Skip topics that are being deleted.
     const topics = page.filter(({ error }) => error === null);
@@ -34,14 +39,17 @@ export async function lookAtPartitions(admin: Admin, brokers: readonly BrokerPla
     );
     for (const [index, { name: topic, partitions }] of topics.entries()) {
       const minIsr = Number(configs[index]?.entries[0]?.value ?? 1);
+      const ledBefore = led.length;
       for (const partition of partitions) {
         replicas.take({ ...partition, topic, minIsr });
         if (partition.leader >= 0 && led.length < partitionsLookedIntoMax)
           led.push({ topic, partition: partition.partition });
       }
+      topicCount++;
+      if (led.length - ledBefore === partitions.length) wholeTopics.push({ topic, partitions: partitions.length });
     }
   }
-  return { replicas: replicas.findings(), count: replicas.count, led };
+  return { replicas: replicas.findings(), count: replicas.count, led, topicCount, wholeTopics };
 }
 
 /** Partitions with the same fault. Counts all of them, but keeps the names of only the first few. */

@@ -1,6 +1,7 @@
 // The answers about the cluster's machines: brokers with their disks, the metadata quorum, replicas that are being moved, transactions, features, and the
 // clients of the gateways.
 
+import { reportMoves } from "@blumfeld/balancer/cluster";
 import type { Admin } from "@blumfeld/client";
 import { callHttp } from "@blumfeld/host/http";
 import type {
@@ -102,34 +103,16 @@ export async function quorumPage({ parts }: ClusterView): Promise<QuorumPage> {
   return { leader: leaderId, epoch: leaderEpoch, committed: highWatermark, nodes };
 }
 
-/** The replicas that are being moved, and how far each is: on its new broker, a replica grows from nothing to the size of the leader's. */
-export async function movesPage({ parts }: ClusterView): Promise<MovesPage> {
-  const { admin } = parts;
-  const moves = await admin.listReassignments({ timeoutMs: answerMsMax });
-  const topics = moves.map(({ partition, topic: name }) => ({ name, partitions: [partition] }));
-  const dirs = moves.length === 0 ? [] : await admin.describeLogDirs(null, { topics, timeoutMs: answerMsMax });
-  const sizes = new Map(
-    dirs.flatMap(({ brokerId, replicas }) =>
-      replicas.map(({ partition, sizeBytes, topic }) => [`${topic}-${partition} ${brokerId}`, sizeBytes] as const),
-    ),
-  );
-  return {
-    moves: moves.map(({ addingReplicas, partition, removingReplicas, replicas, topic }) => {
-      const sizeOn = (broker: number): number => sizes.get(`${topic}-${partition} ${broker}`) ?? 0;
-      const present = replicas.filter((id) => !addingReplicas.includes(id));
-      const whole = present.reduce((most, id) => Math.max(most, sizeOn(id)), 0);
-      const doneBytes = addingReplicas.reduce((sum, id) => sum + Math.min(whole, sizeOn(id)), 0);
-      const isKnown = dirs.length > 0;
-      return {
-        topic,
-        partition,
-        adding: addingReplicas,
-        removing: removingReplicas,
-        doneBytes: isKnown ? doneBytes : null,
-        totalBytes: isKnown ? whole * addingReplicas.length : null,
-      };
-    }),
-  };
+export async function movesPage({ admin }: ClusterView): Promise<MovesPage> {
+  const report = await reportMoves(admin);
+  const moves = report.moves.map(({ addingReplicas, bytes, copiedBytes, removingReplicas, ...rest }) => ({
+    ...rest,
+    adding: addingReplicas,
+    removing: removingReplicas,
+    doneBytes: Math.min(bytes, copiedBytes),
+    totalBytes: bytes,
+  }));
+  return { ...report, moves };
 }
 
 const describedMax = 200;

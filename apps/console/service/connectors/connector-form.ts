@@ -99,7 +99,7 @@ export async function connectorForm(connect: ConnectClient, draft: ConnectorDraf
   // The trial of a sink reads only its topics.
   const isSink = empty.configs.some(({ definition }) => definition.name === "topics.regex");
   const leading = [...new Set([...connection, ...required])];
-  return { groups, errorCount: checked.error_count, leading, hasConnection: connection.length > 0 && !isSink };
+  return { groups, errorCount: checked.error_count, leading, isSink, hasConnection: connection.length > 0 && !isSink };
 }
 
 interface Tried {

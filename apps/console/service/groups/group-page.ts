@@ -1,5 +1,7 @@
 // `api/group`: one group of any type with all details: where it stands in each partition, who reads it, and why it is behind.
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
+import { causeOf, stillMsMin } from "@blumfeld/operations/diagnosis/cause";
+import { type OpenTransaction, openTransactionAt } from "@blumfeld/operations/diagnosis/open-transaction";
 import type {
   GroupHistory,
   GroupPage,
@@ -13,12 +15,10 @@ import type {
 import { partOf, wholePart } from "../base/cached.ts";
 import { ConsoleError, failureOf } from "../base/console-error.ts";
 import { permissionsOf } from "../base/permissions.ts";
-import { causeOf, stillMsMin } from "../watch/cause.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { groupTypeOf } from "../watch/group-list.ts";
 import { groupRow } from "../watch/group-watch.ts";
 import { partitionEnds } from "../watch/partition-ends.ts";
-import { type OpenTransaction, openTransactionAt } from "./open-transaction.ts";
 import { streamsProgram } from "./streams-program.ts";
 import { keptOffsets } from "./undo.ts";
 
@@ -50,7 +50,13 @@ export async function groupPage(view: ClusterView, id: string): Promise<GroupPag
   const held = owned.find(({ state }) => state === "transaction");
   const open = held === undefined ? null : await openTransactionAt(admin, held, held.committed!);
   const transaction = open === null ? null : { ...open, topic: held!.topic, partition: held!.partition };
-  const row = rowOf(view, now, owned, members.value?.members.length ?? null, transaction);
+  const row = rowOf(view, now, owned, members.value?.members ?? null, transaction);
+  // The partitions of a slow group wait for their turn.
+  const isSlow = row.cause?.kind === "slow" || row.cause?.kind === "member" || row.cause?.kind === "uneven";
+  const shown = owned.map(
+    (one): GroupPartition =>
+      isSlow && one.state === "standsStill" ? { ...one, state: "behind", stillSinceMs: null } : one,
+  );
   const { value: kept } = undo;
   return {
     row,
@@ -66,7 +72,7 @@ export async function groupPage(view: ClusterView, id: string): Promise<GroupPag
     ),
     coordinator: members.value?.coordinator ?? null,
     members: { ...members, value: members.value?.members ?? null },
-    partitions: { ...partitions, value: partitions.value === null ? null : owned },
+    partitions: { ...partitions, value: partitions.value === null ? null : shown },
     waiting:
       row.cause?.kind === "stuck"
         ? await partOf(view.parts, () => waitingRecord(view, row.cause as WaitingPlace))
@@ -178,7 +184,7 @@ function rowOf(
   view: ClusterView,
   listed: ListedGroup,
   partitions: readonly GroupPartition[],
-  members: number | null,
+  members: readonly MemberRow[] | null,
   transaction: (OpenTransaction & Place) | null,
 ) {
   const { groupId: id } = listed;
@@ -206,13 +212,14 @@ function rowOf(
           ? transaction
           : null,
     })),
+    members: members?.map((one) => ({ name: `${one.clientId} on ${one.host}`, partitions: one.partitions })),
     partitionCount: partitions.length,
     written: groups.written.rate(id),
     done: groups.done.rate(id),
   });
   return {
     ...row,
-    members,
+    members: members?.length ?? null,
     topics: new Set(partitions.map(({ topic }) => topic)).size,
     behind: partitions.reduce((sum, one) => sum + (one.behind ?? 0), 0),
     behindMs: late.length === 0 ? 0 : behindMs,

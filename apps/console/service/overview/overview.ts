@@ -1,6 +1,7 @@
 // `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups, the
 // connectors, the SQL jobs and ksqlDB's queries.
 
+import { adviceOf } from "@blumfeld/operations/diagnosis/cause-words";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Finding as Checked } from "@blumfeld/operations/doctor/finding";
 import type { Checks, Finding, Overview, Part, Thing } from "../../contract/index.ts";
@@ -31,7 +32,12 @@ function checksOf(view: ClusterView): Cached<readonly Checked[]> {
   if (cached === undefined) {
     cached = new Cached(view.parts, async () => {
       await view.firstLook();
-      return checkCluster(view.admin, bootstrapOf(view));
+      const found = await checkCluster(view.admin, bootstrapOf(view), {
+        sampleMs: 0,
+        isMasked: (topic) => view.isMasked(topic),
+      });
+      // The console watches the groups all the time, so `groupFindings` knows more than one sample.
+      return found.filter(({ check }) => check !== "groups");
     });
     checks.set(view, cached);
   }
@@ -40,6 +46,8 @@ function checksOf(view: ClusterView): Cached<readonly Checked[]> {
 
 /** The broker, topic or other thing that the text of a finding names first, such as `broker 3` or `orders-7`. */
 function aboutOf({ check, text }: Checked): Thing | null {
+  const [, group] = check === "retention" ? (/ group (.*) (?:has not read|read them)/s.exec(text) ?? []) : [];
+  if (group !== undefined) return { kind: "group", name: group };
   const [, broker] = /^broker (\d+)\b/.exec(text) ?? [];
   if (broker !== undefined) return { kind: "broker", name: broker };
   const [, topic, partition] = /(?:^|: )([\w.-]+)-(\d+)(?=[,:]|$| and )/.exec(text) ?? [];
@@ -53,14 +61,14 @@ const findingOf = (checked: Checked): Finding => ({ ...checked, about: aboutOf(c
 function groupFindings(model: UsageModel): Finding[] {
   const behind = model.users.flatMap((user) => {
     const fault = model.lagFaultOf(user);
-    return fault === null ? [] : [{ fault, name: user.groups[0]!, behindMs: model.groupOf(user)!.behindMs! }];
+    return fault === null ? [] : [{ fault, name: user.groups[0]!, ...model.groupOf(user)! }];
   });
-  behind.sort((one, other) => other.behindMs - one.behindMs);
-  return behind.map(({ fault: { level, text }, name }) => ({
+  behind.sort((one, other) => other.behindMs! - one.behindMs!);
+  return behind.map(({ cause, fault: { level, text }, name }) => ({
     level,
     check: "groups",
     text,
-    nextStep: null,
+    nextStep: adviceOf(name, cause!),
     about: { kind: "group", name },
   }));
 }

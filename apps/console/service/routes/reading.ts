@@ -1,4 +1,5 @@
 // Declares the console's requests that read data of the cluster: topics, groups, access, brokers and controllers.
+
 import { accessPage, whoCan } from "../access/access-pages.ts";
 import {
   brokersPage,
@@ -17,6 +18,7 @@ import { settingsPage } from "../topics/settings-page.ts";
 import { topicPage } from "../topics/topic-page.ts";
 import { pipelinePage } from "../usage/pipeline.ts";
 import { usageOf } from "../usage/usage.ts";
+import { declareDiagnosis } from "./diagnosis.ts";
 
 export function declareReading(router: Router): void {
   router.get("/api/overview", ({ neighbours, view }) => overviewPage(view, neighbours));
@@ -35,6 +37,7 @@ export function declareReading(router: Router): void {
   router.get("/api/compare", ({ query, view }) => comparedTopics(view, needed(query, "topics")));
   router.get("/api/groups", ({ query, view }) => view.groupList(query.get("since")));
   router.get("/api/group", ({ query, view }) => groupPage(view, needed(query, "id")));
+  declareDiagnosis(router);
   router.get("/api/access", ({ view }) => accessPage(view));
   router.get("/api/who-can", ({ query, view }) =>
     whoCan(view, {

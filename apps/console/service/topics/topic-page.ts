@@ -1,10 +1,10 @@
 // `api/topic`: one topic with all details. Each part is read by itself, so that the others can still be read if a broker or a service does not answer.
 import type { Admin, TopicDescription } from "@blumfeld/client";
+import { openTransactionAt } from "@blumfeld/operations/diagnosis/open-transaction";
 import type { PartitionRow, ProducerRow, TopicPage, TopicSchema } from "../../contract/index.ts";
 import { partOf } from "../base/cached.ts";
 import { failureOf } from "../base/console-error.ts";
 import { permissionsOf } from "../base/permissions.ts";
-import { openTransactionAt } from "../groups/open-transaction.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
 import { usageOf } from "../usage/usage.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";

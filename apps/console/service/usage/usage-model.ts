@@ -1,4 +1,5 @@
 // Who writes and reads what, at one moment and as one person may see it.
+import { levelOf } from "@blumfeld/operations/diagnosis/cause-words";
 import type { Failure, Fault, Lag, TopicUser, Use } from "../../contract/index.ts";
 import { causeText } from "../watch/cause-text.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -115,8 +116,6 @@ export class UsageModel {
   lagFaultOf(user: User): Fault | null {
     const group = this.groupOf(user);
     if (!this.isBehind(user) || (group!.behindMs ?? 0) < behindMsMin) return null;
-    const cause = group!.cause!;
-    const isProblem = cause.kind === "stuck" || (cause.kind === "slow" && cause.caughtUpMs === null);
-    return { level: isProblem ? "problem" : "warning", label: "behind", text: causeText(user.groups[0]!, group!) };
+    return { level: levelOf(group!.cause!), label: "behind", text: causeText(user.groups[0]!, group!) };
   }
 }

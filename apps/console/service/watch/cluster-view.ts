@@ -135,6 +135,10 @@ export class ClusterView {
     this.#usedMs = parts.clock.monotonicMs();
   }
 
+  isMasked(topic: string): boolean {
+    return this.parts.rules?.maskOf(topic) != null;
+  }
+
   get admin(): Admin {
     return this.parts.admin;
   }

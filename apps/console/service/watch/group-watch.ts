@@ -1,15 +1,15 @@
 // What is known about all groups of a cluster: how far their offsets are from the ends of the partitions, how long they have stood still, and who reads which
 // topic.
 import type { Admin, ListedGroup } from "@blumfeld/client";
+import { causeOf, type PartitionFacts, stillMsMin } from "@blumfeld/operations/diagnosis/cause";
+import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
 import { Cached, type CachedPorts } from "../base/cached.ts";
 import { notRead } from "../base/console-error.ts";
 import { CountHistory } from "../base/count-history.ts";
-import { causeOf, type PartitionFacts, stillMsMin } from "./cause.ts";
 import { groupTypeOf, type ListedGroups, listGroups, type PlacedGroup } from "./group-list.ts";
 import { MemberCounts } from "./member-counts.ts";
 import type { TopicWatch } from "./topic-watch.ts";
-import { WaitingTimes } from "./waiting-times.ts";
 
 /** The next offset that a group reads in a partition; -1: none is committed. */
 export interface CommittedPlace extends Place {

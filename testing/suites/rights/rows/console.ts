@@ -196,6 +196,8 @@ export async function consoleTable(world: World): Promise<Table> {
       "GET /api/settings": { refusal, may: who.members, query: "type=topic&name=payroll" },
       "GET /api/compare": { refusal, may: who.members, query: "topics=payroll,payroll-copy" },
       "GET /api/form": { may: who.members, query: "topic=payroll-copy&part=value" },
+      "GET /api/topic-hot": { may: who.members, query: "name=payroll&stored" },
+      "GET /api/group-why": { may: readers, no: 404, query: "name=payroll-idle&stored" },
       "GET /api/group": { may: readers, no: 404, query: "id=payroll-idle" },
       ...each(get("record", "text", "bytes"), { may: readers, query: record }),
       "POST /api/records": { refusal, may: readers, body: records },

@@ -4,7 +4,7 @@ import { formatAddress } from "../../lib/address.ts";
 import { useAnswer } from "../../lib/answer.ts";
 import { serviceNow } from "../../lib/api.ts";
 import { openDialog } from "../../lib/dialogs.ts";
-import { bytes, count } from "../../lib/numbers.ts";
+import { bytes, count, many } from "../../lib/numbers.ts";
 import { duration } from "../../lib/time.ts";
 import { Button } from "../../parts/button.tsx";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
@@ -76,7 +76,7 @@ export function BrokersTab() {
       {page !== undefined && (
         <>
           <PartState part={page.brokers} />
-          <Table caption="Brokers" columns={columns} rows={page.brokers.value ?? []} keyOf={(row) => String(row.id)} />
+          <Brokers rows={page.brokers.value ?? []} />
           <div>
             <Button permission={page.canChange} onClick={elect}>
               Elect preferred leaders…
@@ -92,6 +92,27 @@ export function BrokersTab() {
         </>
       )}
     </>
+  );
+}
+
+/** If a host has several brokers, each host gets a line above its brokers, since they fail together. */
+function Brokers({ rows }: { rows: readonly BrokerRow[] }) {
+  const hosts = [...new Set(rows.map(({ host }) => host))];
+  const lines: readonly (BrokerRow & { readonly heading?: string })[] =
+    hosts.length === rows.length
+      ? rows
+      : hosts.flatMap((host) => {
+          const own = rows.filter((row) => row.host === host);
+          return [{ ...own[0]!, heading: `Host ${host} · ${many(own.length, "broker")}` }, ...own];
+        });
+  return (
+    <Table<(typeof lines)[number]>
+      caption="Brokers"
+      columns={columns}
+      rows={lines}
+      keyOf={(row) => row.heading ?? String(row.id)}
+      remark={(row) => row.heading}
+    />
   );
 }
 

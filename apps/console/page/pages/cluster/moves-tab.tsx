@@ -1,4 +1,5 @@
 // The tab with the replicas that are being moved to other brokers.
+
 import type { MovesPage } from "../../../contract/index.ts";
 import { useAnswer } from "../../lib/answer.ts";
 import { openDialog } from "../../lib/dialogs.ts";
@@ -6,12 +7,15 @@ import { bytes } from "../../lib/numbers.ts";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { Meter } from "../../parts/charts.tsx";
 import { Empty, FailureNotice, Waiting } from "../../parts/notice.tsx";
+import { sentence } from "../../parts/words.tsx";
+import { BalancerMoves, BalancerNotes, directoriesText } from "./balancer-parts.tsx";
 import { MoveReplicas } from "./move-replicas.tsx";
 
 type Move = MovesPage["moves"][number];
 
 export function MovesTab() {
   const { value, failure, reload } = useAnswer("api/moves", {}, 2000);
+  const isEmpty = value?.moves.length === 0 && value.finished.length === 0 && !value.status?.plannedCount;
   const start = (
     <button
       type="button"
@@ -25,28 +29,43 @@ export function MovesTab() {
     <>
       {failure !== null && <FailureNotice failure={failure} retry={reload} />}
       {value === undefined && failure === null && <Waiting lines={3} />}
-      {value?.moves.length === 0 && (
+      {value !== undefined && <BalancerNotes page={value} />}
+      {isEmpty && (
         <Empty title="No replica moves" action={start}>
           Replicas move when partitions get other brokers. Their progress stands here.
         </Empty>
       )}
-      {value !== undefined && value.moves.length > 0 && (
+      {value !== undefined && !isEmpty && (
         <>
+          <h2>Running</h2>
           <ul class="lines boxed">
+            {value.moves.length === 0 && <li class="muted">No replica moves now.</li>}
             {value.moves.map((move) => (
-              <MoveLine key={`${move.topic}-${move.partition}`} move={move} reload={reload} />
+              <MoveLine
+                key={`${move.topic}-${move.partition}`}
+                move={move}
+                isHidden={value.balancer === "hidden"}
+                reload={reload}
+              />
             ))}
           </ul>
           <div>{start}</div>
+          <BalancerMoves page={value} />
         </>
       )}
     </>
   );
 }
 
-function MoveLine({ move, reload }: { move: Move; reload: () => void }) {
+function MoveLine({ isHidden, move, reload }: { isHidden: boolean; move: Move; reload: () => void }) {
   const name = `${move.topic}-${move.partition}`;
   const { doneBytes, totalBytes } = move;
+  const isReassigned = move.adding.length + move.removing.length > 0;
+  const way = [
+    move.adding.length > 0 && `to ${move.adding.join(", ")}`,
+    move.removing.length > 0 && `from ${move.removing.join(", ")}`,
+    directoriesText(move.directories),
+  ];
   const cancel = (): void =>
     openDialog((close) => (
       <ChangeSheet
@@ -59,11 +78,10 @@ function MoveLine({ move, reload }: { move: Move; reload: () => void }) {
     ));
   return (
     <li>
-      <span class="cut grow" title={name}>
-        {name}
-      </span>
-      <span class="muted">
-        to {move.adding.join(", ") || "nobody"}, from {move.removing.join(", ") || "nobody"}
+      <span class="grow">
+        {name} <span class="muted">· {way.filter(Boolean).join(", ")}</span>
+        {!isHidden && <span class="muted block">{sentence(move.reason ?? "an operator's reassignment")}</span>}
+        {move.stuck !== null && <span class="bad block">Stuck: {move.stuck}</span>}
       </span>
       {doneBytes !== null && totalBytes !== null && totalBytes > 0 && (
         <span class="grow">
@@ -73,9 +91,11 @@ function MoveLine({ move, reload }: { move: Move; reload: () => void }) {
           </span>
         </span>
       )}
-      <button type="button" class="button quiet small" onClick={cancel}>
-        Cancel
-      </button>
+      {isReassigned && (
+        <button type="button" class="button quiet small" onClick={cancel}>
+          Cancel
+        </button>
+      )}
     </li>
   );
 }

@@ -48,7 +48,10 @@ export function Trial({ form, trial }: { form: ConnectorForm; trial: ReturnType<
       <div class="row wrap">
         {form.hasConnection === true && button("connection", "Test connection", "Testing …")}
         {button("records", "Try", "Trying …")}
-        <span class="muted">Try shows what it would write. Nothing is written.</span>
+        <span class="muted">
+          Try shows what it would write. Nothing is written.
+          {form.isSink === true && " A sink's connection is not tested until the connector starts."}
+        </span>
       </div>
       <div class="stack tight" role="status">
         {failure !== null && blamed.length === 0 && <FailureNotice failure={failure} />}

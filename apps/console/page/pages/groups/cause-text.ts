@@ -23,7 +23,9 @@ export function causeText(cause: Cause, now: number): string {
     case "transaction":
       return `an open transaction${cause.transactionalId === null ? "" : ` of ${cause.transactionalId}`} has held back ${cause.topic}-${cause.partition}${since(cause.sinceMs)}`;
     case "uneven":
-      return `${cause.topic}-${cause.partition} gets ${Math.round(cause.share * 100)} % of the records, more than its member can read`;
+      return `${cause.topic}-${cause.partition} has ${Math.round(cause.share * 100)} % of the lag`;
+    case "member":
+      return `the member ${cause.member} is slow, and has ${Math.round(cause.share * 100)} % of the lag`;
     case "slow":
       return cause.caughtUpMs === null
         ? `${rate(cause.written)} records a second are written and ${rate(cause.done)} are read: at this pace it never catches up`

@@ -1,4 +1,5 @@
 // The page of one group. Its first sentence says how far the group is behind and why; the figures below prove it.
+
 import type { GroupPage as Group, Place } from "../../../contract/index.ts";
 import { formatAddress } from "../../lib/address.ts";
 import { useAnswer } from "../../lib/answer.ts";
@@ -13,6 +14,7 @@ import { duration, shortTime } from "../../lib/time.ts";
 import { Button } from "../../parts/button.tsx";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { LineChart } from "../../parts/charts.tsx";
+import { Diagnosis } from "../../parts/diagnosis.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Menu } from "../../parts/menu.tsx";
 import { Empty, FailureNotice, Notice, PartState, Waiting } from "../../parts/notice.tsx";
@@ -48,6 +50,7 @@ export function GroupPage({ id }: { id: string }) {
         <div class="stack">
           <Answer group={group} reload={reload} />
           <Transaction group={group} reload={reload} />
+          {group.row.type !== "share" && <Diagnosis path="api/group-why" name={id} label="Diagnose" />}
           {group.streams !== null && <StreamsView part={group.streams} />}
           <div class="cards wide-first">
             <section class="card">

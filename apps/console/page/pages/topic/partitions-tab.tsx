@@ -1,7 +1,9 @@
 // The tab with the partitions of a topic: on which brokers they are, what they hold, and which are short of a replica.
+
 import type { PartitionRow, TopicPage } from "../../../contract/index.ts";
 import { formatAddress } from "../../lib/address.ts";
 import { bytes, count, many } from "../../lib/numbers.ts";
+import { Diagnosis } from "../../parts/diagnosis.tsx";
 import { Mark, Notice, PartState } from "../../parts/notice.tsx";
 import { type Column, Table } from "../../parts/table.tsx";
 
@@ -113,6 +115,7 @@ export function PartitionsTab({ topic }: { topic: TopicPage }) {
           safe as long as one is left.
         </Notice>
       )}
+      {rows.length > 1 && <Diagnosis path="api/topic-hot" name={name} label="Find hot partitions" />}
       {rows.length > 0 && (
         <Table caption="Partitions" columns={columns} rows={rows} keyOf={(row) => String(row.partition)} />
       )}

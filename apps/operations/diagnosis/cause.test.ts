@@ -45,6 +45,11 @@ test.each<[string, Partial<GroupFacts>, object | null]>([
     { kind: "transaction", transactionalId: "pay-1" },
   ],
   ["a hot partition", { behind: [place(0, { behind: 90_000 }), place(1)] }, { kind: "uneven", partition: 0 }],
+  [
+    "a slow member takes its partitions in turn",
+    { done: 50, behind: [place(0), place(1, still), place(2, still)] },
+    { kind: "slow" },
+  ],
   ["it reads too slowly", {}, { kind: "slow", caughtUpMs: null }],
   ["it catches up", { done: 1_220 }, { kind: "slow", caughtUpMs: 75_000 }],
   ["it is only a moment behind", { behind: [place(0, { behind: 20 })], done: 1_021 }, null],

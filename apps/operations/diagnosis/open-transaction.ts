@@ -1,6 +1,6 @@
 // Finds the open transaction that holds back, at an offset, all consumers that read only committed records.
 import type { Admin } from "@blumfeld/client";
-import type { Place } from "../../contract/index.ts";
+import type { Place } from "../groups/offsets.ts";
 
 export interface OpenTransaction {
   /** The transactional id. Null if no coordinator knows of the transaction, or if the user may not see it. */

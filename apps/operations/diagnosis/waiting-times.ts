@@ -1,11 +1,13 @@
 // Reads the records that groups will read next, to learn since when they have been waiting. A record's time never changes, so each is read once.
 import type { Admin, LogBatch } from "@blumfeld/client";
-import type { Place } from "../../contract/index.ts";
+import type { Place } from "../groups/offsets.ts";
 
 export interface NextRecord {
   readonly offset: number;
   readonly timeMs: number;
   readonly bytes: number;
+  /** What a record of its batch takes in the log, on average. */
+  readonly storedBytes: number;
 }
 
 export interface WaitingPlace extends Place {
@@ -88,6 +90,7 @@ export function firstRecord(batches: readonly LogBatch[], offset: number): NextR
           offset: cursor.offset,
           timeMs: cursor.timestamp,
           bytes: Math.max(0, cursor.keyLength) + Math.max(0, cursor.valueLength),
+          storedBytes: batch.view.sizeBytes / batch.view.recordCount,
         };
   }
   return null;

@@ -1,0 +1,54 @@
+// Says why a group is behind, how serious that is, and what to do.
+import { shellWord } from "@blumfeld/core/base";
+import { durationText } from "../base/duration-text.ts";
+import type { Cause } from "./cause.ts";
+import { percent } from "./heat.ts";
+
+export const levelOf = (cause: Cause): "problem" | "warning" =>
+  cause.kind === "stuck" || (cause.kind === "slow" && cause.caughtUpMs === null) ? "problem" : "warning";
+
+export function reasonOf(cause: Cause): string {
+  switch (cause.kind) {
+    case "nobody":
+      return "it has no members";
+    case "rebalancing":
+      return `it keeps rebalancing${cause.members?.length ? `; coming and going: ${cause.members.join(", ")}` : ""}`;
+    case "stuck":
+      return `${cause.topic}-${cause.partition} stands still at offset ${cause.offset}`;
+    case "transaction":
+      return `an open transaction${cause.transactionalId === null ? "" : ` of ${cause.transactionalId}`} holds back ${cause.topic}-${cause.partition}`;
+    case "uneven":
+      return `${percent(cause.share)} of what waits is in ${cause.topic}-${cause.partition}`;
+    case "member":
+      return `the member ${cause.member} is slow, and has ${percent(cause.share)} of the lag`;
+    case "slow":
+      return `${Math.round(cause.written)} records a second are written and ${Math.round(cause.done)} read`;
+  }
+}
+
+export function adviceOf(group: string, cause: Cause): string {
+  const name = shellWord(group);
+  switch (cause.kind) {
+    case "nobody":
+      return `start its consumers; if it is no longer needed: \`blum group delete ${name}\``;
+    case "rebalancing":
+      return `look in the members' logs for crashes and max.poll.interval.ms; ${cause.isEager ? "with its eager assignor all members stop each time, which group.protocol=consumer avoids; " : ""}with group.instance.id a restart causes no rebalance`;
+    case "stuck": {
+      const { offset, partition, topic } = cause;
+      const doubt = cause.still > 1 ? `${cause.still} partitions stand, so it may also just commit rarely; ` : "";
+      return `${doubt}\`blum consume ${topic} --partition ${partition} --from ${offset} --count 1\` shows the record; to skip it, stop the members and run \`blum group reset ${name} --topic ${topic} --partition ${partition} --to ${offset + 1} --yes\``;
+    }
+    case "transaction":
+      return "let its producer commit or abort; `blum transaction --help` shows how to end it from outside";
+    case "uneven":
+      return "more members will not help; a handler with keyed concurrency does if the partition has several keys, and a share group if order does not matter";
+    case "member":
+      return "look at that process and its host; if you stop it, the others take its partitions";
+    case "slow": {
+      const { caughtUpMs, needs } = cause;
+      if (caughtUpMs !== null) return `wait: it will have caught up in about ${durationText(caughtUpMs)}`;
+      if (needs === undefined) return `\`blum group why ${name}\` says how many members it needs`;
+      return `at today's speed it needs ${needs.members} members${needs.morePartitions ? ", and so more partitions: `blum topic alter TOPIC --partitions N`, which moves keys to other partitions" : ""}`;
+    }
+  }
+}

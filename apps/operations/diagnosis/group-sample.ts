@@ -1,0 +1,95 @@
+// Reads where groups stand in their partitions at one moment, and how old their next records are.
+import type { Admin } from "@blumfeld/client";
+import type { Place } from "../groups/offsets.ts";
+import { sumOf } from "./heat.ts";
+import { briefly, nameOf, offsetsByName } from "./sampling.ts";
+import type { NextRecord, WaitingTimes } from "./waiting-times.ts";
+
+export interface Position extends Place {
+  /** The committed offset, or the partition's first if that is later. */
+  readonly offset: number;
+  readonly first: number;
+  readonly end: number;
+  /** Records that were deleted unread. */
+  readonly lost: number;
+}
+
+export interface GroupSample {
+  readonly group: string;
+  readonly positions: readonly Position[];
+  /** Partitions with a committed offset that did not respond. */
+  readonly unknown: readonly string[];
+  readonly error: Error | null;
+}
+
+export interface Waiting extends Position {
+  readonly next: NextRecord | undefined;
+  readonly ageMs: number | null;
+}
+
+export const lagOf = ({ end, offset }: Position): number => Math.max(0, end - offset);
+export const totalLagOf = (positions: readonly Position[]): number => sumOf(positions.map(lagOf));
+
+export function oldestOf(waiting: readonly Waiting[]): number | null {
+  const ages = waiting.flatMap(({ ageMs }) => ageMs ?? []);
+  return ages.length === 0 ? null : Math.max(...ages);
+}
+
+/**
+ * Whether a record has waited for two of the usual commit intervals: those of a Connect sink, of Kafka Streams, or of
+ * a consumer.
+ */
+export function isLate(group: string, waiting: readonly Waiting[], isStreams = false): boolean {
+  const lateMsMin = group.startsWith("connect-") ? 120_000 : isStreams ? 60_000 : 10_000;
+  return waiting.length > 0 && (oldestOf(waiting) ?? Infinity) >= lateMsMin;
+}
+
+export async function sampleGroups(admin: Admin, groups: readonly string[]): Promise<GroupSample[]> {
+  const found = await admin.listOffsetsOfGroups(groups, briefly);
+  const places = found.flatMap(({ offsets }) => offsets);
+  const [firsts, ends] = await Promise.all([
+    offsetsByName(admin, places, "earliest"),
+    offsetsByName(admin, places, "latest"),
+  ]);
+  return found.map(({ error, groupId: group, offsets }) => {
+    const positions: Position[] = [];
+    const unknown: string[] = [];
+    for (const { offset, partition, topic } of offsets) {
+      if (offset < 0) continue;
+      const name = nameOf({ topic, partition });
+      const [first, end] = [firsts.get(name), ends.get(name)];
+      if (first === undefined || end === undefined) unknown.push(name);
+      else
+        positions.push({
+          topic,
+          partition,
+          first,
+          end,
+          offset: Math.max(offset, first),
+          lost: Math.max(0, first - offset),
+        });
+    }
+    return { group, positions, unknown, error };
+  });
+}
+
+/** The partitions in which records wait, the largest lag first. The next record is read in `readMax` of them. */
+export async function waitingIn(
+  times: WaitingTimes,
+  positions: readonly Position[],
+  readMax: number,
+): Promise<Waiting[]> {
+  const behind = positions.filter((one) => lagOf(one) > 0).sort((one, other) => lagOf(other) - lagOf(one));
+  await times.read(behind.slice(0, readMax));
+  const nowMs = Date.now();
+  return behind.flatMap((position) => {
+    const next = times.next(position);
+    // A lag of one that cannot be read is most likely a transaction's marker.
+    if (next === null || (next === undefined && lagOf(position) === 1)) return [];
+    return {
+      ...position,
+      next,
+      ageMs: next === undefined || next.timeMs < 0 ? null : Math.max(0, nowMs - next.timeMs),
+    };
+  });
+}

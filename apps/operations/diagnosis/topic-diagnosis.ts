@@ -1,0 +1,98 @@
+// Samples a topic's partitions and their keys, for `blum topic hot`, the doctor and the console.
+import type { Admin } from "@blumfeld/client";
+import { mebibyte } from "@blumfeld/core/base";
+import { OperationFailure } from "../base/failure.ts";
+import { type Finding, ok } from "../doctor/finding.ts";
+import { type Place, partitionsOf } from "../groups/offsets.ts";
+import { busiestFirst, type Heat, heatFinding, heatOf, hotPartitions, hotRecordsMin, sumOf } from "./heat.ts";
+import { KeyCounts } from "./key-counts.ts";
+import { briefly, nameOf, offsetsByName, type SampleOptions, waitForSample } from "./sampling.ts";
+
+export interface TopicDiagnosis {
+  readonly topic: string;
+  /** Whether `records` counts what was written during the sample or, if that was too little, what is stored. */
+  readonly basis: "written" | "stored";
+  readonly partitions: readonly { partition: number; records: number; perSecond: number | null; isHot: boolean }[];
+  readonly verdict: Heat | null;
+  readonly findings: readonly Finding[];
+}
+
+const sampleBytesMax = 4 * mebibyte;
+const sampleRecordsMax = 50_000;
+const sampledPartitionsMax = 8;
+
+export async function diagnoseTopic(admin: Admin, topic: string, options: SampleOptions): Promise<TopicDiagnosis> {
+  const places = (await partitionsOf(admin, [topic])).sort((one, other) => one.partition - other.partition);
+  const read = async (which: "earliest" | "latest"): Promise<number[]> => {
+    const found = await offsetsByName(admin, places, which);
+    const missing = places.find((place) => !found.has(nameOf(place)));
+    if (missing === undefined) return places.map((place) => found.get(nameOf(place))!);
+    throw new OperationFailure(`${nameOf(missing)} does not respond`, "`blum doctor` shows whether it has a leader");
+  };
+  const before = await read("latest");
+  const startedMs = performance.now();
+  await waitForSample(options);
+  const ends = options.sampleMs === 0 ? before : await read("latest");
+  const seconds = (performance.now() - startedMs) / 1000;
+  const written = ends.map((end, at) => Math.max(0, end - before[at]!));
+  const basis = isFlowing(written) ? "written" : "stored";
+  const counts =
+    basis === "written" ? written : (await read("earliest")).map((first, at) => Math.max(0, ends[at]! - first));
+  const hot = new Set(hotPartitions(counts));
+  const partitions = counts.map((records, partition) => {
+    const perSecond = options.sampleMs === 0 ? null : written[partition]! / seconds;
+    return { partition, records, perSecond, isHot: hot.has(partition) };
+  });
+  const verdict = await readHeat(admin, { topic, counts, ends }, options);
+  const finding = verdict === null ? ok("hot topics", `no partition of ${topic} is hot`) : heatFinding(topic, verdict);
+  return { topic, basis, partitions, verdict, findings: [finding] };
+}
+
+export const isFlowing = (written: readonly number[]): boolean => written.some((count) => count >= hotRecordsMin);
+
+/** For each partition of a topic: how many of its last records are judged, and where it ends. */
+export interface TopicLoad {
+  readonly topic: string;
+  readonly counts: readonly number[];
+  readonly ends: readonly number[];
+}
+
+export async function readHeat(admin: Admin, load: TopicLoad, options: SampleOptions): Promise<Heat | null> {
+  const { counts, ends, topic } = load;
+  if (counts.length < 2) return null;
+  const samples: KeyCounts[] = [];
+  // The hottest partition decides. Without one, several are compared, to find keys that are in two of them.
+  for (const partition of busiestFirst(counts).slice(0, hotPartitions(counts).length > 0 ? 1 : sampledPartitionsMax)) {
+    options.signal?.throwIfAborted();
+    const keys = new KeyCounts(partition, counts.length);
+    if (counts[partition]! > 0)
+      await countKeys(admin, { topic, partition }, ends[partition]!, counts[partition]!, keys);
+    samples.push(keys);
+  }
+  const heat = heatOf(counts, samples);
+  return heat?.kind === "oneKey" && options.isMasked?.(topic) ? { ...heat, key: null } : heat;
+}
+
+/** Counts nothing if the user may not read the topic. */
+async function countKeys(admin: Admin, place: Place, end: number, count: number, keys: KeyCounts): Promise<void> {
+  const read = async (offset: number, bytesMax: number) => {
+    const { batches, error, nextOffset } = (await admin.readLogs([{ ...place, offset, bytesMax }], briefly))[0]!;
+    if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
+    return { batches, nextOffset, bytes: sumOf(batches.map(({ view }) => view.sizeBytes)) };
+  };
+  const probe = await read(end - Math.min(count, 10), 65_536);
+  if (probe.bytes === 0) return;
+  const fitting = Math.ceil((sampleBytesMax / probe.bytes) * sumOf(probe.batches.map(({ view }) => view.recordCount)));
+  let offset = end - Math.min(count, fitting, sampleRecordsMax);
+  for (let left = sampleBytesMax; left > 0 && offset < end; ) {
+    const { batches, bytes, nextOffset } = await read(offset, left);
+    if (nextOffset <= offset) return;
+    for (const batch of batches) {
+      if (batch.mark !== null) continue;
+      for (const cursor = batch.cursor(); cursor.next() && cursor.offset < end; )
+        if (cursor.offset >= offset) keys.add(cursor.key);
+    }
+    left -= bytes;
+    offset = nextOffset;
+  }
+}

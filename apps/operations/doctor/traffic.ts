@@ -1,0 +1,91 @@
+// Picks the topics and groups of a cluster that are worth a diagnosis, within bounds, and returns their findings.
+import type { Admin, ListedGroup } from "@blumfeld/client";
+import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
+import { type GroupSample, isLate, sampleGroups, totalLagOf, waitingIn } from "../diagnosis/group-sample.ts";
+import { heatFinding, hotPartitions } from "../diagnosis/heat.ts";
+import { briefly, nameOf, offsetsByName, type SampleOptions } from "../diagnosis/sampling.ts";
+import { readHeat } from "../diagnosis/topic-diagnosis.ts";
+import { WaitingTimes } from "../diagnosis/waiting-times.ts";
+import { undoGroupPrefix } from "../groups/undo.ts";
+import { type Finding, ok, someOf, warning } from "./finding.ts";
+import type { SeenPartitions } from "./partitions.ts";
+
+/** A smaller partition is not worth a warning, however uneven its topic is. */
+const hotRecordsMin = 5_000;
+const topicsDiagnosedMax = 10;
+const groupsMax = 1_000;
+const groupsAtOnceMax = 100;
+const groupsDiagnosedMax = 20;
+/** A group without members is looked at from this lag on, however young the records are. */
+const unattendedRecordsMin = 1_000;
+const groupsAgedMax = 100;
+const partitionsAgedMax = 10;
+
+export async function checkHotTopics(admin: Admin, seen: SeenPartitions, options: SampleOptions): Promise<Finding[]> {
+  const check = "hot topics";
+  // The keys of Kafka's and the services' own topics are not the user's choice.
+  const topics = seen.wholeTopics.filter(
+    ({ partitions, topic }) => partitions > 1 && !/^_|connect-(cluster-)?(offsets|status)|\.internal$/.test(topic),
+  );
+  const lists = topics.map(({ partitions: length, topic }) =>
+    Array.from({ length }, (_, partition) => ({ topic, partition })),
+  );
+  const firsts = await offsetsByName(admin, lists.flat(), "earliest");
+  const lasts = await offsetsByName(admin, lists.flat(), "latest");
+  const known = lists.filter((places) => places.every((one) => firsts.has(nameOf(one)) && lasts.has(nameOf(one))));
+  const hot = known
+    .map((places) => {
+      const ends = places.map((one) => lasts.get(nameOf(one))!);
+      const counts = places.map((one, at) => ends[at]! - firsts.get(nameOf(one))!);
+      return { topic: places[0]!.topic, counts, ends, most: counts[hotPartitions(counts)[0] ?? -1] ?? 0 };
+    })
+    .filter(({ most }) => most >= hotRecordsMin)
+    .sort((one, other) => other.most - one.most);
+  const findings: Finding[] = [];
+  for (const load of hot.slice(0, topicsDiagnosedMax))
+    findings.push(heatFinding(load.topic, (await readHeat(admin, load, options))!));
+  const more = hot.slice(topicsDiagnosedMax).map(({ topic }) => topic);
+  if (more.length > 0)
+    findings.push(warning(check, `hot partitions are also in ${someOf(more)}`, "`blum topic hot TOPIC` says why"));
+  const left = seen.topicCount - seen.wholeTopics.length + lists.length - known.length;
+  if (left > 0)
+    return [
+      ...findings,
+      ok(check, `${seen.topicCount - left} topics were checked for hot partitions; ${left} were not`),
+    ];
+  return findings.length > 0 ? findings : [ok(check, "no large partition is hot")];
+}
+
+/** Waits for a second sample only if a group seems to be behind. */
+export async function checkGroups(admin: Admin, options: SampleOptions): Promise<Finding[]> {
+  const check = "groups";
+  const all = (await admin.listGroups(briefly)).filter(
+    (one) => !isShareGroup(one) && !one.groupId.startsWith(undoGroupPrefix),
+  );
+  const listed = new Map(all.slice(0, groupsMax).map((one) => [one.groupId, one]));
+  const names = [...listed.keys()];
+  let left = all.length - names.length;
+  const lagging: (GroupSample & { readonly lag: number; readonly hasLost: boolean })[] = [];
+  for (let at = 0; at < names.length; at += groupsAtOnceMax) {
+    for (const sample of await sampleGroups(admin, names.slice(at, at + groupsAtOnceMax))) {
+      const [lag, hasLost] = [totalLagOf(sample.positions), sample.positions.some(({ lost }) => lost > 0)];
+      if (lag > 0 || hasLost) lagging.push({ ...sample, lag, hasLost });
+      else if (sample.error !== null || sample.unknown.length > 0) left++;
+    }
+    left += lagging.sort((one, other) => other.lag - one.lag).splice(groupsAgedMax).length;
+  }
+  const times = new WaitingTimes(admin);
+  const suspects: ListedGroup[] = [];
+  for (const { group, hasLost, positions } of lagging) {
+    const waiting = await waitingIn(times, positions, partitionsAgedMax);
+    const one = listed.get(group)!;
+    if (hasLost || isLate(group, waiting) || (one.state === "Empty" && totalLagOf(waiting) >= unattendedRecordsMin))
+      suspects.push(one);
+  }
+  const more = suspects.splice(groupsDiagnosedMax).map(({ groupId }) => groupId);
+  const diagnoses = suspects.length === 0 ? [] : await diagnoseGroups(admin, suspects, options);
+  const findings = diagnoses.flatMap((one) => one.findings).filter(({ level }) => level !== "ok");
+  if (more.length > 0) findings.push(warning(check, `also behind: ${someOf(more)}`, "`blum group why GROUP` says why"));
+  if (left > 0) return [...findings, ok(check, `${all.length - left} groups were checked; ${left} were not`)];
+  return findings.length > 0 ? findings : [ok(check, "no group is behind")];
+}
