@@ -190,7 +190,7 @@ describe("blum group why", { timeout }, () => {
     await fill("brief", 400, inTurn, { "retention.ms": String(3.5 * hourMs) });
     await admin.alterGroupOffsets("late", offsetsIn("brief", none));
     const { code, out } = await blum("doctor --sample 0");
-    expect(out).toMatch(/✗ retention .*brief-\d that group late has not read in 2 h/);
+    expect(out).toMatch(/✗ retention +in 2 h .*brief-\d that group late has not read/);
     expect(code).toBe(1);
   });
 

@@ -3,7 +3,7 @@ import type { Admin, ListedGroup } from "@blumfeld/client";
 import { shellWord } from "@blumfeld/core/base";
 import { durationText } from "../base/duration-text.ts";
 import { OperationFailure } from "../base/failure.ts";
-import { type Finding, ok, problem, someOf, warning } from "../doctor/finding.ts";
+import { type Finding, ok, problem, someOf, warning } from "../base/finding.ts";
 import { partitionsOf } from "../groups/offsets.ts";
 import { type Cause, causeOf } from "./cause.ts";
 import { adviceOf, levelOf, reasonOf } from "./cause-words.ts";
@@ -243,7 +243,8 @@ async function retentionOf(
     return { leftMs: null, finding: ok("retention", text) };
   }
   const place = read[times.indexOf(leftMs)]!;
-  const text = `retention may delete records of ${nameOf(place)} that group ${group} has not read ${leftMs === 0 ? "at any moment" : `in ${durationText(leftMs)}`}`;
+  const when = leftMs === 0 ? "at any moment" : `in ${durationText(leftMs)}`;
+  const text = `${when}, retention may delete records of ${nameOf(place)} that group ${group} has not read`;
   const nextStep = `raise retention.ms or retention.bytes until it has caught up: \`blum topic alter ${place.topic} --set NAME=VALUE\``;
   return { leftMs, finding: isBehind && leftMs < dayMs ? problem("retention", text, nextStep) : ok("retention", text) };
 }

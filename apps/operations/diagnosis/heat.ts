@@ -1,5 +1,5 @@
 // Decides which partitions of a topic are hot and why, from counts alone, and says it in words.
-import { type Finding, warning } from "../doctor/finding.ts";
+import { type Finding, warning } from "../base/finding.ts";
 import type { KeyCounts } from "./key-counts.ts";
 
 export type Heat = { readonly partition: number; readonly topicShare: number } & (
@@ -84,7 +84,7 @@ function wordsOf(heat: Heat): readonly [text: string, nextStep: string] {
         "give all producers the same partitioner (librdkafka: partitioner=murmur2_random); a key in two partitions has no order",
       ];
     case "manyKeys":
-      return ["they have many keys, of which none stands out", "another number of partitions spreads them anew"];
+      return ["they have many keys, of which none stands out", "another number of partitions spreads them differently"];
     case "unread":
       return ["its keys could not be read", "ask as a user with permission to read the topic"];
   }

@@ -1,6 +1,8 @@
 // What the diagnoses of topics and groups share: their options, the wait between two samples, and offset lookups.
-import { setTimeout as sleep } from "node:timers/promises";
+
 import type { Admin } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { Place } from "../groups/offsets.ts";
 
 export interface SampleOptions {
@@ -21,7 +23,8 @@ export async function waitForSample(options: SampleOptions, look?: () => Promise
   const { onProgress, sampleMs, signal } = options;
   const steps = Math.ceil(sampleMs / 500);
   for (let step = 1; step <= steps; step++) {
-    await sleep(sampleMs / steps, undefined, { signal });
+    await sleep(systemTimers, Math.ceil(sampleMs / steps), signal);
+    signal?.throwIfAborted();
     await onProgress?.((sampleMs * step) / steps);
     await look?.();
   }

@@ -2,7 +2,7 @@
 import type { Admin } from "@blumfeld/client";
 import { mebibyte } from "@blumfeld/core/base";
 import { OperationFailure } from "../base/failure.ts";
-import { type Finding, ok } from "../doctor/finding.ts";
+import { type Finding, ok } from "../base/finding.ts";
 import { type Place, partitionsOf } from "../groups/offsets.ts";
 import { busiestFirst, type Heat, heatFinding, heatOf, hotPartitions, hotRecordsMin, sumOf } from "./heat.ts";
 import { KeyCounts } from "./key-counts.ts";

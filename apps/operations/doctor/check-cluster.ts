@@ -1,9 +1,9 @@
 // Runs all checks of `blum doctor` that need nothing but the cluster itself. The web console shows them too.
 
 import type { Admin } from "@blumfeld/client";
+import { type Finding, problem } from "../base/finding.ts";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
-import { type Finding, problem } from "./finding.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
 import { checkGroups, checkHotTopics } from "./traffic.ts";

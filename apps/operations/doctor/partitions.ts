@@ -1,7 +1,7 @@
 // Finds partitions without a leader, partitions with missing replicas, and transactions that have stayed open for so long that they block consumers.
 import type { Admin, PartitionDescription } from "@blumfeld/client";
+import { type Finding, ok, problem, warning } from "../base/finding.ts";
 import { type BrokerPlace, Spread } from "../cluster/spread.ts";
-import { type Finding, ok, problem, warning } from "./finding.ts";
 
 /** At most this many partitions are checked for open transactions. */
 const partitionsLookedIntoMax = 5000;

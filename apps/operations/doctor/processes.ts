@@ -1,6 +1,6 @@
 // Checks open files and event loops on the brokers' metrics pages, because Kafka's protocol does not report them.
 import { callHttp } from "@blumfeld/host/http";
-import { type Finding, ok, problem, someOf, warning } from "./finding.ts";
+import { type Finding, ok, problem, someOf, warning } from "../base/finding.ts";
 
 const responseMsMax = 10_000;
 const shareMax = 0.8;

@@ -1,5 +1,6 @@
 // Picks the topics and groups of a cluster that are worth a diagnosis, within bounds, and returns their findings.
 import type { Admin, ListedGroup } from "@blumfeld/client";
+import { type Finding, ok, someOf, warning } from "../base/finding.ts";
 import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
 import { type GroupSample, isLate, sampleGroups, totalLagOf, waitingIn } from "../diagnosis/group-sample.ts";
 import { heatFinding, hotPartitions } from "../diagnosis/heat.ts";
@@ -7,7 +8,6 @@ import { briefly, nameOf, offsetsByName, type SampleOptions } from "../diagnosis
 import { readHeat } from "../diagnosis/topic-diagnosis.ts";
 import { WaitingTimes } from "../diagnosis/waiting-times.ts";
 import { undoGroupPrefix } from "../groups/undo.ts";
-import { type Finding, ok, someOf, warning } from "./finding.ts";
 import type { SeenPartitions } from "./partitions.ts";
 
 /** A smaller partition is not worth a warning, however uneven its topic is. */

@@ -27,8 +27,9 @@ export async function listGroups(admin: Admin, brokerIds: readonly number[]): Pr
     brokerIds.map(async (nodeId) => {
       try {
         const answer = await admin.request({ nodeId }, ApiKey.ListGroups, {}, { timeoutMs: answerMsMax });
+        // The balancer's group only elects an instance, and the tab of moves says whether one runs.
         for (const { groupId, groupState: state, groupType: type, protocolType } of answer.groups)
-          if (!groupId.startsWith(hiddenPrefix))
+          if (!groupId.startsWith(hiddenPrefix) && protocolType !== "balancer")
             found.set(groupId, { groupId, protocolType, state, type, brokerId: nodeId });
       } catch (error) {
         last = error;

@@ -15,6 +15,7 @@ const longFiles = [
   "searching",
   "values",
   "groups",
+  "operating",
   "changing",
   "commands",
   "services",
