@@ -54,7 +54,7 @@ export const balancerBugs: readonly ClusterBug[] = [
     name: "racks-ignored",
     what: "the planner takes any broker for as good as another",
     history: history("joins"),
-    plant: () => replaceMethod(Layout, "distance", () => () => 0),
+    plant: () => replaceMethod(Layout, "numberOf", () => () => 0),
   },
   {
     name: "replaced-during-restart",
