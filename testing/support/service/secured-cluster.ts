@@ -107,7 +107,7 @@ function clusterOf<Broker extends { readonly bootstrap: string; close(): Promise
   };
 }
 
-function aclOf(rule: string): Acl {
+export function aclOf(rule: string): Acl {
   const [, permission, user, operation, type, name] = /^(allow|deny) (\S+) (\S+) ([^:]+):?(.*)$/.exec(rule)!;
   const isPrefix = name!.length > 1 && name!.endsWith("*");
   const pattern = {
