@@ -99,6 +99,13 @@ services:
       KSQL_KSQL_STREAMS_STATE_DIR: /var/lib/blumfeld/ksql
     ports: ["127.0.0.1:8088:8088"]
     volumes: [ksql:/var/lib/blumfeld]
+  balancer:
+    <<: *service
+    environment:
+      BALANCER_BOOTSTRAP_SERVERS: *brokers
+      # It only plans until you write `full` here, or run `blum balancer set mode=full`.
+      BALANCER_MODE: advise
+    ports: ["127.0.0.1:8089:8089"]
   console:
     <<: *service
     environment:

@@ -98,9 +98,12 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             - name: CLUSTER_ID
               valueFrom: { configMapKeyRef: { name: blumfeld, key: cluster-id } }
-          # The pod's number gives the node's id; its own name is where clients and nodes reach it.
+          # The pod's number gives the node's id; its own name is where clients and nodes reach it. Its machine
+          # is its rack, so that a partition's replicas are on different machines.
           command:
             - /bin/sh
             - -ec
@@ -108,6 +111,7 @@ spec:
               node=$(( ${POD_NAME##*-} + 1 ))
               { cat /etc/blumfeld/server.properties
                 echo "node.id=$node"
+                echo "broker.rack=$MACHINE"
                 echo "advertised.listeners=PLAINTEXT://$POD_NAME.blumfeld-nodes:9092"
               } > /tmp/server.properties
               blum storage format --config /tmp/server.properties --cluster-id "$CLUSTER_ID" --ignore-formatted
@@ -151,3 +155,53 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 50Gi }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: blumfeld-balancer
+  labels: { app: blumfeld-balancer }
+spec:
+  replicas: 1
+  selector:
+    matchLabels: { app: blumfeld-balancer }
+  template:
+    metadata:
+      labels: { app: blumfeld-balancer }
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "8089"
+    spec:
+      # The variables that Kubernetes sets for Services would look like settings.
+      enableServiceLinks: false
+      securityContext: { runAsNonRoot: true, runAsUser: 10001 }
+      containers:
+        - name: balancer
+          image: blumfeld:0.1.0
+          env:
+            - { name: BALANCER_BOOTSTRAP_SERVERS, value: "blumfeld:9092" }
+            # It only plans until you write `full` here, or run `blum balancer set mode=full`.
+            - { name: BALANCER_MODE, value: advise }
+          ports:
+            - { name: metrics, containerPort: 8089 }
+          startupProbe:
+            httpGet: { path: /live, port: metrics }
+            periodSeconds: 2
+            failureThreshold: 150
+          readinessProbe:
+            httpGet: { path: /health, port: metrics }
+          livenessProbe:
+            httpGet: { path: /live, port: metrics }
+            failureThreshold: 6
+          resources:
+            requests: { cpu: 100m, memory: 256Mi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: temporary, mountPath: /tmp }
+      volumes:
+        - name: temporary
+          emptyDir: {}

@@ -49,3 +49,19 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 12m
         exp_samples: [{ labels: '{alertname="BlumfeldServiceErrors"}', value: 1 }]
+
+  - name: the balancer and the brokers of --cores raise alerts only for lasting trouble
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_balancer_obstacles{job="brief"}', values: 1x30 0x39 }
+      - { series: 'blumfeld_balancer_obstacles{job="lasting"}', values: 1x70 }
+      - { series: 'blumfeld_balancer_moves_total{job="brief", outcome="given_up"}', values: 0 8x69 }
+      - { series: 'blumfeld_balancer_moves_total{job="lasting", outcome="given_up"}', values: 0x10 1x10 2x10 3x10 4x10 }
+      - { series: 'blumfeld_broker_up{job="brief", broker="1001"}', values: 1 0 1x68 }
+      - { series: 'blumfeld_broker_up{job="lasting", broker="1001"}', values: 1 0x69 }
+      - { series: 'nodejs_eventloop_utilization{job="brief", blumfeld_service="broker"}', values: 1x5 0.5x64 }
+      - { series: 'nodejs_eventloop_utilization{job="lasting", blumfeld_service="broker"}', values: 0.9x70 }
+    promql_expr_test:
+      - expr: count by (job) (count_over_time(ALERTS{alertstate="firing"}[2h]))
+        eval_time: 70m
+        exp_samples: [{ labels: '{job="lasting"}', value: 4 }]

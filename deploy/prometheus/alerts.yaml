@@ -13,24 +13,39 @@ groups:
         expr: changes(process_start_time_seconds{blumfeld_service!=""}[30m]) >= 3
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
+          summary: "{{ $labels.blumfeld_service }}{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
           description: "See the end of the log of its last run, and its memory limit."
       - alert: BlumfeldEventLoopBlocked
         expr: avg_over_time(nodejs_eventloop_lag_max_seconds{blumfeld_service!=""}[5m]) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} stalls for more than a second at a time"
+          summary: "{{ $labels.blumfeld_service }}{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} stalls for more than a second at a time"
           description: "Give it a whole core, check the latency of its disk, or add instances."
+      - alert: BlumfeldEventLoopBusy
+        expr: avg_over_time(nodejs_eventloop_utilization{blumfeld_service!=""}[5m]) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.blumfeld_service }}{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} is busy more than 80 % of the time"
+          description: "It uses one core. Add instances or brokers, as with `blum start --cores`, or run `blum cluster balance`."
       - alert: BlumfeldOpenFilesNearLimit
         expr: process_open_fds{blumfeld_service!=""} / process_max_fds > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.blumfeld_service }} on {{ $labels.instance }} uses more than 90 % of its open files"
+          summary: "{{ $labels.blumfeld_service }}{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} uses more than 90 % of its open files"
           description: "Raise the limit, or find the client that leaks connections."
   - name: blumfeld-brokers
     rules:
+      # With --cores, the machine's page responds even if one of its brokers does not.
+      - alert: BlumfeldBrokerDown
+        expr: blumfeld_broker_up == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "broker {{ $labels.broker }} on {{ $labels.instance }} does not respond"
+          description: "See the machine's page /health, and the lines of its log that have this id in the field `broker`."
       - alert: BlumfeldNoActiveController
         expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount{blumfeld_service="broker"}) < 1
         for: 1m
@@ -138,3 +153,17 @@ groups:
         annotations:
           summary: "The ksqlDB query {{ $labels.query }} has failed"
           description: "EXPLAIN with its id shows the error."
+      - alert: BlumfeldBalancerObstructed
+        expr: max by (job) (blumfeld_balancer_obstacles) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The balancer of the cluster {{ $labels.job }} has {{ $value }} findings that no move can fix"
+          description: "`blum cluster moves` lists them, such as a full disk, a hot partition or too few brokers."
+      - alert: BlumfeldBalancerMovesFailing
+        expr: sum by (job) (increase(blumfeld_balancer_moves_total{outcome="given_up"}[15m])) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The balancer of the cluster {{ $labels.job }} keeps giving up moves"
+          description: "`blum cluster moves` and the balancer's log have the reason for each."

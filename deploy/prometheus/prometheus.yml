@@ -14,4 +14,5 @@ scrape_configs:
       - { labels: { blumfeld_service: mqtt }, targets: ["mqtt:1883"] }
       - { labels: { blumfeld_service: sql }, targets: ["sql:8084"] }
       - { labels: { blumfeld_service: ksql }, targets: ["ksql:8088"] }
+      - { labels: { blumfeld_service: balancer }, targets: ["balancer:8089"] }
       - { labels: { blumfeld_service: console }, targets: ["console:8080"] }

@@ -42,5 +42,5 @@ export function setVersion(root: string, next: string): void {
   ]);
   edit("core/base/version.ts", (text) => text.replace(`"${current}"`, `"${next}"`));
   edit("deploy/helm/blumfeld/Chart.yaml", (text) => text.replaceAll(/^(version|appVersion): .*/gm, `$1: ${next}`));
-  edit("deploy/kubernetes/blumfeld.yaml", (text) => text.replace(`blumfeld:${current}`, `blumfeld:${next}`));
+  edit("deploy/kubernetes/blumfeld.yaml", (text) => text.replaceAll(`blumfeld:${current}`, `blumfeld:${next}`));
 }

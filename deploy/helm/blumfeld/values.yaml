@@ -11,7 +11,10 @@ image:
 clusterId: ""
 
 nodes:
+  # An upgrade to a lower count drains the last brokers first.
   count: 3
+  # The count before a change, for tools that render the chart without a cluster. Helm reads it from the cluster instead.
+  previousCount: 0
   # The first nodes are controllers too. Their number cannot change later.
   controllers: 3
   # Settings by Kafka's names. They override the chart's.
@@ -32,6 +35,7 @@ nodes:
 
 racks:
   # Spreads the nodes over zones, and makes each node's zone its broker.rack. Needs the permission to create a ClusterRole.
+  # Otherwise a node's rack is its machine.
   enabled: false
   label: topology.kubernetes.io/zone
 
@@ -43,7 +47,8 @@ tls:
 auth:
   # Logins with SCRAM-SHA-512, and ACLs.
   enabled: true
-  # A Secret with the keys node, token, admin, prometheus and one for each service. Default: random passwords.
+  # A Secret with the keys node, token, admin, prometheus and one for each service but the balancer.
+  # Default: random passwords.
   existingSecret: ""
 
 external:
@@ -74,6 +79,8 @@ services:
   mqtt: { enabled: false }
   sql: { enabled: false, storage: { size: 10Gi } }
   ksql: { enabled: false, storage: { size: 10Gi } }
+  # It only plans until you add `settings: { mode: full }`, or run `blum balancer set mode=full`.
+  balancer: { enabled: true }
   console: { enabled: true }
 
 serviceDefaults:

@@ -3,6 +3,7 @@
 #   ownName: the setting for the name at which its other instances, or its clients, reach one pod
 #   uses: the settings for the addresses of other services
 #   isSingle: its instances would not share their sessions and jobs
+#   user: whom it logs in as, if not as a user with its own name
 registry: { port: 8081, client: kafkastore., listener: "", ownName: host.name, uses: {} }
 connect:
   port: 8083
@@ -18,6 +19,8 @@ ksql:
   client: ""
   listener: listeners.https.
   uses: { registry: ksql.schema.registry.url, connect: ksql.connect.url }
+# Users are created at a cluster's first start, which may have been before there was a balancer.
+balancer: { port: 8089, client: "", listener: listeners.https., user: admin, uses: {} }
 console:
   port: 8080
   client: ""

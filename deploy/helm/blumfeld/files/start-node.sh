@@ -3,7 +3,8 @@
 set -eu
 number=${POD_NAME##*-}
 file=/tmp/server.properties
-rack=$(cat /tmp/rack 2> /dev/null || true)
+# Pods have host names of their own, so only a rack can tell that two share a machine.
+rack=$(cat /tmp/rack 2> /dev/null || echo "${MACHINE-}")
 {
   cat "/etc/blumfeld/node-$number.properties"
   if [ -n "$rack" ]; then echo "broker.rack=$rack"; fi

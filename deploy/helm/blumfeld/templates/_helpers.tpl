@@ -106,6 +106,11 @@ config.providers.directory.class: org.apache.kafka.common.config.provider.Direct
 {{- end }}
 {{- end }}
 
+{{/* The users of the services, with spaces between them. */}}
+{{- define "blumfeld.serviceUsers" -}}
+{{ omit .Values.services "balancer" | keys | sortAlpha | join " " }}
+{{- end }}
+
 {{/* The volumes with the certificate and the passwords. Takes (list ROOT USER); an empty user stands for all. */}}
 {{- define "blumfeld.secretVolumes" -}}
 {{- $root := first . -}}

@@ -34,7 +34,7 @@ ssl.truststore.location: /etc/blumfeld-tls/ca.crt
 {{- if .Values.auth.enabled }}
 {{ include "blumfeld.provider" . }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: User:node;User:admin{{ range keys .Values.services | sortAlpha }};User:{{ . }}{{ end }}
+super.users: User:node;User:admin{{ range include "blumfeld.serviceUsers" . | splitList " " }};User:{{ . }}{{ end }}
 delegation.token.secret.key: ${directory:/etc/blumfeld-auth:token}
 sasl.enabled.mechanisms: SCRAM-SHA-512,PLAIN
 listener.name.clients.sasl.enabled.mechanisms: SCRAM-SHA-512

@@ -14,7 +14,7 @@
 {{- $auth := $root.Values.auth.enabled -}}
 {{- $http := ternary "https" "http" $tls -}}
 listeners: {{ ternary (ternary "mqtts" "mqtt" $tls) $http (eq $part "mqtt") }}://0.0.0.0:{{ include "blumfeld.port" (list $root $service) }}
-{{- range $key, $value := include "blumfeld.client" . | fromYaml }}
+{{- range $key, $value := include "blumfeld.client" (list $root ($service.user | default $part)) | fromYaml }}
 {{ $service.client }}{{ $key }}: {{ toJson $value }}
 {{- end }}
 {{ include "blumfeld.provider" $root }}
@@ -44,6 +44,8 @@ state.dir: /var/lib/blumfeld/jobs
 sql-gateway.catalog.dir: /var/lib/blumfeld/catalog
 {{- else if eq $part "ksql" }}
 ksql.streams.state.dir: /var/lib/blumfeld/state
+{{- else if eq $part "balancer" }}
+mode: advise
 {{- else if eq $part "console" }}
 blumfeld.cluster.label: {{ quote $root.Release.Name }}
 blumfeld.hosts: {{ concat (list "localhost" (printf "%s-console.%s.svc" $name $root.Release.Namespace)) $service.hosts | join "," | quote }}

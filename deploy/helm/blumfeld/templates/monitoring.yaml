@@ -18,7 +18,8 @@ spec:
       {{- if and (ne $part "broker") $.Values.tls.enabled }}
       scheme: https
       tlsConfig:
-        serverName: {{ $name }}-{{ $part }}.{{ $.Release.Namespace }}.svc
+        {{- /* A certificate in tls.existingSecret may be older than the balancer, and lack its name. */}}
+        serverName: {{ $name }}{{ if ne $part "balancer" }}-{{ $part }}{{ end }}.{{ $.Release.Namespace }}.svc
         ca: { secret: { name: {{ include "blumfeld.tlsSecret" $ }}, key: ca.crt } }
       {{- end }}
       {{- if and (ne $part "broker") $.Values.auth.enabled }}

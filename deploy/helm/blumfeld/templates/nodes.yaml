@@ -89,9 +89,10 @@ spec:
           command: [sh, /etc/blumfeld/start-node.sh]
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: MACHINE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
             - { name: CLUSTER_ID, value: {{ .Values.clusterId | default $derivedId | quote }} }
             # Also those of services that are enabled later.
-            - { name: FIRST_USERS, value: admin prometheus {{ keys .Values.services | sortAlpha | join " " }} }
+            - { name: FIRST_USERS, value: admin prometheus {{ include "blumfeld.serviceUsers" . }} }
             # For `kubectl exec POD -- blum …`.
             - { name: BLUM_COMMAND_CONFIG, value: /etc/blumfeld/admin.properties }
             {{- range $nodes.env }}

@@ -10,7 +10,7 @@ metadata:
   labels: {{- include "blumfeld.labels" (list . "broker") | nindent 4 }}
   annotations: { helm.sh/resource-policy: keep }
 data:
-  {{- range concat (list "node" "token" "admin" "prometheus") (keys .Values.services | sortAlpha) }}
+  {{- range concat (list "node" "token" "admin" "prometheus") (include "blumfeld.serviceUsers" . | splitList " ") }}
   {{ . }}: {{ get $old . | default (randAlphaNum 32 | b64enc) }}
   {{- end }}
 {{- end }}

@@ -119,7 +119,7 @@ spec:
             {{- end }}
       volumes:
         - { name: settings, configMap: { name: {{ $name }} } }
-        {{- include "blumfeld.secretVolumes" $own | nindent 8 }}
+        {{- include "blumfeld.secretVolumes" (list $ ($service.user | default $part)) | nindent 8 }}
         {{- if not $service.storage }}
         - { name: data, emptyDir: {} }
         {{- end }}

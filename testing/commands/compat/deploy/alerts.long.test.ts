@@ -7,13 +7,17 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { projectDir } from "../runner/cache.ts";
-import { mustRun } from "../runner/process.ts";
+import { mustRun, run } from "../runner/process.ts";
 import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
 import { composeServices, deployDir } from "./rendered.ts";
 
 const read = (name: string): string => readFileSync(join(deployDir, "prometheus", name), "utf8");
 const containers: Record<string, Container> = {};
 const fired = new Set<string>();
+const targets = volumeWith({ "machine.json": "[]" });
+/** The page of --cores waits 5 s for a broker. */
+const machineJob =
+  "  - { job_name: machine, scrape_interval: 7s, scrape_timeout: 7s, file_sd_configs: [{ files: [/srv/machine.json] }] }\n";
 const smallDisk = volumeWith();
 const shell = (script: string): Promise<string> =>
   containers.console!.shell(`export BLUM_BOOTSTRAP=kafka-1:19092; ${script}`);
@@ -83,10 +87,10 @@ beforeAll(async () => {
   for (const [name, { environment = {} }] of services) containers[name] = new Container({ name, environment });
   for (const [name] of services) await containers[name]!.healthy();
   const settings = volumeWith({
-    "prometheus.yml": read("prometheus.yml").replaceAll("15s", "3s"),
+    "prometheus.yml": read("prometheus.yml").replaceAll("15s", "3s") + machineJob,
     "alerts.yaml": read("alerts.yaml")
       .replaceAll(/^ +for: .*\n/gm, "")
-      .replace('lag_max_seconds{blumfeld_service!=""}[5m]', 'lag_max_seconds{blumfeld_service!=""}[7s]'),
+      .replaceAll(/(nodejs_eventloop_.*)\[5m\]/g, "$1[7s]"),
   });
   await new Container({
     name: "prometheus",
@@ -96,7 +100,7 @@ beforeAll(async () => {
       "--storage.tsdb.path=/tmp/data",
       "--web.listen-address=127.0.0.1:9090",
     ],
-    volumes: { "/opt": process.env.DEPLOY_PROMETHEUS!, "/mnt": settings },
+    volumes: { "/opt": process.env.DEPLOY_PROMETHEUS!, "/mnt": settings, "/srv": targets },
   }).healthy(["curl", "-sSf", "127.0.0.1:9090/-/ready"]);
   await until(async () => expect(await query("up == 1")).toHaveLength(described.length));
 });
@@ -104,7 +108,7 @@ afterAll(removeContainers);
 
 test("a sound cluster has no alert", async () => {
   // Whether the processes stall depends on what else this machine does.
-  await until(async () => expect(await query('ALERTS{alertname!="BlumfeldEventLoopBlocked"}')).toEqual([]));
+  await until(async () => expect(await query('ALERTS{alertname!~"BlumfeldEventLoop.*"}')).toEqual([]));
 });
 
 test("faults of connectors, jobs, queries and their records", async () => {
@@ -165,10 +169,61 @@ test("every query of every dashboard returns something", async () => {
   });
 });
 
+test("a machine with --cores: its page is valid, and alerts name the broker", async () => {
+  const file = `process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\nlog.dirs=/mnt/data
+    controller.quorum.voters=1@machine:9193\nlisteners=PLAINTEXT://machine:9092,CONTROLLER://machine:9193`;
+  const volume = volumeWith({ file });
+  const command = ["start", "--config=/mnt/file", "--cores=2", "--metrics=machine:9400"];
+  const machine = new Container({ name: "machine", command, volumes: { "/mnt": volume } });
+  await machine.healthy(["curl", "-sSf", "machine:9400/health"]);
+  await machine.shell("blum topic create a --partitions 2 -b machine:9092; echo 1 | blum produce a -b machine:9092");
+  const lint = async (host: string): Promise<string[]> => {
+    const { code, output } = await run("sh", [
+      "-c",
+      'curl -sSf "$0":9400/metrics | promtool check metrics',
+      addressOf(host),
+    ]);
+    // 3: the page is valid, but has names that break Prometheus's conventions, as Kafka's do.
+    expect([0, 3], output).toContain(code);
+    return output.split("\n");
+  };
+  expect(await lint("kafka-1")).toEqual(expect.arrayContaining(await lint("machine")));
+  const target = { targets: ["machine:9400"], labels: { blumfeld_service: "broker" } };
+  writeFileSync(join(targets, "machine.json"), JSON.stringify([target]));
+  await until(async () => expect(await query('process_open_fds{job="machine"} / process_max_fds')).toHaveLength(2));
+  expect(await query('ALERTS{job="machine", alertname!~"BlumfeldEventLoop.*"}')).toEqual([]);
+  const pid = Number.parseInt(readFileSync(join(volume, "data-core-1/.lock"), "latin1"), 10);
+  process.kill(pid, "SIGSTOP");
+  await fires("BrokerDown", 'broker="1001"').finally(() => process.kill(pid, "SIGCONT"));
+  writeFileSync(join(targets, "machine.json"), "[]");
+  expect(await machine.stop(), machine.log()).toBe(0);
+});
+
+test("a balancer that has to give moves up, and cannot use a broker", async () => {
+  expect(await shell("blum cluster moves")).toContain("mode advise");
+  await shell(`blum balancer set throttle.bytes.max=100000 interval.ms=1000 load.window.ms=1
+    kafka-topics --bootstrap-server kafka-1:19092 --create --topic lopsided --replica-assignment 1,1,1
+    for n in 0 1 2; do head -c 3000000 /dev/urandom | base64 -w 10000 | blum produce lopsided --partition $n; done
+    blum balancer set mode=full`);
+  await until(async () =>
+    expect(JSON.parse(await shell("blum cluster moves --json")).moves).toContainEqual(
+      expect.objectContaining({ topic: "lopsided" }),
+    ),
+  );
+  await shell("blum topic delete lopsided; blum balancer set mode=advise; blum balancer unset load.window.ms");
+  await fires("BalancerMovesFailing");
+  await shell("blum config alter broker 2 --set 'cordoned.log.dirs=*'");
+  await fires("BalancerObstructed");
+  await shell("blum cluster drain 2 --cancel; blum balancer unset interval.ms");
+});
+
 test("faults of processes", async () => {
   const { mqtt, rest } = containers as Record<"mqtt" | "rest", Container>;
   await fires("EventLoopBlocked", 'blumfeld_service="rest"', () =>
     mustRun("sh", ["-c", 'kill -STOP "$0"; sleep 2; kill -CONT "$0"', String(rest.pid)]),
+  );
+  await fires("EventLoopBusy", 'instance="kafka-1:9400"', () =>
+    shell("curl -sSf --parallel --parallel-max 8 'kafka-1:9400/metrics?[1-500]' > /dev/null"),
   );
   await fires("Restarting", 'blumfeld_service="mqtt"', async () => {
     await mqtt.kill();

@@ -1,10 +1,11 @@
-// Runs what the Helm chart renders: nodes and services with TLS and logins, racks, access from outside, and an upgrade.
+// Runs what the Helm chart renders: nodes and services with TLS and logins, racks, access from outside, an upgrade
+// and scaling.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
 import { type Manifest, Release } from "./pods.ts";
@@ -140,7 +141,7 @@ describe("with TLS and logins", () => {
 
     const endpoints = release.find("PodMonitor", name).spec.podMetricsEndpoints.slice(1);
     expect(endpoints.map(({ tlsConfig }: Manifest) => tlsConfig.serverName)).toEqual(
-      serviceNames.toSorted().map((service) => new URL(urlOf(service)).hostname),
+      serviceNames.toSorted().map((service) => new URL(urlOf(service)).hostname.replace("-balancer", "")),
     );
     const own: Record<string, string> = { connect: 'connector="out', sql: "job_name=", ksql: 'query="CSAS_COPY' };
     for (const service of serviceNames) {
@@ -177,12 +178,53 @@ describe("with TLS and logins", () => {
   });
 });
 
+test("a lower count drains and unregisters the last brokers, and they get replicas again after a higher one", async () => {
+  onTestFinished(removeContainers);
+  const settings = { "offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2 };
+  const chartOf = (count: number, previousCount = 0): string =>
+    renderChart({ nodes: { count, previousCount, controllers: 1, settings } });
+  const release = new Release(chartOf(5));
+  const start = (number: number) => release.start("StatefulSet", `${name}-broker`, number);
+  const hook = async (step: string, from: number, to: number, code = 0): Promise<string> => {
+    const job = await release.withJobsOf(chartOf(to, from)).start("Job", `${name}-${step}`);
+    expect(await job.ended(), job.log()).toBe(code);
+    return job.log();
+  };
+  const nodes = await Promise.all([0, 1, 2, 3, 4].map(start));
+  for (const node of nodes) await release.ready(node);
+  const shell = (script: string) => nodes[0]!.shell(script);
+  const facts = async (): Promise<{ nodeId: number; rack: string; replicaCount: number }[]> =>
+    JSON.parse(await shell("blum cluster nodes --json"));
+  const used = async () => (await facts()).flatMap((one) => (one.replicaCount > 0 ? one.nodeId : [])).toSorted();
+  const balancer = await release.start("StatefulSet", `${name}-balancer`);
+  await until(async () => expect(await shell("blum cluster moves")).toContain("mode advise"));
+  await shell("blum topic create orders --partitions 5; seq 100 | blum produce orders");
+
+  await shell("blum topic create wide --replication-factor 5");
+  expect(await hook("drain", 5, 3, 1)).toContain("cannot be drained: wide-0 needs 5 brokers");
+  // No cordon is left, or the second topic would be refused.
+  await shell("blum topic create wide2 --replication-factor 5; blum topic delete wide wide2");
+
+  expect(await hook("drain", 5, 3)).not.toContain("not cordoned");
+  expect(await used()).toEqual([1, 2, 3]);
+  await Promise.all([hook("remove", 5, 3), ...nodes.slice(3).map((node) => node.stop())]);
+  expect((await facts()).map(({ rack }) => rack).toSorted()).toEqual(["machine-0", "machine-1", "machine-2"]);
+  const read = await shell("blum consume orders --from beginning --count 100");
+  expect(new Set(read.trim().split("\n")).size).toBe(100);
+
+  // The balancer would lift the cordons too, but may be disabled.
+  expect(await balancer.stop(), balancer.log()).toBe(0);
+  await Promise.all([hook("admit", 3, 5), start(3), start(4)]);
+  await shell("blum cluster balance --sample 0 --yes");
+  expect(await used()).toEqual([1, 2, 3, 4, 5]);
+});
+
 test("one node without TLS and logins, with the default services", async () => {
   const release = new Release(
     renderChart({ nodes: { count: 1, controllers: 1 }, tls: { enabled: false }, auth: { enabled: false } }),
   );
   const pods = await Promise.all(
-    ["broker", "registry", "console"].map((part) => release.start("StatefulSet", `${name}-${part}`)),
+    ["broker", "registry", "balancer", "console"].map((part) => release.start("StatefulSet", `${name}-${part}`)),
   );
   for (const pod of pods) await release.ready(pod);
   expect(

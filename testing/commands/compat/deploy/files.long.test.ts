@@ -13,7 +13,13 @@ afterAll(() => rmSync(work, { recursive: true, force: true }));
 const open = { tls: { enabled: false }, auth: { enabled: false } };
 const full = {
   services: { ...allServices, registry: { enabled: true, replicas: 2 } },
-  nodes: { count: 4, antiAffinity: "required", storage: { className: "fast" }, podAnnotations: { a: "b" } },
+  nodes: {
+    count: 4,
+    previousCount: 5,
+    antiAffinity: "required",
+    storage: { className: "fast" },
+    podAnnotations: { a: "b" },
+  },
   racks: { enabled: true },
   external: { enabled: true, hosts: ["a.test", "b.test", "c.test", "192.0.2.1"], annotations: { name: "{host}" } },
   apply: { topics: { orders: { partitions: 6 } } },
@@ -46,6 +52,17 @@ test("settings arrive as they were written, and override the chart's", () => {
     "blumfeld.hosts=",
   ])
     expect(text).toContain(`    ${line}\n`);
+});
+
+test("only a change of the count has hooks, and the balancer needs no user that an older release lacks", () => {
+  const hooksOf = (nodes: object) => renderChart({ nodes }, "--is-upgrade").match(/(?<=helm.sh\/hook: ).*/g);
+  expect([hooksOf({}), hooksOf({ previousCount: 3 })]).toEqual([null, null]);
+  expect(hooksOf({ previousCount: 4 })).toEqual(["pre-upgrade", "post-upgrade"]);
+  expect(hooksOf({ count: 4, previousCount: 3 })).toEqual(["post-upgrade"]);
+  expect(renderChart({})).not.toMatch(/(User:|username="|key: |FIRST_USERS.*)balancer/);
+  expect(renderChart({ services: { balancer: { settings: { mode: "full" } } } })).toContain(" mode=full\n");
+  // The values of an older release, as `helm upgrade --reuse-values` takes them.
+  expect(renderChart({ nodes: { previousCount: null }, services: { balancer: null } })).not.toContain("balancer");
 });
 
 test.each([

@@ -253,3 +253,16 @@ test("the commands of the systemd units start with the settings beside them", as
   for (const each of [...services, broker])
     expect([await each.stop(), each.log()]).toEqual([0, expect.not.stringContaining('"setting"')]);
 });
+
+test("--cores writes only to the systemd unit's folder if log.dirs is a folder in it", async () => {
+  const given = readFileSync(join(deployDir, "systemd/settings/server.properties"), "utf8");
+  const file = `${given.replace(/^log.dirs=.*/m, "$&/data")}blumfeld.cores.port.step=10\n`;
+  const machine = await new Container({
+    name: "machine",
+    command: ["start", "--config=/mnt/file", "--metrics=127.0.0.1:9400", "--cores=2"],
+    volumes: { "/mnt": volumeWith({ file }), "/var/lib/blumfeld": volumeWith() },
+    isReadOnly: true,
+  }).healthy();
+  expect(await machine.shell("ls /var/lib/blumfeld")).toContain("data-core-1");
+  expect(await machine.stop(), machine.log()).toBe(0);
+});

@@ -35,6 +35,12 @@ export class Release {
     }
   }
 
+  /** The Jobs of an upgrade to `text`, which find this release's ConfigMaps and Secrets. */
+  withJobsOf(text: string): Release {
+    const jobs = new Release(text).manifests.filter(({ kind }) => kind === "Job");
+    return new Release([...jobs, ...this.manifests].map((each) => JSON.stringify(each)).join("\n---\n"));
+  }
+
   find(kind: string, name: string): Manifest {
     const found = this.manifests.find((each) => each.kind === kind && each.metadata.name === name);
     expect(found, `${kind} ${name}`).toBeDefined();

@@ -5,7 +5,7 @@ import { projectDir } from "../runner/cache.ts";
 
 export const deployDir = join(projectDir, "deploy");
 export const chartDir = join(deployDir, "helm/blumfeld");
-export const serviceNames = ["registry", "connect", "rest", "mqtt", "sql", "ksql", "console"];
+export const serviceNames = ["registry", "connect", "rest", "mqtt", "sql", "ksql", "balancer", "console"];
 export const allServices = Object.fromEntries(serviceNames.map((name) => [name, { enabled: true }]));
 
 /** The manifests of the release `shop` in the namespace `data`. Throws with helm's message. */
