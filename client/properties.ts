@@ -49,6 +49,8 @@ const clientMapping: Mapping = {
   "metadata.max.age.ms": ["metadataAgeMsMax"],
   "connections.max.idle.ms": ["connectionIdleMsMax"],
   "metadata.recovery.rebootstrap.trigger.ms": ["rebootstrapAfterMs"],
+  "metadata.cluster.check.enable": ["clusterCheck"],
+  "bootstrap.resolve.timeout.ms": ["bootstrapResolveTimeoutMs"],
   "enable.metrics.push": ["metricsPush"],
 };
 
@@ -66,6 +68,8 @@ const producerMapping: Mapping = {
   "delivery.timeout.ms": ["deliveryTimeoutMs"],
   "compression.type": ["compression"],
   "partitioner.adaptive.partitioning.enable": ["partitionerAdaptive"],
+  "partitioner.rack.aware": ["partitionerRackAware"],
+  "client.rack": ["rack"],
   "metadata.max.idle.ms": ["metadataIdleMsMax"],
   "partitioner.class": ["partitioner", partitionerOf],
   "transactional.id": ["transactionalId"],

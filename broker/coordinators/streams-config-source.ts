@@ -1,6 +1,7 @@
 // The settings of streams groups: a group's own values override the node's. They are read at each use, so a dynamic change applies from the next request.
 import { configResourceType } from "@blumfeld/core/controller";
 import type { StreamsConfig } from "@blumfeld/core/coordinator";
+import { listedIn } from "@blumfeld/host/security";
 import type { BrokerParts } from "../parts.ts";
 
 /** The level of the feature streams.version that enables streams groups. */
@@ -16,8 +17,12 @@ export function streamsConfigFrom(parts: Pick<BrokerParts, "cluster" | "metadata
     get memberCountMax() {
       return settings.get("group.streams.max.size");
     },
+    get keepsDescriptions() {
+      return settings.get("group.streams.topology.description.plugin.class") !== null;
+    },
     group(groupId) {
       const own = parts.metadata.image.configs.of(configResourceType.group, groupId);
+      const tags = own.get("streams.rack.aware.assignment.tags");
       const bounded = (name: string, otherwise: number, min: number, max: number): number => {
         const text = own.get(name);
         return text === undefined ? otherwise : Math.min(Math.max(Number(text), min), max);
@@ -47,6 +52,7 @@ export function streamsConfigFrom(parts: Pick<BrokerParts, "cluster" | "metadata
           0,
           Number.MAX_SAFE_INTEGER,
         ),
+        rackTags: tags === undefined ? settings.get("group.streams.rack.aware.assignment.tags") : listedIn(tags),
         standbyReplicaCount: bounded(
           "streams.num.standby.replicas",
           settings.get("group.streams.num.standby.replicas"),

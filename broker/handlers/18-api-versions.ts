@@ -1,4 +1,4 @@
-// ApiVersions, versions 0-4. Offers the APIs that this listener has handlers for, and names the cluster's features. Never sees an unsupported version: the
+// ApiVersions, versions 0-5. Offers the APIs that this listener has handlers for, and names the cluster's features. Never sees an unsupported version: the
 // router answers those in version 0.
 import { type ApiKey, apiVersionsResponse, ErrorCode, type ListenerKind } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
@@ -10,12 +10,15 @@ const clientSoftwareVersion = 3;
 const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
 export function createApiVersionsHandler(
-  parts: Pick<BrokerParts, "metadata" | "cluster" | "config">,
+  parts: Pick<BrokerParts, "metadata" | "cluster" | "clusterId" | "config">,
   table: HandlerTable,
   listener: ListenerKind = "broker",
 ): Handler<typeof ApiKey.ApiVersions> {
   let served: Set<number> | null = null;
   return (request, context) => {
+    // From version 5 on, a client may name the cluster and the broker that it expects: both or neither (KIP-1242).
+    const { clusterId, nodeId } = request;
+    if ((clusterId === null) !== (nodeId === -1)) return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
     if (context.apiVersion >= clientSoftwareVersion) {
       const { clientSoftwareName, clientSoftwareVersion } = request;
       if (!softwarePattern.test(clientSoftwareName) || !softwarePattern.test(clientSoftwareVersion))
@@ -23,6 +26,8 @@ export function createApiVersionsHandler(
       context.connection.clientSoftwareName = clientSoftwareName;
       context.connection.clientSoftwareVersion = clientSoftwareVersion;
     }
+    const isMisrouted = clusterId !== null && (clusterId !== parts.clusterId || nodeId !== parts.config.nodeId);
+    if (isMisrouted && listener === "broker") return { errorCode: ErrorCode.REBOOTSTRAP_REQUIRED, apiKeys: [] };
     served ??= new Set(table.served().map((api) => api.key));
     const offered = served;
     const { features, highestOffset } = parts.metadata.image;

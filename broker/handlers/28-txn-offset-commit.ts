@@ -1,6 +1,6 @@
-// TxnOffsetCommit v0–5: commits offsets as part of a transaction. v3: the member and its generation. From v5 on (transactions v2, KIP-890) this adds the
-// group's partition to the transaction; before, the producer must have added it.
-import { uuidZero } from "@blumfeld/core/base";
+// TxnOffsetCommit v0–6: commits offsets as part of a transaction. v3: the member and its generation. From v5 on (transactions v2, KIP-890) this adds the
+// group's partition to the transaction; before, the producer must have added it. v6: topic ids (KIP-1319).
+import type { Uuid } from "@blumfeld/core/base";
 import { memberErrorOfAppend, type TopicToCommit } from "@blumfeld/core/coordinator";
 import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import {
@@ -20,6 +20,8 @@ type TopicResult = TxnOffsetCommitResponseInit["topics"][number];
 type Parts = TransactionHandlerParts & Pick<BrokerParts, "partitions">;
 type Context = RequestContext<typeof ApiKey.TxnOffsetCommit>;
 
+const topicIdsFrom = 6;
+
 export function createTxnOffsetCommitHandler(parts: Parts): Handler<typeof ApiKey.TxnOffsetCommit> {
   return (request, context) => {
     const all = (errorCode: number): TxnOffsetCommitResponseInit => ({
@@ -32,14 +34,14 @@ export function createTxnOffsetCommitHandler(parts: Parts): Handler<typeof ApiKe
     const topics: TopicToCommit[] = [];
     const refusals: TopicResult[] = [];
     for (const topic of request.topics) {
-      const found = topicForGroups(parts, context, AclOperation.Read, { name: topic.name, topicId: uuidZero }, false);
+      const found = topicForGroups(parts, context, AclOperation.Read, topic, context.apiVersion >= topicIdsFrom);
       if ("errorCode" in found) {
         refusals.push(withError(topic, found.errorCode));
         continue;
       }
       const { known, refused } = knownPartitions(parts, found.name, topic.partitions);
       if (known.length > 0) topics.push({ ...found, partitions: known });
-      if (refused.length > 0) refusals.push({ name: found.name, partitions: refused });
+      if (refused.length > 0) refusals.push({ ...found, partitions: refused });
     }
     if (topics.length === 0) return { throttleTimeMs: 0, topics: answeredTogether(refusals) };
     void verified(parts, request, context).then((errorCode) => {
@@ -106,11 +108,16 @@ function commit(
 }
 
 function withError(
-  topic: { readonly name: string; readonly partitions: readonly Pick<Topic["partitions"][number], "partitionIndex">[] },
+  topic: {
+    readonly name: string;
+    readonly topicId?: Uuid;
+    readonly partitions: readonly Pick<Topic["partitions"][number], "partitionIndex">[];
+  },
   errorCode: number,
 ): TopicResult {
   return {
     name: topic.name,
+    topicId: topic.topicId,
     partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
   };
 }

@@ -1,5 +1,5 @@
-// DeleteGroups v0–2: deletes empty groups of any type with their offsets, and the share state of share groups.
-import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+// DeleteGroups v0–3: deletes empty groups of any type with their offsets, and the share state of share groups. v3: error messages.
+import { type ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import { AclOperation } from "../base/security-interfaces.ts";
 import type { ShareGroupStates } from "../share/share-group-states.ts";
@@ -27,7 +27,10 @@ export function createDeleteGroupsHandler(parts: Parts): Handler<typeof ApiKey.D
     });
     return {
       throttleTimeMs: 0,
-      results: groupIds.map((groupId, index) => ({ groupId, errorCode: errorCodes[index]! })),
+      results: groupIds.map((groupId, index) => {
+        const errorCode = errorCodes[index]!;
+        return { groupId, errorCode, errorMessage: errorCode === ErrorCode.NONE ? null : errorOf(errorCode).message };
+      }),
     };
   };
 }

@@ -1,6 +1,6 @@
-// StreamsGroupHeartbeat v0 (KIP-1071): a member of a streams group joins, shows that it is alive, or leaves. Creates missing internal topics of the topology
-// once the heartbeat is committed, if the principal has the right to. As in Kafka 4.3 there are no static members, no regular expressions for source topics,
-// and no task offsets.
+// StreamsGroupHeartbeat v0–1 (KIP-1071): a member of a streams group joins, shows that it is alive, or leaves. Creates missing internal topics of the topology
+// once the heartbeat is committed, if the principal has the right to. There are no static members and no regular expressions for source topics.
+// Task offsets, which members of version 1 report, are not used, because the assignor gives out no warm-up tasks.
 import {
   refusedStreamsHeartbeat,
   type StreamsAnswer,
@@ -25,6 +25,8 @@ import { type GroupHandlerParts, mayReadGroup } from "./group-rules.ts";
 
 type Parts = GroupHandlerParts & Pick<BrokerParts, "controllerChannel" | "clock" | "logger">;
 
+const taskOffsetIntervalMs = 60_000;
+const acceptableRecoveryLag = 10_000;
 const creationMsMax = 30_000;
 /** After an internal topic could not be created, the members of the group are told so for this many heartbeat intervals. */
 const failureHeartbeats = 3;
@@ -37,7 +39,8 @@ export function createStreamsGroupHeartbeatHandler(parts: Parts): Handler<typeof
     if (!streams.isEnabled) return refusedStreamsHeartbeat(ErrorCode.UNSUPPORTED_VERSION, null);
     if (!mayReadGroup(parts, context, request.groupId))
       return refusedStreamsHeartbeat(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
-    const refusal = refusalOfTopology(parts, context as RequestContext, request) ?? refusalOf(request);
+    const refusal =
+      refusalOfTopology(parts, context as RequestContext, request) ?? refusalOf(request, context.apiVersion);
     if (refusal !== null) return refusal;
     groups.write(
       request.groupId,
@@ -47,11 +50,18 @@ export function createStreamsGroupHeartbeatHandler(parts: Parts): Handler<typeof
         context.answer(
           answer === undefined
             ? refusedStreamsHeartbeat(errorCode, null)
-            : withTopics(parts, creator, context as RequestContext, answer),
+            : inVersion(withTopics(parts, creator, context as RequestContext, answer), context.apiVersion),
         ),
     );
     return answerLater;
   };
+}
+
+/** A member of version 0 fails on a status that it does not know. One of version 1 needs Kafka's defaults for task offsets. */
+function inVersion(response: StreamsGroupHeartbeatResponseInit, version: number): StreamsGroupHeartbeatResponseInit {
+  if (version > 0) return { ...response, taskOffsetIntervalMs, acceptableRecoveryLagLong: acceptableRecoveryLag };
+  const status = response.status?.filter(({ statusCode }) => statusCode !== streamsStatuses.missingClientTags) ?? null;
+  return { ...response, status, topologyDescriptionRequired: false };
 }
 
 function refusalOfTopology(
@@ -68,18 +78,18 @@ function refusalOfTopology(
   return mayDescribeAll ? null : refusedStreamsHeartbeat(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
 }
 
-function refusalOf(request: StreamsGroupHeartbeatRequest): StreamsGroupHeartbeatResponseInit | null {
-  const problem = unsupportedIn(request) ?? problemOf(request);
+function refusalOf(request: StreamsGroupHeartbeatRequest, version: number): StreamsGroupHeartbeatResponseInit | null {
+  const problem = unsupportedIn(request, version) ?? problemOf(request);
   if (problem !== null) return refusedStreamsHeartbeat(ErrorCode.INVALID_REQUEST, problem);
   const ofTopology = request.topology === null ? null : topologyProblem(request.topology);
   return ofTopology === null ? null : refusedStreamsHeartbeat(ErrorCode.STREAMS_INVALID_TOPOLOGY, ofTopology);
 }
 
-function unsupportedIn(request: StreamsGroupHeartbeatRequest): string | null {
+function unsupportedIn(request: StreamsGroupHeartbeatRequest, version: number): string | null {
   if (request.instanceId !== null) return "Static membership is not yet supported.";
-  if (request.taskOffsets !== null) return "TaskOffsets are not supported yet.";
-  if (request.taskEndOffsets !== null) return "TaskEndOffsets are not supported yet.";
-  if ((request.warmupTasks?.length ?? 0) > 0) return "WarmupTasks are not supported yet.";
+  if (version === 0 && request.taskOffsets !== null) return "TaskOffsets are not supported yet.";
+  if (version === 0 && request.taskEndOffsets !== null) return "TaskEndOffsets are not supported yet.";
+  if (version === 0 && (request.warmupTasks?.length ?? 0) > 0) return "WarmupTasks are not supported yet.";
   const hasRegex = request.topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0);
   return hasRegex === true ? "Regular expressions for source topics are not supported yet." : null;
 }

@@ -1,4 +1,4 @@
-// StreamsGroupDescribe v0 (KIP-1071): the state of streams groups, with their topology, members and tasks.
+// StreamsGroupDescribe v0–1 (KIP-1071): the state of streams groups, with their topology, members and tasks.
 import { failedStreamsGroup } from "@blumfeld/core/coordinator";
 import type { ApiKey } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
@@ -12,7 +12,8 @@ export function createStreamsGroupDescribeHandler(
     apiName: "StreamsGroupDescribe",
     topicsHidden: "The described group uses topics that the client is not authorized to describe.",
     isEnabled: () => parts.coordinators.groups.config.streams.isEnabled,
-    describe: (shard, groupId) => shard.administration.describeStreams(groupId),
+    describe: (shard, groupId, request) =>
+      shard.administration.describeStreams(groupId, request.includeTopologyDescription),
     failed: failedStreamsGroup,
     topicsOf: ({ topology }) =>
       (topology?.subtopologies ?? []).flatMap((each) => [

@@ -94,6 +94,7 @@ const someRequests: { [Key in ApiKey]?: RequestInitOf<Key> } = {
   [ApiKey.UpdateFeatures]: { featureUpdates: [{ feature: "group.version", maxVersionLevel: 1 }] },
   [ApiKey.DescribeCluster]: { includeClusterAuthorizedOperations: true },
   [ApiKey.UnregisterBroker]: { brokerId: 77 },
+  [ApiKey.UnregisterController]: { controllerId: 77 },
   [ApiKey.ListConfigResources]: {},
   [ApiKey.DescribeTopicPartitions]: {
     topics: [{ name: "versions" }, { name: "nowhere" }],

@@ -27,6 +27,7 @@ import { createListConfigResourcesHandler } from "./74-list-config-resources.ts"
 import { createDescribeTopicPartitionsHandler } from "./75-describe-topic-partitions.ts";
 import { createAddRaftVoterHandler } from "./80-add-raft-voter.ts";
 import { createRemoveRaftVoterHandler } from "./81-remove-raft-voter.ts";
+import { createUnregisterControllerHandler } from "./94-unregister-controller.ts";
 import type { HandlerTable } from "./handler-table.ts";
 
 export function registerControllerHandlers(table: HandlerTable, parts: BrokerParts): void {
@@ -51,6 +52,7 @@ export function registerControllerHandlers(table: HandlerTable, parts: BrokerPar
   table.add(ApiKey.UpdateFeatures, createUpdateFeaturesHandler(parts));
   table.add(ApiKey.DescribeCluster, createDescribeClusterHandler(parts));
   table.add(ApiKey.UnregisterBroker, createUnregisterBrokerHandler(parts));
+  table.add(ApiKey.UnregisterController, createUnregisterControllerHandler(parts));
   table.add(ApiKey.AllocateProducerIds, createAllocateProducerIdsHandler(parts));
   table.add(ApiKey.ListConfigResources, createListConfigResourcesHandler(parts));
   table.add(ApiKey.DescribeTopicPartitions, createDescribeTopicPartitionsHandler(parts));

@@ -17,6 +17,7 @@ import { createConsumerGroupHeartbeatHandler } from "./68-consumer-group-heartbe
 import { createConsumerGroupDescribeHandler } from "./69-consumer-group-describe.ts";
 import { createStreamsGroupHeartbeatHandler } from "./88-streams-group-heartbeat.ts";
 import { createStreamsGroupDescribeHandler } from "./89-streams-group-describe.ts";
+import { createTopologyDescriptionHandler } from "./93-streams-group-topology-description-update.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import { registerShareHandlers } from "./share-handlers.ts";
 
@@ -40,4 +41,5 @@ export function registerCoordinatorHandlers(table: HandlerTable, parts: BrokerPa
   table.add(ApiKey.ConsumerGroupDescribe, createConsumerGroupDescribeHandler(groupParts));
   table.add(ApiKey.StreamsGroupHeartbeat, createStreamsGroupHeartbeatHandler(groupParts));
   table.add(ApiKey.StreamsGroupDescribe, createStreamsGroupDescribeHandler(groupParts));
+  table.add(ApiKey.StreamsGroupTopologyDescriptionUpdate, createTopologyDescriptionHandler(groupParts));
 }

@@ -11,7 +11,7 @@ interface GroupKind<Group> {
   /** The error message for a client that may not describe one of the group's topics. */
   readonly topicsHidden: string;
   isEnabled(): boolean;
-  describe(shard: GroupShard, groupId: string): Group;
+  describe(shard: GroupShard, groupId: string, request: DescribeRequest): Group;
   failed(groupId: string, errorCode: number, message: string | null): Group;
   topicsOf(group: Group): readonly string[];
 }
@@ -19,6 +19,7 @@ interface GroupKind<Group> {
 interface DescribeRequest {
   readonly groupIds: readonly string[];
   readonly includeAuthorizedOperations: boolean;
+  readonly includeTopologyDescription?: boolean;
 }
 
 export function describeGroupsOfKind<Group extends { readonly groupId: string; readonly errorCode: number }>(
@@ -35,7 +36,7 @@ export function describeGroupsOfKind<Group extends { readonly groupId: string; r
       groups.read(
         groupId,
         apiName,
-        (shard) => describe(shard, groupId),
+        (shard) => describe(shard, groupId, request),
         ({ errorCode, answer }) => done(answer ?? failed(groupId, errorCode, null)),
       );
     });

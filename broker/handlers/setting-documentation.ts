@@ -10,6 +10,7 @@ const topic: Readonly<Record<string, string>> = {
   "compression.zstd.level": "The zstd level for batches that the broker compresses itself.",
   "delete.retention.ms":
     "How long a tombstone stays in a compacted log, so that consumers that started before the deletion still see it.",
+  "errors.deadletterqueue.group.enable": "Whether share groups may write their dead letters to the topic.",
   "file.delete.delay.ms": "How long the files of a deleted segment stay on disk, under another name.",
   "flush.messages":
     "After how many records the log is flushed to disk. By default replication protects the records, not flushing.",
@@ -26,6 +27,7 @@ const topic: Readonly<Record<string, string>> = {
     "How long the records of a topic with tiered storage stay on the broker's own disk; -2 means the value of retention.ms.",
   "max.compaction.lag.ms":
     "The time after which a record is eligible for compaction, even if the log is below min.cleanable.dirty.ratio.",
+  "max.decompressed.message.bytes": "The largest record that the topic accepts in a compressed batch.",
   "max.message.bytes": "The largest batch that the topic accepts, after compression.",
   "message.timestamp.after.max.ms": "How far a record's timestamp may be ahead of the broker's clock.",
   "message.timestamp.before.max.ms": "How far a record's timestamp may be behind the broker's clock.",
@@ -36,6 +38,9 @@ const topic: Readonly<Record<string, string>> = {
   "min.compaction.lag.ms": "The minimum time that a record stays in the log before compaction may remove it.",
   "min.insync.replicas": "How many replicas must be in sync for a produce request with acks=all to be accepted.",
   preallocate: "Whether the file of a new segment is allocated in its full size at once.",
+  "remote.copy.lag.bytes":
+    "A segment is copied to remote storage when this many bytes follow it; -1 means the local retention.",
+  "remote.copy.lag.ms": "A segment is copied to remote storage at this age; -1 means the local retention.",
   "remote.log.copy.disable":
     "Stops copying segments of the topic to remote storage; segments that were copied stay readable.",
   "remote.log.delete.on.disable":

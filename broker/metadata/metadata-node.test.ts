@@ -70,10 +70,10 @@ describe("a new cluster", () => {
     ]);
     const { image } = fixture.node;
     expect(Object.fromEntries(image.features.finalized)).toEqual({
-      "metadata.version": 30,
+      "metadata.version": 33,
       "eligible.leader.replicas.version": 1,
       "group.version": 1,
-      "share.version": 1,
+      "share.version": 2,
       "streams.version": 1,
       "transaction.version": 2,
     });
@@ -284,7 +284,7 @@ describe("a directory that Apache Kafka's storage tool formatted", () => {
 });
 
 test("the unstable metadata.version is refused, unless it is asked for", async () => {
-  const refused = await tryMetadata({ metadataVersion: 31 });
+  const refused = await tryMetadata({ metadataVersion: 34 });
   expect(refused.started).toMatchObject({ kind: "refused", code: "unsupported-feature" });
   expect(refused.started).toMatchObject({ message: expect.stringContaining("unstable.feature.versions.enable=true") });
   const unknown = await tryMetadata({ metadataVersion: 99 });
@@ -292,11 +292,11 @@ test("the unstable metadata.version is refused, unless it is asked for", async (
     message: expect.stringMatching(/metadata\.version=99.*Use a newer release/),
   });
   const allowed = await tryMetadata({
-    metadataVersion: 31,
+    metadataVersion: 34,
     properties: { "unstable.feature.versions.enable": "true" },
   });
   if (allowed.started.kind !== "started") throw new Error(allowed.started.message);
-  expect(allowed.started.node.image.features.metadataVersion).toBe(31);
+  expect(allowed.started.node.image.features.metadataVersion).toBe(34);
   await allowed.started.node.close();
   const again = await tryMetadata({ disk: allowed.disk });
   expect(again.started).toMatchObject({ kind: "refused", code: "unsupported-feature" });

@@ -87,7 +87,7 @@ describe("requests to a node", () => {
     expect(answers.every(({ isCaughtUp }) => isCaughtUp)).toBe(true);
     await beat(to);
     expect(asked.filter((line) => line.includes("control")).map((line) => line.slice(2))).toEqual([
-      "node-1-control ApiVersions v4",
+      "node-1-control ApiVersions v5",
       "node-1-control BrokerHeartbeat v2",
       "node-1-control BrokerHeartbeat v2",
       "node-1-control BrokerHeartbeat v2",
@@ -120,7 +120,7 @@ describe("requests to a node", () => {
     // The failed requests above have not closed the connection: this one can still use it.
     await beat(to);
     expect(asked.map((line) => line.slice("1 node-1-control ".length))).toEqual([
-      ...["ApiVersions v4", "ApiVersions v2", "BrokerHeartbeat v1", "BrokerHeartbeat v0", "BrokerHeartbeat v1"],
+      ...["ApiVersions v5", "ApiVersions v2", "BrokerHeartbeat v1", "BrokerHeartbeat v0", "BrokerHeartbeat v1"],
     ]);
   });
 

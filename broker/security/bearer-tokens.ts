@@ -40,6 +40,8 @@ export function bearerServerOf(
   const isOwn = !("problem" in login) && login.loginModule === oauthLoginModule;
   const tls = isOwn ? providerTls(login.options) : null;
   if (tls !== null && "problem" in tls) return tls;
+  const unverified = unverifiedClaim(settings, text, logger);
+  if (unverified !== null) return unverified;
   const number = (name: string): number => Number(text(name));
   const check = jwtCheck({
     keysUrl,
@@ -55,4 +57,26 @@ export function bearerServerOf(
     scopeClaim: text("sasl.oauthbearer.scope.claim.name") ?? "scope",
   });
   return { create: () => new OauthBearerServer(check) };
+}
+
+/**
+ * Kafka refuses to start without an expected audience and issuer. Earlier releases of Blumfeld did start, so this is a
+ * warning unless the operator has written that the claim must be verified (docs/decisions/0055).
+ */
+function unverifiedClaim(settings: BrokerSettings, text: SettingText, logger: Logger): SecurityProblem | null {
+  const written = [...settings.given.givenTexts()];
+  const allowed = {
+    audience: text("sasl.oauthbearer.allow.unverified.audience"),
+    issuer: text("sasl.oauthbearer.allow.unverified.issuer"),
+  };
+  for (const claim of ["audience", "issuer"] as const) {
+    const setting = `sasl.oauthbearer.expected.${claim}`;
+    const allowance = `sasl.oauthbearer.allow.unverified.${claim}`;
+    if (listedIn(text(setting)).length > 0 || allowed[claim]?.trim().toLowerCase() === "true") continue;
+    const problem = `is not set, so tokens of any ${claim} are valid`;
+    const nextStep = `set it, or set ${allowance}=true`;
+    if (written.some(([name]) => name.endsWith(allowance))) return { setting, problem, nextStep };
+    logger.warn({ setting }, `${setting} ${problem}; ${nextStep}`);
+  }
+  return null;
 }

@@ -146,8 +146,9 @@ export const besideEach: { readonly [Key in ApiKey]?: ErrorResponseBuilder<Key> 
   }),
   28: (request, errorCode) => ({
     throttleTimeMs,
-    topics: request.topics.map(({ name, partitions }) => ({
+    topics: request.topics.map(({ name, topicId, partitions }) => ({
       name,
+      topicId,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
     })),
   }),

@@ -157,6 +157,8 @@ const atTheTop: { readonly [Key in ApiKey]?: ErrorResponseBuilder<Key> } = {
   }),
   91: (_, errorCode, errorMessage) => ({ throttleTimeMs, errorCode, errorMessage, responses: [] }),
   92: (_, errorCode, errorMessage) => ({ throttleTimeMs, errorCode, errorMessage, responses: [] }),
+  93: (_, errorCode, errorMessage) => ({ throttleTimeMs, errorCode, errorMessage }),
+  94: (_, errorCode, errorMessage) => ({ throttleTimeMs, errorCode, errorMessage }),
 };
 
 /** Builds the response to a request that failed as a whole. Null if the API has no response with an error: then the connection is closed. */

@@ -7,7 +7,13 @@
 // still have been written. So the leader first waits until the topic shows whether it has been written.
 import type { Clock, Counter, Logger, Random, Uuid } from "@blumfeld/core/base";
 import { randomUuid } from "@blumfeld/core/base";
-import { type ClosedSegment, checkClosedSegment, closedSegmentFiles, closedSegments } from "@blumfeld/core/log";
+import {
+  type ClosedSegment,
+  checkClosedSegment,
+  closedSegmentFiles,
+  closedSegments,
+  isCopyDue,
+} from "@blumfeld/core/log";
 import {
   type RemoteFileSuffix,
   type RemoteSegment,
@@ -70,7 +76,7 @@ export class SegmentCopier {
     const { endOffset } = remote.chain(log.localLogStartOffset, log.leaderEpochs);
     for (const closed of closedSegments(log, endOffset, log.lastStableOffset, segmentsPerRoundMax)) {
       if (closed.endOffset <= endOffset) continue;
-      if (signal.aborted) return;
+      if (signal.aborted || !isCopyDue(log, closed, this.parts.clock.wallMs())) return;
       await this.copySegment(partition, closed, signal);
     }
   }

@@ -229,6 +229,11 @@ export class Admin implements AsyncDisposable {
     return nodes.unregisterBroker(this.#calls, brokerId, options);
   }
 
+  /** Removes the registration of a controller that has left the quorum for good. Needs metadata.version 4.4-IV2. */
+  unregisterController(controllerId: number, options: CallOptions = {}): Promise<void> {
+    return nodes.unregisterController(this.#calls, controllerId, options);
+  }
+
   /** Creates a delegation token: a temporary secret for logging in with its owner's permissions. */
   createToken(token: tokens.NewToken = {}, options: CallOptions = {}): Promise<tokens.DelegationToken> {
     return tokens.createToken(this.#calls, token, options);

@@ -327,7 +327,11 @@ export function deleteGroups(
     groupIds.map(async (groupId) => {
       try {
         await calls.coordinator("group", groupId, ApiKey.DeleteGroups, { groupsNames: [groupId] }, options, (all) =>
-          throwCode(all.results[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, `group ${groupId}`),
+          throwCode(
+            all.results[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+            `group ${groupId}`,
+            all.results[0]?.errorMessage,
+          ),
         );
         return { groupId, error: null };
       } catch (error) {

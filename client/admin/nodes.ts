@@ -43,3 +43,13 @@ export async function unregisterBroker(calls: AdminCalls, brokerId: number, opti
     throwCode(whole.errorCode, `unregister broker ${brokerId}`, whole.errorMessage),
   );
 }
+
+export async function unregisterController(
+  calls: AdminCalls,
+  controllerId: number,
+  options: CallOptions,
+): Promise<void> {
+  await calls.any(ApiKey.UnregisterController, { controllerId }, options, (whole) =>
+    throwCode(whole.errorCode, `unregister controller ${controllerId}`, whole.errorMessage),
+  );
+}

@@ -36,6 +36,8 @@ export interface StreamsGroupDescription extends ItemResult {
   /** The subtopologies of the Kafka Streams program; null until a member has sent the topology. */
   readonly subtopologies: readonly Subtopology[] | null;
   readonly members: readonly StreamsGroupMember[];
+  /** The name of the group's assignor; null before Kafka 4.4. */
+  readonly assignor?: string | null;
 }
 
 /** Describes these streams groups with their members. Resolves with the results in the order of `groupIds`. */
@@ -76,6 +78,7 @@ async function describeStreamsGroup(
     topologyEpoch: group.topology?.epoch ?? -1,
     coordinatorId: await calls.cluster.coordinator("group", groupId),
     error: null,
+    assignor: group.assignorName,
     subtopologies: group.topology?.subtopologies?.map(subtopologyOf) ?? null,
     members: group.members.map((member) => ({
       memberId: member.memberId,

@@ -178,6 +178,9 @@ export const nextSteps: Readonly<Record<ErrorName, string>> = {
   STREAMS_INVALID_TOPOLOGY: "Correct the topology as described in the message.",
   STREAMS_INVALID_TOPOLOGY_EPOCH: "Start all instances of the program in the same version.",
   STREAMS_TOPOLOGY_FENCED: "Start this instance in the version that the other instances have.",
+  GROUP_DELETION_FAILED: "Look for the cause in the coordinator's log, then delete the group again.",
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: "The application keeps running; only tools cannot show its topology.",
+  CONTROLLER_ID_NOT_REGISTERED: "Check the controller's id; it may be unregistered already.",
   SHARE_SESSION_LIMIT_REACHED:
     "Close share consumers that are not needed, or raise the brokers' group.share.max.share.sessions.",
 };

@@ -37,7 +37,7 @@ describe("versions", () => {
       return { answer: { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: offered }, version: 0 };
     };
     const connection = await open();
-    expect(asked).toEqual([4, 2]);
+    expect(asked).toEqual([5, 2]);
     expect(connection.isReady).toBe(true);
   });
 

@@ -20,6 +20,7 @@ import {
   apiOf,
   decodeCorrelationId,
   decodeResponseFrame,
+  ErrorCode,
   encodeRequestFrame,
   type RequestInitOf,
   type ResponseOf,
@@ -30,7 +31,7 @@ import { connectionChannel, loggerOfClient, requestChannel } from "../base/diagn
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { BrokerAddress } from "./addresses.ts";
 import type { ClientContext } from "./context.ts";
-import { answerFromVersion, requestInVersion } from "./older-versions.ts";
+import { answerFromVersion, requestInVersion, versionMaxOf } from "./older-versions.ts";
 import { loginStep, strangerError } from "./strangers.ts";
 
 export interface RequestOptions {
@@ -114,6 +115,8 @@ export class BrokerConnection {
   onThrottled: (throttleTimeMs: number) => void = () => {};
   /** Called for each request that waits for an answer. */
   onWaiting: () => void = () => {};
+  /** The cluster and node that the broker must confirm before the connection is ready (KIP-1242). */
+  expected: { readonly clusterId: string; readonly nodeId: number } | null = null;
   readonly #context: ClientContext;
   readonly #writer = new ByteWriter(512);
   readonly #inFlight: InFlight[] = [];
@@ -255,7 +258,10 @@ export class BrokerConnection {
       return this.#renew().then(() => this.request(key, body, options));
     try {
       const { versionExact } = options;
-      const version = versionExact === undefined ? this.#versionFor(key, options) : this.#exactly(key, versionExact);
+      const version =
+        versionExact === undefined
+          ? this.#versionFor(key, options, versionMaxOf(key, body))
+          : this.#exactly(key, versionExact);
       return this.#send(key, body, version, options);
     } catch (error) {
       return Promise.reject(error);
@@ -280,19 +286,30 @@ export class BrokerConnection {
 
   async #negotiate(): Promise<void> {
     const newest = apiOf(ApiKey.ApiVersions).latestStableVersion;
-    const body = { clientSoftwareName: "blumfeld", clientSoftwareVersion: this.#context.softwareVersion };
+    const body = {
+      clientSoftwareName: "blumfeld",
+      clientSoftwareVersion: this.#context.softwareVersion,
+      ...this.expected,
+    };
     let answer = await this.#send(ApiKey.ApiVersions, body, newest, {});
     if (answer.body.errorCode === errorUnsupportedVersion) {
       const offered = answer.body.apiKeys.find((api) => api.apiKey === ApiKey.ApiVersions);
       const version = Math.min(offered?.maxVersion ?? 0, newest);
       answer = await this.#send(ApiKey.ApiVersions, body, version, {});
     }
+    if (answer.body.errorCode === ErrorCode.REBOOTSTRAP_REQUIRED) {
+      const { host, port } = this.address;
+      const message = `${host}:${port} is not broker ${this.expected?.nodeId} of cluster ${this.expected?.clusterId}`;
+      throw clientError("REBOOTSTRAP_REQUIRED", message, undefined, true, "Check the brokers' advertised.listeners.");
+    }
     if (answer.body.errorCode !== 0) throw errorFromCode(answer.body.errorCode, "ApiVersions");
     this.apiVersions = answer.body;
     this.versions = new Map(answer.body.apiKeys.map((api) => [api.apiKey, api]));
   }
 
-  #versionFor(key: ApiKey, { versionMax = 0x7fff, versionMin = 0 }: RequestOptions): number {
+  #versionFor(key: ApiKey, options: RequestOptions, bodyVersionMax = 0x7fff): number {
+    const { versionMin = 0 } = options;
+    const versionMax = Math.min(options.versionMax ?? bodyVersionMax, bodyVersionMax);
     const facts = apiOf(key);
     const offered = this.versions.get(key);
     const version = Math.min(offered?.maxVersion ?? -1, facts.latestStableVersion, versionMax);

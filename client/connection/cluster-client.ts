@@ -69,7 +69,14 @@ export class ClusterClient {
       metrics: options.metricsPush === false ? null : metrics,
     };
     const watch = this.#silenceWatch();
-    this.pool = new ConnectionPool(this.context, () => watch.arm());
+    this.pool = new ConnectionPool(this.context, () => watch.arm(), {
+      clusterId: () => (options.clusterCheck === false ? null : this.metadata.clusterId),
+      onMisrouted: ({ message }) => {
+        this.context.logger.warn({ error: message }, "the client connects to the bootstrap addresses again");
+        this.metadata.forgetBrokers();
+        this.metadata.requestRefresh();
+      },
+    });
     this.metadata = new Metadata(this.context, metadataOptions, (question) => this.#askMetadata(question));
     this.metadata.onUpdate(() => this.pool.retain(this.#addresses()));
   }
@@ -149,6 +156,7 @@ export class ClusterClient {
   ): Promise<ResponseOf<Key>> {
     const { signal, timeoutMs = this.context.options.requestTimeoutMs } = options;
     const startMs = this.context.clock.monotonicMs();
+    let isUnresolved = this.metadata.clusterId === null;
     let failure: unknown;
     for (const candidate of this.#candidates()) {
       signal?.throwIfAborted();
@@ -157,6 +165,7 @@ export class ClusterClient {
         connection = await this.pool.connect(candidate.node, candidate.address, "main", signal, timeoutMs);
       } catch (error) {
         if (this.#closed || signal?.aborted === true) throw error;
+        isUnresolved &&= isLookupFailure(error);
         failure = error;
         continue;
       }
@@ -165,6 +174,7 @@ export class ClusterClient {
       return answer.body;
     }
     this.#rebootstrapWhenDue(startMs);
+    if (isUnresolved) this.#throwIfResolveTimedOut(failure);
     throw (
       failure ?? clientError("NETWORK_EXCEPTION", "the cluster's metadata contains no broker to send the request to")
     );
@@ -313,9 +323,10 @@ export class ClusterClient {
       return { node, address, rank: isSilent ? rank + 1e9 : rank, tie: random.uint32() };
     });
     all.sort((a, b) => a.rank - b.rank || a.tie - b.tie);
+    const knewBrokers = this.metadata.brokers.size > 0;
     yield* all;
     // No broker of the metadata could be reached, so try the bootstrap addresses.
-    if (this.metadata.brokers.size > 0) yield* this.#bootstrap();
+    if (knewBrokers) yield* this.#bootstrap();
   }
 
   #addresses(): Map<string, BrokerAddress> {
@@ -323,6 +334,15 @@ export class ClusterClient {
     for (const broker of this.metadata.brokers.values()) addresses.set(String(broker.nodeId), broker);
     if (addresses.size === 0) for (const { node, address } of this.#bootstrap()) addresses.set(node, address);
     return addresses;
+  }
+
+  #throwIfResolveTimedOut(failure: unknown): void {
+    const { bootstrapResolveTimeoutMs: timeoutMs, bootstrapServers } = this.context.options;
+    const nowMs = this.context.clock.monotonicMs();
+    if (timeoutMs === 0 || nowMs - (this.#unansweredSinceMs ?? nowMs) < timeoutMs) return;
+    const hosts = bootstrapServers.map(({ host }) => host).join(", ");
+    const message = `bootstrapServers: ${hosts} did not resolve within bootstrapResolveTimeoutMs=${timeoutMs}`;
+    throw clientError("CLIENT_INVALID_OPTION", message, failure, false, "Check the host names and the DNS.");
   }
 
   #bootstrap(): Candidate[] {
@@ -344,4 +364,9 @@ export class ClusterClient {
     this.#unansweredSinceMs = null;
     this.metadata.forgetBrokers();
   }
+}
+
+function isLookupFailure(error: unknown): boolean {
+  const code = (error as { readonly cause?: { readonly code?: unknown } }).cause?.code;
+  return code === "ENOTFOUND" || code === "EAI_AGAIN";
 }

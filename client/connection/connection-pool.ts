@@ -6,7 +6,7 @@
 // not ready. Only the coordinator lane is throttled separately, as in Kafka's client: a consumer that fetches too much must not miss its heartbeats.
 
 import { backoffMs, clientBackoffMs, unlessAborted } from "@blumfeld/core/base";
-import { clientError } from "../base/errors.ts";
+import { clientError, KafkaError } from "../base/errors.ts";
 import { isOtherFormLeft } from "../security/sasl.ts";
 import type { BrokerAddress } from "./addresses.ts";
 import { BrokerConnection } from "./broker-connection.ts";
@@ -24,6 +24,12 @@ interface Slot {
   notBeforeMs: number;
 }
 
+/** Lets brokers confirm that they are the ones that the metadata names (KIP-1242). */
+interface ClusterCheck {
+  clusterId(): string | null;
+  onMisrouted(error: KafkaError): void;
+}
+
 export class ConnectionPool {
   readonly #context: ClientContext;
   readonly #slots = new Map<string, Slot>();
@@ -32,10 +38,12 @@ export class ConnectionPool {
   readonly #onWaiting: () => void;
   /** For each broker that throttles this client, by its address: the time when it reads requests again. */
   readonly #throttledUntilMs = new Map<string, number>();
+  readonly #check: ClusterCheck | null;
   #closed = false;
 
   /** `onWaiting` is called whenever a connection begins to wait for its broker. */
-  constructor(context: ClientContext, onWaiting: () => void = () => {}) {
+  constructor(context: ClientContext, onWaiting: () => void = () => {}, check: ClusterCheck | null = null) {
+    this.#check = check;
     this.#onWaiting = onWaiting;
     this.#context = context;
   }
@@ -183,6 +191,9 @@ export class ConnectionPool {
       };
       const onCreated = (created: BrokerConnection): void => {
         this.#connections.set(created, slot);
+        const clusterId = this.#check?.clusterId() ?? null;
+        const { nodeId = -1 } = slot.address;
+        if (clusterId !== null && nodeId >= 0) created.expected = { clusterId, nodeId };
         created.onWaiting = this.#onWaiting;
         created.onThrottled = (throttleTimeMs) => this.#throttle(slot.address, laneOf(slot), throttleTimeMs);
       };
@@ -203,6 +214,7 @@ export class ConnectionPool {
       return connection;
     } catch (error) {
       this.#failed(slot);
+      if (error instanceof KafkaError && error.code === "REBOOTSTRAP_REQUIRED") this.#check?.onMisrouted(error);
       throw error;
     }
   }

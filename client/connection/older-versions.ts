@@ -195,3 +195,10 @@ function theOnly<Item>(items: readonly Item[] | undefined, api: string, why: str
 function tooOld(api: string, why: string) {
   return clientError("UNSUPPORTED_VERSION", `${api}: brokers of Kafka ${why}`);
 }
+
+/** The last version that can express the request, if a later one cannot: TxnOffsetCommit 6 needs the id of each topic. */
+export function versionMaxOf(key: ApiKey, body: RequestInitOf<ApiKey>): number | undefined {
+  if (key !== ApiKey.TxnOffsetCommit) return undefined;
+  const { topics } = body as RequestInitOf<typeof ApiKey.TxnOffsetCommit>;
+  return topics.some(({ topicId = uuidZero }) => topicId === uuidZero) ? 5 : undefined;
+}

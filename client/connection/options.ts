@@ -43,6 +43,13 @@ export interface ClientOptions {
    * Default 300,000.
    */
   readonly rebootstrapAfterMs?: number;
+  /**
+   * Whether a broker is asked to confirm its cluster and node id on each new connection.
+   * If they differ, the client starts again from `bootstrapServers` (KIP-1242). Default true.
+   */
+  readonly clusterCheck?: boolean;
+  /** Calls fail without retries once the names in `bootstrapServers` have not resolved for this long. Default 0: each call retries until its own timeout. */
+  readonly bootstrapResolveTimeoutMs?: number;
   /** The largest answer accepted from a broker. Default 100 MiB. */
   readonly responseBytesMax?: number;
   /** Whether to send this client's metrics to its own cluster, if the cluster's operator asks for them (KIP-714, enable.metrics.push). Default true. */
@@ -74,6 +81,8 @@ const clientOptionNames: Readonly<Record<keyof ClientOptions, true>> = {
   metadataAgeMsMax: true,
   connectionIdleMsMax: true,
   rebootstrapAfterMs: true,
+  clusterCheck: true,
+  bootstrapResolveTimeoutMs: true,
   responseBytesMax: true,
   metricsPush: true,
   logger: true,
@@ -121,6 +130,7 @@ export interface ResolvedClientOptions {
   readonly metadataAgeMsMax: number;
   readonly connectionIdleMsMax: number;
   readonly rebootstrapAfterMs: number;
+  readonly bootstrapResolveTimeoutMs: number;
   readonly responseBytesMax: number;
 }
 
@@ -164,6 +174,7 @@ export function resolveClientOptions(options: ClientOptions): ResolvedClientOpti
     metadataAgeMsMax: number("metadataAgeMsMax", 300_000),
     connectionIdleMsMax: number("connectionIdleMsMax", 540_000, 1),
     rebootstrapAfterMs: number("rebootstrapAfterMs", 300_000),
+    bootstrapResolveTimeoutMs: number("bootstrapResolveTimeoutMs", 0),
     responseBytesMax: number("responseBytesMax", limits.requestBytesMax, 1024),
   };
 }

@@ -439,8 +439,11 @@ export class Accumulator {
   }
 
   #loadOf(topic: TopicState, partition: number): PartitionLoad {
+    const leaderId = topic.info!.partitions[partition]?.leaderId ?? -1;
+    const { preferredRack } = this.#options;
     return {
-      hasLeader: (topic.info!.partitions[partition]?.leaderId ?? -1) >= 0,
+      hasLeader: leaderId >= 0,
+      isNear: preferredRack !== null && this.#metadata.brokers.get(leaderId)?.rack === preferredRack,
       queueLength: topic.queues[partition]?.waiting.length ?? 0,
     };
   }

@@ -48,6 +48,10 @@ export interface ProducerOptions extends ClientOptions {
   readonly interceptors?: readonly ProducerInterceptor[];
   /** Whether records without a key prefer partitions with short queues (KIP-794). Default true. */
   readonly partitionerAdaptive?: boolean;
+  /** Whether records without a key go to partitions whose leader is in `rack`, as long as there is one. Default false. */
+  readonly partitionerRackAware?: boolean;
+  /** The rack in which this producer runs, as in the brokers' `broker.rack`. */
+  readonly rack?: string;
   /** Whether the brokers may create a missing topic; their `auto.create.topics.enable` must allow it too. Default true. */
   readonly allowAutoTopicCreation?: boolean;
   /** The metadata of a topic is no longer refreshed after this long without a record for it. Default 300,000. */
@@ -76,6 +80,8 @@ const producerOptionNames: Readonly<Record<Exclude<keyof ProducerOptions, keyof 
   partitioner: true,
   interceptors: true,
   partitionerAdaptive: true,
+  partitionerRackAware: true,
+  rack: true,
   metadataIdleMsMax: true,
   allowAutoTopicCreation: true,
   transactionalId: true,
@@ -107,6 +113,7 @@ export interface ResolvedProducerOptions {
   readonly compressedLaterBytesMin: number;
   readonly partitioner: "default" | "round-robin" | Partitioner;
   readonly partitionerAdaptive: boolean;
+  readonly preferredRack: string | null;
   readonly metadataIdleMsMax: number;
   readonly transaction: TransactionOptions | null;
   /** Whether batches are marked as part of a transaction. */
@@ -217,8 +224,18 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
     compressedLaterBytesMin: options.ports?.timers === undefined ? compressedLaterBytesMin : Number.POSITIVE_INFINITY,
     partitioner: options.partitioner ?? "default",
     partitionerAdaptive: options.partitionerAdaptive ?? true,
+    preferredRack: preferredRackOf(options),
     metadataIdleMsMax: checkedNumber("metadataIdleMsMax", options.metadataIdleMsMax, 300_000, 0),
     transaction,
     isTransactional: transaction !== null,
   };
+}
+
+function preferredRackOf({
+  partitionerRackAware,
+  rack = "",
+}: Pick<ProducerOptions, "partitionerRackAware" | "rack">): string | null {
+  if (partitionerRackAware !== true) return null;
+  if (rack.trim() !== "") return rack;
+  throw clientError("CLIENT_INVALID_OPTION", "partitionerRackAware needs the producer's rack; set rack (client.rack)");
 }

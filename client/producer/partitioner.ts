@@ -33,6 +33,8 @@ export function partitionOf(key: string | Uint8Array, partitionCount: number): n
 export interface PartitionLoad {
   /** Whether the partition has a leader to send to. */
   readonly hasLeader: boolean;
+  /** Whether the leader is in the producer's rack. If any partition's is, only those are chosen. */
+  readonly isNear?: boolean;
   /** The number of batches that wait to be sent to the partition. The adaptive choice prefers partitions with few of them. */
   readonly queueLength: number;
 }
@@ -84,9 +86,16 @@ export class StickyPartition {
     const candidates: number[] = [];
     const queues: number[] = [];
     let longest = 0;
+    let hasNear = false;
     for (let partition = 0; partition < partitionCount; partition++) {
       const load = loadOf(partition);
-      if (!load.hasLeader) continue;
+      if (!load.hasLeader || (hasNear && load.isNear !== true)) continue;
+      if (load.isNear === true && !hasNear) {
+        hasNear = true;
+        candidates.length = 0;
+        queues.length = 0;
+        longest = 0;
+      }
       candidates.push(partition);
       queues.push(load.queueLength);
       longest = Math.max(longest, load.queueLength);

@@ -30,3 +30,22 @@ export function isSameAddress(one: string, other: string): boolean {
   const bytes = ipAddressBytes(one);
   return bytes !== null && ipAddressBytes(other)?.equals(bytes) === true;
 }
+
+/** The subnet of a text in CIDR notation, such as `10.0.0.0/8` or `2001:db8::/32`; null if the text is not one. */
+export function parseSubnet(text: string): { readonly bytes: Buffer; readonly bitCount: number } | null {
+  const [, address = "", bits] = /^([\d.]+|[\da-f:]+)\/(\d{1,3})$/i.exec(text) ?? [];
+  const bytes = bits === undefined ? null : ipAddressBytes(address);
+  return bytes === null || Number(bits) > bytes.length * 8 ? null : { bytes, bitCount: Number(bits) };
+}
+
+/** Whether the address is in the subnet, whose first and last addresses count too. False if either text is invalid. */
+export function isInSubnet(address: string, cidr: string): boolean {
+  const subnet = parseSubnet(cidr);
+  if (subnet === null) return false;
+  const bytes = ipAddressBytes(address);
+  if (bytes?.length !== subnet.bytes.length) return false;
+  return bytes.every((byte, at) => {
+    const freeBits = Math.min(Math.max((at + 1) * 8 - subnet.bitCount, 0), 8);
+    return (byte ^ subnet.bytes[at]!) >> freeBits === 0;
+  });
+}

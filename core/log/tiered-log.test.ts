@@ -2,7 +2,14 @@ import { FaultyDisk } from "@blumfeld/host/simulated";
 import { asClient, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import type { Offset } from "../model/index.ts";
-import { closedSegmentFiles, closedSegments, type LogConfig, localBytesFrom, type PartitionLog } from "./index.ts";
+import {
+  closedSegmentFiles,
+  closedSegments,
+  isCopyDue,
+  type LogConfig,
+  localBytesFrom,
+  type PartitionLog,
+} from "./index.ts";
 
 const at = (offset: number): Offset => offset as Offset;
 const tiered: Partial<LogConfig> = { remoteStorageEnable: true, segmentBytes: 200, fileDeleteDelayMs: 0 };
@@ -131,4 +138,17 @@ test("a log that goes on behind remote storage knows its start and epochs, also 
   log.close();
   const offsets = { recoveryPoint: at(70), logStartOffset: at(20), highWatermark: at(70) };
   expect(ends(world.load({ hadCleanShutdown: true, ...offsets }))).toEqual([20, 70, 70, 4]);
+});
+
+test.each([
+  [{}, 6],
+  [{ remoteCopyLagMs: 1000 }, 6],
+  [{ remoteCopyLagMs: 1001 }, 0],
+  [{ remoteCopyLagMs: 1001, remoteCopyLagBytes: 2 * plainBatch(2).length }, 4],
+  [{ remoteCopyLagMs: -1, localRetentionMs: 5000, localRetentionBytes: 1 }, 5],
+  [{ remoteCopyLagMs: -1, retentionMs: -1 }, 6],
+])("with %o, %i segments are due for a copy after a second", (config, count) => {
+  const log = fill(logWorld({ ...tiered, ...config }));
+  const closed = closedSegments(log, at(0), log.logEndOffset, 10);
+  expect(closed.filter((one) => isCopyDue(log, one, one.largestTimestamp + 1000))).toHaveLength(count);
 });

@@ -5,6 +5,7 @@ import { batchLastOffset, type LeaderEpoch, type Offset } from "../model/index.t
 import { encodeLeaderEpochs, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
 import type { LogState } from "./log-state.ts";
 import type { PartitionLog } from "./partition-log.ts";
+import { localRetention } from "./retention/log-retention.ts";
 import type { Segment } from "./segment/segment.ts";
 import { checkBatches, readLater } from "./segment/segment-reader.ts";
 
@@ -64,6 +65,20 @@ export function closedSegments(log: PartitionLog, from: Offset, upTo: Offset, co
     });
   }
   return found;
+}
+
+/** Whether the segment has reached remote.copy.lag.ms or remote.copy.lag.bytes. If neither is a limit, it is due at once. */
+export function isCopyDue(log: PartitionLog, closed: ClosedSegment, nowMs: number): boolean {
+  const { config, segments } = log.forCleaner;
+  const { retentionBytes, retentionMs } = localRetention(config);
+  const lagMs = config.remoteCopyLagMs === -1 ? retentionMs : config.remoteCopyLagMs;
+  const lagBytes = config.remoteCopyLagBytes === -1 ? retentionBytes : config.remoteCopyLagBytes;
+  if (lagMs === 0 || (lagMs < 0 && lagBytes < 0)) return true;
+  // A timestamp in the future must not hold back this segment and all later ones.
+  const ageMs = nowMs - closed.largestTimestamp;
+  if (lagMs > 0 && (ageMs < 0 || ageMs >= lagMs)) return true;
+  const newer = segments.filter(({ baseOffset }) => baseOffset > closed.baseOffset);
+  return lagBytes >= 0 && newer.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) >= lagBytes;
 }
 
 /** Returns the files of a closed segment; null if the segment no longer exists. Throws DiskError if the disk fails. */

@@ -1,4 +1,4 @@
-// Compares the ApiVersions response byte for byte with the responses of Kafka 4.3's broker and controller.
+// Compares the ApiVersions response byte for byte with the responses of Kafka 4.4's broker and controller.
 
 import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";

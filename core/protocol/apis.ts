@@ -1,4 +1,4 @@
-// Every API of Kafka 4.3 by its key: its versions, headers and codecs, with their types.
+// Every API of Kafka 4.4 by its key: its versions, headers and codecs, with their types.
 import type { ByteReader, ByteWriter } from "../base/index.ts";
 import { type ApiFacts, ApiKey, type ApiMessages, apiFacts } from "./generated/apis.ts";
 

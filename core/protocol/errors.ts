@@ -146,6 +146,9 @@ const rows = [
   [131, "STREAMS_INVALID_TOPOLOGY_EPOCH", false, "the topology epoch is invalid"],
   [132, "STREAMS_TOPOLOGY_FENCED", false, "the topology epoch is older than the group's"],
   [133, "SHARE_SESSION_LIMIT_REACHED", true, "the server has reached its maximum number of share sessions"],
+  [134, "GROUP_DELETION_FAILED", false, "the group could not be deleted"],
+  [135, "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED", false, "the description of the topology could not be stored"],
+  [136, "CONTROLLER_ID_NOT_REGISTERED", false, "no controller with this id is registered"],
 ] as const;
 
 type Row = (typeof rows)[number];

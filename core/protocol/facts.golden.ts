@@ -1,4 +1,4 @@
-// Compares core/protocol's tables of APIs and errors, and the choice of a record's partition, with data read from Kafka 4.3's classes.
+// Compares core/protocol's tables of APIs and errors, and the choice of a record's partition, with data read from Kafka 4.4's classes.
 
 import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
@@ -10,7 +10,7 @@ function rowsOf(file: string): string[][] {
     .map((row) => row.split("\t"));
 }
 
-describe("facts of Kafka 4.3", () => {
+describe("facts of Kafka 4.4", () => {
   test.skipIf(missingGolden("protocol/errors.tsv"))("errors", () => {
     expect(errorRows.map(({ code, name, retriable }) => [String(code), name, String(retriable)])).toEqual(
       rowsOf("errors.tsv").map((row) => row.slice(0, 3)),

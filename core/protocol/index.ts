@@ -1,4 +1,4 @@
-// Kafka 4.3's protocol: types and codecs of every API, record and internal message, generated from the declarations in messages/; frames and headers; the error
+// Kafka 4.4's protocol: types and codecs of every API, record and internal message, generated from the declarations in messages/; frames and headers; the error
 // table. Only translates between bytes and objects; what a request causes is decided elsewhere. A decoded message has views of the buffer from which it was
 // read; an encoded one has the record buffers that were passed in.
 //

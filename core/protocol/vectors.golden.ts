@@ -2,6 +2,7 @@
 // to. Decoding the bytes must give the same value, and encoding the value the same bytes.
 
 import { goldenObjects, isOwnGolden, missingGolden } from "@blumfeld/testing/golden";
+import { ownFieldName } from "@blumfeld/testing/support/field-names.ts";
 import { describe, expect, test } from "vitest";
 import { ByteReader, ByteWriter } from "../base/index.ts";
 import * as protocol from "./index.ts";
@@ -20,7 +21,7 @@ type Decode = (reader: ByteReader, version: number) => Record<string, unknown>;
 type Encode = (writer: ByteWriter, message: unknown, version: number) => void;
 
 const exported = protocol as unknown as Record<string, unknown>;
-const vectorCount = 2184;
+const vectorCount = 2232;
 
 /** Converts a value of the JSON test data, which has int64 and bytes as text, to the type that the decoded value has, so that the two can be compared. */
 function typed(json: Json, decoded: unknown): unknown {
@@ -64,7 +65,10 @@ describe.skipIf(missingGolden(recording))("vectors of Kafka's codecs", () => {
       encode(writer, message, version);
       return writer.finishContiguous().toString("hex");
     };
-    for (const { version, hex, value } of byName.get(name)!) {
+    for (const { version, hex, value: recorded } of byName.get(name)!) {
+      const value = Object.fromEntries(
+        Object.entries(recorded as object).map(([field, json]) => [ownFieldName(name, version, field), json]),
+      );
       const reader = new ByteReader(Buffer.from(hex, "hex"));
       const decoded = decode(reader, version);
       expect(reader.rest).toBe(0);

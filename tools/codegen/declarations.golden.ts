@@ -1,6 +1,7 @@
-// Compares this project's declarations of Kafka's messages with facts taken from Kafka 4.3's own definitions, for every version of every message.
+// Compares this project's declarations of Kafka's messages with facts taken from Kafka 4.4's own definitions, for every version of every message.
 
 import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
+import { ownFieldName } from "@blumfeld/testing/support/field-names.ts";
 import { describe, expect, test } from "vitest";
 import { readDeclarations } from "./main.ts";
 import {
@@ -96,7 +97,10 @@ function describeFact(fact: Fact, trees: readonly FactTree[], version: number, i
   for (const { field, fields } of trees) {
     if (!inVersions(field.versions, version)) continue;
     const type = field.type.replace("[]", "");
-    const words = [field.name.charAt(0).toLowerCase() + field.name.slice(1), /^[A-Z]/.test(type) ? "struct" : type];
+    const words = [
+      ownFieldName(fact.name, version, field.name.charAt(0).toLowerCase() + field.name.slice(1)),
+      /^[A-Z]/.test(type) ? "struct" : type,
+    ];
     if (field.type.startsWith("[]")) words.push("array");
     if (flexibleMessage && field.attributes.get("flexible") !== "none") words.push("flexible");
     if (inVersions(versionsOf(field.attributes.get("nullable")), version)) words.push("null");

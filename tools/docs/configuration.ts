@@ -13,7 +13,7 @@ import {
 
 const opening = `# Settings
 
-Generated from the declarations in \`core/model/settings\` by \`npm run codegen\`. Names, types, defaults and bounds are Apache Kafka 4.3's, so
+Generated from the declarations in \`core/model/settings\` by \`npm run codegen\`. Names, types, defaults and bounds are Apache Kafka 4.4's, so
 a \`server.properties\` carries over. What Blumfeld does with each stands in the last column:
 
 - **yes**: it acts on it.

@@ -9,7 +9,7 @@ import { exitCode } from "@blumfeld/terminal/io";
 import { Command, Option } from "commander";
 
 /** The version of Kafka whose tools these commands reproduce. */
-const kafkaVersion = "4.3.0";
+const kafkaVersion = "4.4.0";
 
 export interface KafkaToolFlags {
   readonly bootstrapServer?: string;

@@ -133,7 +133,7 @@ test("controllers are asked themselves", async () => {
 });
 
 test("what can be told without a cluster", async () => {
-  expect(await tool("kafka-topics", "--version")).toMatch(/^4\.3\.0 /);
+  expect(await tool("kafka-topics", "--version")).toMatch(/^4\.4\.0 /);
   const regex = ["kafka-consumer-groups", "--validate-regex"] as const;
   expect(await tool(...regex, "a.*b")).toBe("The regular expression `a.*b` is valid.\n");
   expect(await tool(...regex, "(a|b")).toMatch(/^The regular expression `\(a\|b` is invalid: /);

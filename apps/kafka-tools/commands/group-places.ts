@@ -44,18 +44,18 @@ export function withTimes(command: Command): Command {
     .option("--to-earliest", "reset to the first record")
     .option("--to-latest", "reset to the end")
     .option("--to-datetime <time>", "reset to the first record at or after this time, such as 2026-01-31T08:00:00.000")
+    .option("--to-current", "reset to the committed offsets")
+    .option("--to-offset <offset>", "reset to this offset")
+    .option("--from-file <file>", "reset to the offsets in a file with lines of topic,partition,offset")
+    .option("--export", "print the new offsets as lines for --from-file")
     .option("--execute", "do it")
     .option("--dry-run", "only show the new offsets");
 }
 
 export function withOffsets(command: Command): Command {
   return withTimes(command)
-    .option("--to-current", "reset to the committed offsets")
-    .option("--to-offset <offset>", "reset to this offset")
     .option("--by-duration <PnDTnHnMnS>", "reset to the first record of this last period, such as PT1H30M")
-    .option("--shift-by <records>", "move by this many records: forwards, or backwards if negative")
-    .option("--from-file <file>", "reset to the offsets in a file with lines of topic,partition,offset")
-    .option("--export", "print the new offsets as lines for --from-file");
+    .option("--shift-by <records>", "move by this many records: forwards, or backwards if negative");
 }
 
 /** The partitions that `--topic` selects: `orders:0,1` names two. Without `--topic`, all partitions with a committed offset. */

@@ -9,11 +9,11 @@ import { withAdmin } from "./client-properties.ts";
 
 export function createKafkaBrokerApiVersionsCommand(io: CliIo): Command {
   return kafkaTool("kafka-broker-api-versions", "Retrieve broker version information.").action(
-    (flags: KafkaToolFlags) => run(io, flags),
+    (flags: KafkaToolFlags) => printApiVersions(io, flags),
   );
 }
 
-async function run(io: CliIo, flags: KafkaToolFlags): Promise<void> {
+export async function printApiVersions(io: CliIo, flags: KafkaToolFlags): Promise<void> {
   await withAdmin(io, flags, async (admin) => {
     const { nodes } = await admin.describeCluster();
     for (const { host, isFenced, nodeId, port, rack } of nodes) {

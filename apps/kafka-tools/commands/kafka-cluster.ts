@@ -1,10 +1,11 @@
-// `kafka-cluster`: shows the cluster's id and endpoints, and unregisters brokers that will not return.
+// `kafka-cluster`: shows the cluster's id and endpoints, and unregisters nodes that will not return.
 
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { type KafkaToolFlags, padded, withBootstrap, withController, withOlderName } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
+import { printApiVersions } from "./kafka-broker-api-versions.ts";
 
 export function createKafkaClusterCommand(io: CliIo): Command {
   const tool = new Command("kafka-cluster").description("The Kafka cluster tool.");
@@ -21,6 +22,16 @@ export function createKafkaClusterCommand(io: CliIo): Command {
       await withAdmin(io, flags, (admin) => admin.unregisterBroker(id));
       io.out(`Broker ${id} is no longer registered.\n`);
     });
+  withAddresses(tool.command("unregister-controller").description("Unregister a controller."))
+    .requiredOption("-i, --id <id>", "the controller's id")
+    .action(async (flags: KafkaToolFlags & { readonly id: string }) => {
+      const id = parseWhole("--id", flags.id, 0);
+      await withAdmin(io, flags, (admin) => admin.unregisterController(id));
+      io.out(`Controller ${id} is no longer registered.\n`);
+    });
+  withAddresses(tool.command("api-versions").description("List the API versions of each node.")).action(
+    (flags: KafkaToolFlags) => printApiVersions(io, flags),
+  );
   withAddresses(tool.command("list-endpoints").description("List endpoints."))
     .option("--include-fenced-brokers", "include fenced brokers")
     .action((flags: KafkaToolFlags & { readonly includeFencedBrokers?: boolean }) => endpoints(io, flags));

@@ -58,6 +58,7 @@ export function createKafkaMetadataQuorumCommand(io: CliIo): Command {
       "the id of the controller's metadata log directory; `describe --replication` shows it",
     )
     .option("--dry-run", "only show the new offsets")
+    .option("--unregister", "also remove its registration from the cluster's metadata")
     .action((flags: RemoveFlags) => removeController(io, tool.opts<KafkaToolFlags>(), flags));
   return tool;
 }
@@ -65,6 +66,7 @@ export function createKafkaMetadataQuorumCommand(io: CliIo): Command {
 interface RemoveFlags {
   readonly controllerId: string;
   readonly controllerDirectoryId: string;
+  readonly unregister?: boolean;
   readonly dryRun?: boolean;
 }
 
@@ -117,6 +119,9 @@ async function removeController(io: CliIo, flags: KafkaToolFlags, given: RemoveF
   if (given.dryRun !== true) await withAdmin(io, flags, (admin) => admin.removeVoter({ nodeId, directoryId }));
   const verb = given.dryRun === true ? "DRY RUN of removing " : "Removed";
   io.out(`${verb} KRaft controller ${nodeId} with directory id ${directoryId}\n`);
+  if (given.unregister !== true) return;
+  if (given.dryRun !== true) await withAdmin(io, flags, (admin) => admin.unregisterController(nodeId));
+  io.out(`${given.dryRun === true ? "DRY RUN of unregistering" : "Unregistered"} KRaft controller ${nodeId}\n`);
 }
 
 function statusText(clusterId: string, quorum: QuorumDescription): string {

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Producer, producerOptionsFromProperties, type Transaction } from "@blumfeld/client";
-import { sleep } from "@blumfeld/core/base";
+import { seededRandom, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { asUsage } from "@blumfeld/terminal/connection/connection";
 import { collect, parseWhole } from "@blumfeld/terminal/connection/flags";
@@ -24,6 +24,9 @@ interface PerfFlags extends ClientFlags {
   readonly payloadFile?: string;
   readonly payloadDelimiter: string;
   readonly payloadMonotonic?: boolean;
+  readonly keyDistribution: string;
+  readonly recordKeyRange?: string;
+  readonly randomSeed: string;
   readonly transactionalId?: string;
   readonly transactionDurationMs?: string;
   readonly printMetrics?: boolean;
@@ -44,6 +47,9 @@ export function createKafkaProducerPerfTestCommand(io: CliIo): Command {
     .option("--payload-file <file>", "records from a file, drawn at random")
     .option("--payload-delimiter <text>", "what parts them there", "\\n")
     .option("--payload-monotonic", "numbers that go up")
+    .option("--key-distribution <kind>", "none: no keys; range: each key in turn; random", "none")
+    .option("--record-key-range <count>", "the keys are the numbers from 0 to below this one")
+    .option("--random-seed <seed>", "the seed of random keys and payloads", "0")
     .option("--command-property <name=value...>", "producer settings by their Java names", collect, [])
     .option("--transactional-id <id>", "write in transactions of this producer (default with a duration: a new one)")
     .option("--transaction-duration-ms <ms>", `so long each takes (default with an id: ${transactionMsDefault})`)
@@ -60,7 +66,11 @@ async function run(io: CliIo, flags: PerfFlags): Promise<void> {
   const throughput = Number(required(flags.throughput, "throughput"));
   if (!Number.isFinite(throughput) || throughput === 0)
     throw usageFailure(`--throughput ${flags.throughput} is neither a number of records nor -1`);
-  const payload = payloadsOf(flags);
+  if (!/^-?\d+$/.test(flags.randomSeed)) throw usageFailure(`--random-seed ${flags.randomSeed} is not an integer`);
+  const random = seededRandom(Number(BigInt.asUintN(32, BigInt(flags.randomSeed))));
+  const below = (bound: number): number => Math.floor(random.fraction() * bound);
+  const payload = payloadsOf(flags, below);
+  const key = keysOf(flags, below);
   const properties = clientProperties(io, flags, "producer", { "transactional.id": flags.transactionalId });
   if (flags.transactionDurationMs !== undefined)
     properties["transactional.id"] ??= `performance-producer-${randomUUID()}`;
@@ -80,7 +90,7 @@ async function run(io: CliIo, flags: PerfFlags): Promise<void> {
   try {
     const transactions = transactionMs === null ? null : new TimedTransactions(producer, transactionMs);
     if (transactions !== null) await producer.initTransactions();
-    await sendAll(producer, transactions, topic, count, throughput, payload, report);
+    await sendAll(producer, transactions, topic, count, throughput, payload, key, report);
   } finally {
     await producer.close();
   }
@@ -123,6 +133,7 @@ async function sendAll(
   count: number,
   throughput: number,
   payload: (index: number) => Uint8Array,
+  key: (index: number) => string | null,
   report: Report,
 ): Promise<void> {
   let unconfirmed = 0;
@@ -137,7 +148,7 @@ async function sendAll(
       wake?.();
     };
     if (transactions !== null) await transactions.next();
-    producer.send({ topic, value }).then(
+    producer.send({ topic, key: key(index), value }).then(
       () => {
         report.add(index, value.length, performance.now() - sentMs);
         settled();
@@ -158,7 +169,18 @@ async function sendAll(
   await (transactions === null ? producer.flush() : transactions.end());
 }
 
-function payloadsOf(flags: PerfFlags): (index: number) => Uint8Array {
+function keysOf(
+  { keyDistribution, recordKeyRange }: PerfFlags,
+  below: (bound: number) => number,
+): (index: number) => string | null {
+  if (keyDistribution === "none" && recordKeyRange === undefined) return () => null;
+  if (keyDistribution !== "range" && keyDistribution !== "random")
+    throw usageFailure(`--key-distribution ${keyDistribution}: records with keys need range or random`);
+  const count = parseWhole("--record-key-range", required(recordKeyRange, "record-key-range"), 1);
+  return (index) => String(keyDistribution === "range" ? index % count : below(count));
+}
+
+function payloadsOf(flags: PerfFlags, below: (bound: number) => number): (index: number) => Uint8Array {
   const given = [flags.recordSize, flags.payloadFile, flags.payloadMonotonic].filter((one) => one !== undefined);
   if (given.length !== 1)
     throw usageFailure("Exactly one of --record-size, --payload-file and --payload-monotonic is required");
@@ -167,10 +189,10 @@ function payloadsOf(flags: PerfFlags): (index: number) => Uint8Array {
     const lines = readFileSync(flags.payloadFile, "utf8").split(readEscapes(flags.payloadDelimiter));
     const payloads = lines.filter((line) => line !== "").map((line) => Buffer.from(line));
     if (payloads.length === 0) throw new CliFailure(`${flags.payloadFile} is empty`);
-    return () => payloads[Math.floor(Math.random() * payloads.length)]!;
+    return () => payloads[below(payloads.length)]!;
   }
   const bytes = parseWhole("--record-size", flags.recordSize!, 1);
-  const letters = Buffer.from(Array.from({ length: bytes }, () => 65 + Math.floor(Math.random() * 26)));
+  const letters = Buffer.from(Array.from({ length: bytes }, () => 65 + below(26)));
   return () => letters;
 }
 

@@ -8,7 +8,16 @@ import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
 import { withAdmin } from "./client-properties.ts";
-import { aimOf, type ResetFlags, requireOneReset, scopeOf, withScope, withTimes } from "./group-places.ts";
+import {
+  aimOf,
+  offsetLines,
+  placesInFile,
+  type ResetFlags,
+  requireOneReset,
+  scopeOf,
+  withScope,
+  withTimes,
+} from "./group-places.ts";
 import { table } from "./kafka-consumer-groups.ts";
 
 interface ShareFlags extends KafkaToolFlags, ResetFlags {
@@ -50,7 +59,7 @@ async function run(io: CliIo, flags: ShareFlags): Promise<void> {
       if (action === "describe") await describe(io, admin, group, flags);
       else if (action === "delete") await admin.deleteShareGroup(group.groupId);
       else if (action === "delete-offsets") await deleteOffsets(io, admin, group.groupId, flags);
-      else await reset(io, admin, group, flags);
+      else await reset(io, admin, group, flags, groupIds);
     }
     const names = groupIds.map((groupId) => `'${groupId}'`).join(", ");
     if (action === "delete") io.out(`Deletion of requested share groups (${names}) was successful.\n`);
@@ -113,7 +122,13 @@ async function deleteOffsets(io: CliIo, admin: Admin, groupId: string, { topic }
   if (failed !== undefined) throw failed.error!;
 }
 
-async function reset(io: CliIo, admin: Admin, group: ShareGroupDescription, flags: ShareFlags): Promise<void> {
+async function reset(
+  io: CliIo,
+  admin: Admin,
+  group: ShareGroupDescription,
+  flags: ShareFlags,
+  groupIds: readonly string[],
+): Promise<void> {
   requireOneReset(flags);
   const { groupId, members, state } = group;
   if (members.length > 0)
@@ -121,13 +136,19 @@ async function reset(io: CliIo, admin: Admin, group: ShareGroupDescription, flag
       `Share group '${groupId}' is not empty: its state is ${state}`,
       "stop the group's members first",
     );
-  const places = await scopeOf(admin, flags, await admin.describeShareGroupOffsets(groupId));
-  const moved = await planOffsets(admin, places, aimOf(flags, new Map()));
+  const current = await admin.describeShareGroupOffsets(groupId);
+  const started = current.filter(({ startOffset }) => startOffset >= 0);
+  const starts = new Map(started.map(({ partition, startOffset, topic }) => [`${topic}-${partition}`, startOffset]));
+  const moved =
+    flags.fromFile === undefined
+      ? await planOffsets(admin, await scopeOf(admin, flags, current), aimOf(flags, starts))
+      : (await placesInFile(admin, flags.fromFile, groupIds)).get(groupId)!;
   if (flags.execute === true) {
     const offsets = moved.map(({ offset, partition, topic }) => ({ topic, partition, startOffset: offset }));
     for (const { error } of await admin.alterShareGroupOffsets(groupId, offsets)) if (error !== null) throw error;
   }
   const rows = [...moved].sort(byPartition).map(({ offset, partition, topic }) => [groupId, topic, partition, offset]);
+  if (flags.export === true) return io.out(offsetLines(rows, groupIds.length));
   const widthOf = (title: string): number => (title === "PARTITION" ? 10 : title === "NEW-OFFSET" ? 0 : 15);
   table(io, ["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"], rows, widthOf, growing);
 }

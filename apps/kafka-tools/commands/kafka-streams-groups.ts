@@ -20,6 +20,7 @@ import {
 } from "./group-places.ts";
 import { table } from "./kafka-consumer-groups.ts";
 import { describeMembers, describeOffsets, describeState } from "./streams-group-text.ts";
+import { topologyText } from "./topology-text.ts";
 
 interface StreamsFlags extends KafkaToolFlags, ResetFlags {
   readonly group: readonly string[];
@@ -27,6 +28,7 @@ interface StreamsFlags extends KafkaToolFlags, ResetFlags {
   readonly members?: boolean;
   readonly offsets?: boolean;
   readonly state?: string | true;
+  readonly topology?: boolean;
   readonly verbose?: boolean;
   readonly inputTopic: readonly string[];
   readonly allInputTopics?: boolean;
@@ -46,6 +48,7 @@ export function createKafkaStreamsGroupsCommand(io: CliIo): Command {
     .option("--members", "with --describe: show the members and their tasks")
     .option("--offsets", "with --describe: show offsets and lag (default)")
     .option("--state [states]", "with --describe or --list: show the state, or only groups in these states")
+    .option("--topology", "with --describe: show the processors and stores, if the brokers keep descriptions")
     .option("--verbose", "more columns")
     .option("--input-topic <topic[:0,1]>", "an input topic, or some of its partitions; may be repeated", collect, [])
     .option("--all-input-topics", "all input topics of the group")
@@ -76,7 +79,8 @@ async function run(io: CliIo, flags: StreamsFlags): Promise<void> {
     if (action === "reset-offsets") return reset(io, admin, groups, flags);
     for (const group of groups) {
       const isVerbose = flags.verbose === true;
-      if (flags.members === true) describeMembers(io, group, isVerbose);
+      if (flags.topology === true) io.out(await topologyText(admin, group));
+      else if (flags.members === true) describeMembers(io, group, isVerbose);
       else if (flags.state !== undefined) await describeState(io, admin, group, isVerbose);
       else await describeOffsets(io, admin, group, isVerbose);
     }

@@ -1,4 +1,5 @@
 // `kafka-verifiable-consumer`: a group member that reports everything that happens to it as JSON.
+import { setTimeout as sleep } from "node:timers/promises";
 import { Consumer, consumerOptionsFromProperties, type Message, type TopicPartitionInput } from "@blumfeld/client";
 import { asUsage } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
@@ -16,6 +17,7 @@ interface VerifiableFlags extends KafkaToolFlags {
   readonly groupInstanceId?: string;
   readonly maxMessages: string;
   readonly sessionTimeout?: string;
+  readonly closeTimeout: string;
   readonly verbose?: boolean;
   readonly enableAutocommit?: boolean;
   readonly resetPolicy: string;
@@ -31,6 +33,7 @@ export function createKafkaVerifiableConsumerCommand(io: CliIo): Command {
     .option("--group-instance-id <id>", "the id of a static member")
     .option("--max-messages <count>", "the number of messages after which the command ends; -1: it does not end", "-1")
     .option("--session-timeout <ms>", "the session timeout, for the classic protocol")
+    .option("--close-timeout <ms>", "how long to wait for the consumer to close", "30000")
     .option("--verbose", "print each message")
     .option("--enable-autocommit", "commit every 5 s instead of after each poll")
     .option(
@@ -46,6 +49,7 @@ export function createKafkaVerifiableConsumerCommand(io: CliIo): Command {
 
 async function run(io: CliIo, flags: VerifiableFlags): Promise<void> {
   const topic = required(flags.topic, "topic");
+  const closeMs = parseWhole("--close-timeout", flags.closeTimeout, 0);
   const countMax =
     Number(flags.maxMessages) < 0 ? Number.POSITIVE_INFINITY : parseWhole("--max-messages", flags.maxMessages, 0);
   const groupProtocol = flags.groupProtocol.toLowerCase();
@@ -94,7 +98,7 @@ async function run(io: CliIo, flags: VerifiableFlags): Promise<void> {
   } catch (error) {
     if (!stop.signal.aborted) throw error;
   } finally {
-    await consumer.close();
+    await Promise.race([consumer.close(), sleep(Math.min(closeMs, 0x7fff_ffff), undefined, { ref: false })]);
     stopListening();
   }
   event(io, "shutdown_complete");

@@ -19,6 +19,7 @@ interface VerifiableShareFlags extends KafkaToolFlags {
   readonly maxMessages: string;
   readonly verbose?: boolean;
   readonly acknowledgementMode: string;
+  readonly ackPattern?: string;
   readonly offsetResetStrategy?: string;
 }
 
@@ -35,6 +36,7 @@ export function createKafkaVerifiableShareConsumerCommand(io: CliIo): Command {
       "--offset-reset-strategy <strategy>",
       "where the group starts: earliest or latest; stored as a setting of the group",
     )
+    .option("--ack-pattern <types>", "a cycle of accept, release, reject and renew, from which each offset takes one")
     .action((flags: VerifiableShareFlags) => run(io, flags));
 }
 
@@ -45,12 +47,14 @@ async function run(io: CliIo, flags: VerifiableShareFlags): Promise<void> {
   const mode = flags.acknowledgementMode.toLowerCase();
   if (!["auto", "sync", "async"].includes(mode))
     throw usageFailure(`--acknowledgement-mode ${flags.acknowledgementMode} is not auto, sync or async`);
+  const acknowledge = flags.ackPattern === undefined ? null : patternOf(flags.ackPattern, mode);
   const properties = clientProperties(io, flags, "share-consumer", { "group.id": groupId });
   const { options } = asUsage(() => shareConsumerOptionsFromProperties(properties));
   let acknowledgedCount = 0;
   const consumer = new ShareConsumer({
     clientId: "blum",
     ...options,
+    ...(acknowledge === null ? {} : { acknowledgement: "explicit" }),
     onAcknowledged: (outcome) => {
       printAcknowledged(io, outcome);
       if (outcome.error === null) acknowledgedCount += outcome.offsets.length;
@@ -69,6 +73,7 @@ async function run(io: CliIo, flags: VerifiableShareFlags): Promise<void> {
       const messages = await consumer.poll(pollMsMax, { signal: stop.signal });
       if (messages.length === 0) continue;
       printConsumed(io, messages, flags.verbose === true);
+      for (const message of messages) await acknowledge?.(message);
       // Ignore the error here, because the acknowledgement callback reports it.
       const committed = mode === "auto" ? null : consumer.commit().catch(() => {});
       if (mode === "sync") await committed;
@@ -80,6 +85,24 @@ async function run(io: CliIo, flags: VerifiableShareFlags): Promise<void> {
     stopListening();
   }
   event(io, "shutdown_complete");
+}
+
+/** Acknowledges a message with the type at its offset in the cycle. After a renewal, the next type applies. */
+function patternOf(text: string, mode: string): (message: ShareMessage) => Promise<void> {
+  if (mode === "auto") throw usageFailure("--ack-pattern needs --acknowledgement-mode sync or async");
+  const types = text.split(",").map((name) => {
+    const type = (["accept", "release", "reject", "renew"] as const).find((one) => one === name.trim().toLowerCase());
+    if (type === undefined) throw usageFailure(`--ack-pattern: ${name} is not accept, release, reject or renew`);
+    return type;
+  });
+  if (types.every((type) => type === "renew")) throw usageFailure("--ack-pattern needs a type other than renew");
+  return async (message) => {
+    for (let at = message.offset; ; at++) {
+      const type = types[at % types.length]!;
+      await message[type]();
+      if (type !== "renew") return;
+    }
+  };
 }
 
 async function setReset(io: CliIo, flags: KafkaToolFlags, groupId: string, strategy: string): Promise<void> {

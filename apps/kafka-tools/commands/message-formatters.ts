@@ -10,6 +10,7 @@ import {
 import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
+import { transactionValueJson } from "../base/transaction-json.ts";
 import { ConsoleFormatter, type MessageFormatter } from "./console-formatter.ts";
 import { ownClass } from "./deserializers.ts";
 import { kindOfClass, type Properties } from "./schema-properties.ts";
@@ -37,7 +38,7 @@ const formatters: Readonly<Record<string, (io: CliIo, properties: Properties) =>
   ShareGroupMessageFormatter: () =>
     recordFormatter(groupCoordinatorRecords, groupCoordinatorRecordTypes, /^ShareGroup/),
   TransactionLogMessageFormatter: () =>
-    recordFormatter(transactionCoordinatorRecords, transactionCoordinatorRecordTypes, /./),
+    recordFormatter(transactionCoordinatorRecords, transactionCoordinatorRecordTypes, /./, transactionValueJson),
   ShareGroupStateMessageFormatter: () => recordFormatter(shareCoordinatorRecords, shareCoordinatorRecordTypes, /./),
 };
 
@@ -74,6 +75,7 @@ function recordFormatter(
   table: CoordinatorTable,
   types: readonly { readonly name: string; readonly key: number }[],
   shown: RegExp,
+  jsonOfValue: typeof transactionValueJson = protocolJson,
 ): MessageFormatter {
   const numberOf = new Map(types.map(({ key, name }) => [name, key]));
   return {
@@ -85,7 +87,7 @@ function recordFormatter(
       const valueJson =
         record.value === null
           ? "null"
-          : `{"version":${version},"data":${protocolJson(`${type}Value`, record.value, version)}}`;
+          : `{"version":${version},"data":${jsonOfValue(`${type}Value`, record.value, version)}}`;
       sink.write(`{"key":${keyJson},"value":${valueJson}}`);
     },
   };

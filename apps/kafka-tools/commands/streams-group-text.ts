@@ -103,15 +103,16 @@ export async function describeState(
   const titles = [
     "GROUP",
     "COORDINATOR (ID)",
+    "ASSIGNOR",
     "STATE",
     ...(isVerbose ? ["GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"] : []),
   ];
-  const widths = [groupWidth(group), Math.max(25, coordinator.length), 25, ...(isVerbose ? [15, 25] : [])];
+  const widths = [groupWidth(group), Math.max(25, coordinator.length), 15, 25, ...(isVerbose ? [15, 25] : [])];
   write(
     io,
     [
       [...titles, "#MEMBERS"],
-      [group.groupId, coordinator, group.state, ...epochs, group.members.length],
+      [group.groupId, coordinator, group.assignor ?? "", group.state, ...epochs, group.members.length],
     ],
     widths,
   );

@@ -1,4 +1,5 @@
 // Decodes keys and values for `kafka-dump-log`: as text, or, for the cluster's internal topics, as the JSON and text that Kafka's decoders print.
+
 import { MalformedMessage } from "@blumfeld/core/base";
 import type { LogRecord } from "@blumfeld/core/model";
 import {
@@ -15,6 +16,7 @@ import {
 import { groupValueJson } from "@blumfeld/operations/inspect/group-value-json";
 import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 import { CliFailure } from "@blumfeld/terminal/failure";
+import { transactionValueJson } from "../base/transaction-json.ts";
 
 /** The texts to print for a record's key and value. Null: print nothing. */
 export interface RecordText {
@@ -101,6 +103,7 @@ export const offsetsDecoder = coordinatorDecoder(groupCoordinatorRecords, groupC
 export const transactionLogDecoder = coordinatorDecoder(
   transactionCoordinatorRecords,
   transactionCoordinatorRecordTypes,
+  transactionValueJson,
 );
 export const shareGroupStateDecoder = coordinatorDecoder(shareCoordinatorRecords, shareCoordinatorRecordTypes);
 

@@ -23,6 +23,7 @@ export const forwardableKeys: ReadonlySet<ApiKey> = new Set<ApiKey>([
   ...[ApiKey.ExpireDelegationToken, ApiKey.ElectLeaders, ApiKey.IncrementalAlterConfigs],
   ...[ApiKey.AlterPartitionReassignments, ApiKey.ListPartitionReassignments, ApiKey.AlterClientQuotas],
   ...[ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum, ApiKey.UpdateFeatures, ApiKey.UnregisterBroker],
+  ApiKey.UnregisterController,
   ...[ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter],
 ]);
 

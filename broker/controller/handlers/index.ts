@@ -42,7 +42,7 @@ import { createUpdateRaftVoterHandler } from "./82-update-raft-voter.ts";
 const administrationKeys = [
   ...[ApiKey.CreateTopics, ApiKey.DeleteTopics, ApiKey.CreatePartitions, ApiKey.ElectLeaders],
   ...[ApiKey.AlterPartitionReassignments, ApiKey.AlterClientQuotas, ApiKey.AlterUserScramCredentials],
-  ...[ApiKey.UpdateFeatures, ApiKey.UnregisterBroker],
+  ...[ApiKey.UpdateFeatures, ApiKey.UnregisterBroker, ApiKey.UnregisterController],
 ] as const;
 
 export function registerControllerListenerHandlers(table: HandlerTable, parts: ControllerParts): void {

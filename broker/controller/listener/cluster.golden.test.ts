@@ -29,6 +29,8 @@ interface Line {
 const clusterId = "Z29sZGVuLWNsdXN0ZXItMQ";
 /** In the recorded traffic of an Apache Kafka cluster, node 2 leads the quorum until it is killed. */
 const leader = "controller-2";
+/** The settings of topics that Kafka 4.4 has added since the recording. */
+const laterSettings = /^(remote\.copy\.lag|max\.decompressed|errors\.deadletterqueue)\./;
 const recordedEndMs = 37_800;
 
 const lines: Line[] = goldenObjects(recording);
@@ -61,6 +63,8 @@ describe.skipIf(missingGolden(recording))("the leader of an Apache Kafka quorum"
     fixture = await ControllerFixture.start({
       clusterId,
       nodeId: 2,
+      // The recorded nodes ran Kafka 4.3, which knows no later level.
+      metadataVersion: 30,
       properties: { "log.index.size.max.bytes": 262_144 },
     });
     client = await fixture.client();
@@ -111,9 +115,17 @@ describe.skipIf(missingGolden(recording))("the leader of an Apache Kafka quorum"
   });
 
   test("creates topics for brokers, in an envelope and outside of one", async () => {
-    const varying = <Topics extends { topics: readonly { topicId: unknown }[] }>(answer: Topics) => ({
+    const varying = <
+      Topics extends { topics: readonly { topicId: unknown; configs: readonly { name: string }[] | null }[] },
+    >(
+      answer: Topics,
+    ) => ({
       ...answer,
-      topics: answer.topics.map((topic) => ({ ...topic, topicId: "" })),
+      topics: answer.topics.map((topic) => ({
+        ...topic,
+        topicId: "",
+        configs: topic.configs?.filter(({ name }) => !laterSettings.test(name)),
+      })),
     });
     const envelopes = exchangesOf(ApiKey.Envelope).slice(0, 1);
     for (const { answer, request, version } of envelopes) {

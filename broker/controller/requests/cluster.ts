@@ -13,6 +13,7 @@ import {
   quorumUpgrade,
   renewDelegationToken,
   unregisterBroker,
+  unregisterController,
   updateFeatures,
 } from "@blumfeld/core/controller";
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
@@ -84,6 +85,16 @@ export const onUpdateFeatures: ControllerHandler<typeof ApiKey.UpdateFeatures> =
 export const onUnregisterBroker: ControllerHandler<typeof ApiKey.UnregisterBroker> = async (request, origin, parts) => {
   requireOnCluster(parts, origin, AclOperation.Alter);
   const outcome = await parts.controller.execute((context) => unregisterBroker(context, request.brokerId));
+  return { throttleTimeMs: 0, ...outcome };
+};
+
+export const onUnregisterController: ControllerHandler<typeof ApiKey.UnregisterController> = async (
+  request,
+  origin,
+  parts,
+) => {
+  requireOnCluster(parts, origin, AclOperation.Alter);
+  const outcome = await parts.controller.execute((context) => unregisterController(context, request.controllerId));
   return { throttleTimeMs: 0, ...outcome };
 };
 

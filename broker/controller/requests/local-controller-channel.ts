@@ -20,6 +20,7 @@ import {
   onExpireDelegationToken,
   onRenewDelegationToken,
   onUnregisterBroker,
+  onUnregisterController,
   onUpdateFeatures,
 } from "./cluster.ts";
 import { onAlterConfigs, onIncrementalAlterConfigs } from "./configs.ts";
@@ -45,6 +46,7 @@ const controllerHandlers: ControllerHandlers = {
   [ApiKey.ExpireDelegationToken]: onExpireDelegationToken,
   [ApiKey.UpdateFeatures]: onUpdateFeatures,
   [ApiKey.UnregisterBroker]: onUnregisterBroker,
+  [ApiKey.UnregisterController]: onUnregisterController,
   [ApiKey.AllocateProducerIds]: onAllocateProducerIds,
   [ApiKey.AlterPartition]: onAlterPartition,
   [ApiKey.BrokerRegistration]: onBrokerRegistration,

@@ -1,5 +1,5 @@
 // CreateAcls and DeleteAcls (KIP-140, KIP-801): validates new entries, skips those that exist already, and finds the entries that a filter deletes.
-import { randomUuid, type Uuid } from "../../base/index.ts";
+import { parseSubnet, randomUuid, type Uuid } from "../../base/index.ts";
 import {
   type CreateAclsRequest,
   type CreateAclsResponseInit,
@@ -8,7 +8,7 @@ import {
   ErrorCode,
   type MetadataRecordInit,
 } from "../../protocol/index.ts";
-import type { AclEntry } from "../image/index.ts";
+import { type AclEntry, metadataVersions } from "../image/index.ts";
 import { matchesAclFilter, PatternType } from "./acl-filter.ts";
 import { type DecideContext, type Decision, DecisionRefused, decisionOf, type Refusal, refusal } from "./decision.ts";
 
@@ -35,6 +35,8 @@ export function createAcls(context: DecideContext, request: CreateAclsRequest): 
   const results = request.creations.map((creation): Refusal => {
     const problem = creationProblem(creation);
     if (problem !== null) return refusal(ErrorCode.INVALID_REQUEST, problem);
+    const ofHost = hostRefusal(creation.host, context.image.features.metadataVersion);
+    if (ofHost !== null) return ofHost;
     const entry = entryOf(randomUuid(context.random), creation);
     if (present.has(keyOf(entry))) return done;
     present.add(keyOf(entry));
@@ -105,6 +107,18 @@ function creationProblem(creation: Creation): string | null {
   if (!isReal(operation, operationMax)) return `Invalid operation ${operation}`;
   if (!isReal(permissionType, permissionMax)) return `Invalid permissionType ${permissionType}`;
   return principalProblem(principal);
+}
+
+/** A node of an earlier release would ignore an entry for a subnet, even one that denies. */
+function hostRefusal(host: string, metadataVersion: number): Refusal | null {
+  if (!host.includes("/")) return null;
+  if (metadataVersion < metadataVersions.subnetAcls)
+    return refusal(ErrorCode.UNSUPPORTED_VERSION, `The subnet ${host} as a host needs metadata.version 4.4-IV1.`);
+  if (parseSubnet(host) !== null) return null;
+  return refusal(
+    ErrorCode.INVALID_REQUEST,
+    `Invalid CIDR notation '${host}'; write it like 10.0.0.0/8 or 2001:db8::/32.`,
+  );
 }
 
 function isReal(code: number, max: number): boolean {

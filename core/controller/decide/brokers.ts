@@ -230,3 +230,20 @@ export function unregisterBroker(context: DecideContext, brokerId: number): Deci
     { type: "UnregisterBrokerRecord", version: 0, value },
   ]);
 }
+
+/** Forgets a controller that has left, so that the features it supported no longer limit upgrades. */
+export function unregisterController({ image, nodeId }: DecideContext, controllerId: number): Decision<Refusal> {
+  if (controllerId === nodeId)
+    return decisionOf(refusal(ErrorCode.INVALID_REQUEST, `Controller ${nodeId} is the active one; stop it first.`));
+  if (image.features.metadataVersion < metadataVersions.controllerUnregistration)
+    return decisionOf(
+      refusal(ErrorCode.UNSUPPORTED_VERSION, "Unregistering a controller needs metadata.version 4.4-IV2."),
+    );
+  if (!image.cluster.controllers.has(controllerId))
+    return decisionOf(
+      refusal(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `Controller ID ${controllerId} is not currently registered.`),
+    );
+  return decisionOf(refusal(ErrorCode.NONE, null), [
+    { type: "UnregisterControllerRecord", version: 0, value: { controllerId } },
+  ]);
+}

@@ -1,4 +1,4 @@
-// The features of Kafka 4.3, such as transaction.version: their levels, the defaults of a new cluster, and the metadata.version that a level needs.
+// The features of Kafka 4.4, such as transaction.version: their levels, the defaults of a new cluster, and the metadata.version that a level needs.
 import type { SupportedRange } from "../image/index.ts";
 import { elrFeature, metadataVersionFeature, metadataVersions } from "../image/index.ts";
 
@@ -17,7 +17,15 @@ const facts: readonly FeatureFact[] = [
   { name: elrFeature, levelMax: 1, defaultFrom: [[1, 26]], metadataVersionMin: metadataVersions.elr },
   { name: "group.version", levelMax: 1, defaultFrom: [[1, 22]], metadataVersionMin: 0 },
   { name: kraftVersionFeature, levelMax: 1, defaultFrom: [[1, 21]], metadataVersionMin: 0 },
-  { name: "share.version", levelMax: 1, defaultFrom: [[1, 28]], metadataVersionMin: 0 },
+  {
+    name: "share.version",
+    levelMax: 2,
+    defaultFrom: [
+      [1, 28],
+      [2, 31],
+    ],
+    metadataVersionMin: 0,
+  },
   { name: "streams.version", levelMax: 1, defaultFrom: [[1, 29]], metadataVersionMin: 0 },
   { name: "transaction.version", levelMax: 2, defaultFrom: [[2, 24]], metadataVersionMin: 0 },
 ];

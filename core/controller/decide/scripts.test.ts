@@ -37,6 +37,7 @@ import {
   registerController,
   unfenceBroker,
   unregisterBroker,
+  unregisterController,
   updateFeatures,
 } from "./index.ts";
 
@@ -144,6 +145,7 @@ const commands: Readonly<Record<string, Command>> = {
       ],
     }),
   shutdown: (context, { id }) => beginControlledShutdown(context, id),
+  forget: (context, { id }) => unregisterController(context, id),
   unregister: (context, { id }) => unregisterBroker(context, id),
   create: (context, { topics, validateOnly = false }) =>
     createTopics(

@@ -141,6 +141,12 @@ export class ClusterImage {
     delta.changedControllers.add(record.controllerId);
   }
 
+  onUnregisterController(id: number, delta: MetadataDelta): void {
+    const wasRegistered = this.controllers.delete(id);
+    assert(wasRegistered, `an UnregisterControllerRecord refers to controller ${id}, which is not registered`);
+    delta.changedControllers.add(id);
+  }
+
   private registered(id: number, epoch: bigint, what: string): BrokerRegistration {
     const broker = this.brokers.get(id);
     assert(broker !== undefined, `a ${what} refers to broker ${id}, which is not registered`);

@@ -108,6 +108,8 @@ export class MetadataImage implements ImageParts {
         return this.cluster.onFence(record.value.id, record.value.epoch, false, delta);
       case "BrokerRegistrationChangeRecord":
         return this.cluster.onBrokerRegistrationChange(record.value, delta);
+      case "UnregisterControllerRecord":
+        return this.cluster.onUnregisterController(record.value.controllerId, delta);
       case "RegisterControllerRecord":
         return this.cluster.onRegisterController(record.value, delta);
       default:
@@ -164,4 +166,5 @@ type StructureRecordType =
   | "FenceBrokerRecord"
   | "UnfenceBrokerRecord"
   | "BrokerRegistrationChangeRecord"
-  | "RegisterControllerRecord";
+  | "RegisterControllerRecord"
+  | "UnregisterControllerRecord";

@@ -1,4 +1,4 @@
-// Which record versions and which capabilities each finalized metadata.version allows, as in Kafka 4.3's MetadataVersion.
+// Which record versions and which capabilities each finalized metadata.version allows, as in Kafka 4.4's MetadataVersion.
 
 /** The first metadata.version that has each capability. */
 export const metadataVersions = {
@@ -14,17 +14,20 @@ export const metadataVersions = {
   directories: 17,
   elr: 23,
   cordonedDirectories: 30,
-  /** 4.3-IV0, the newest version that is meant for production. */
-  latestProduction: 30,
-  /** The metadata.version 4.4-IV0, the newest one, which is still unstable. */
-  latest: 31,
+  /** From this version on, the host of an ACL may be a subnet in CIDR notation. */
+  subnetAcls: 32,
+  controllerUnregistration: 33,
+  /** 4.4-IV2, the newest version that is meant for production. */
+  latestProduction: 33,
+  /** The metadata.version 4.5-IV0, the newest one, which is still unstable. */
+  latest: 34,
 } as const;
 
 /** Kafka's names of the metadata versions, in ascending order. The first is the name of metadata.version 7. */
 export const metadataVersionNames: readonly string[] = [
   ...["3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0", "3.7-IV1"],
   ...["3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0"],
-  ...["4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0"],
+  ...["4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2", "4.5-IV0"],
 ];
 
 export function metadataVersionName(level: number): string {
@@ -32,7 +35,7 @@ export function metadataVersionName(level: number): string {
 }
 
 /** The metadata versions that changed the metadata format. A downgrade loses metadata if it begins at or above one of these versions and ends below it. */
-const metadataChangedAt: readonly number[] = [7, 8, 11, 13, 14, 15, 17, 23, 30];
+const metadataChangedAt: readonly number[] = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33];
 
 /** Whether a downgrade from `from` to `to` would lose metadata. */
 export function metadataChangedBetween(from: number, to: number): boolean {

@@ -1,13 +1,21 @@
 // Lists, describes and deletes groups of every type, and removes expired offsets and groups.
-import { type DescribeGroupsResponseInit, ErrorCode, type ListGroupsResponseInit } from "../../protocol/index.ts";
+import {
+  type DescribeGroupsResponseInit,
+  ErrorCode,
+  type ListGroupsResponseInit,
+  type StreamsGroupTopologyDescriptionUpdateRequest,
+} from "../../protocol/index.ts";
 import type { Group, GroupDecision, GroupRecord } from "./base/group.ts";
 import type { GroupContext } from "./base/group-context.ts";
 import { ClassicGroup } from "./classic/classic-group.ts";
 import { noAssignment } from "./classic/classic-member.ts";
 import { type DescribedConsumerGroup, describeConsumerGroup } from "./consumer/consumer-describe.ts";
+import type { Refused } from "./consumer/refused.ts";
 import type { GroupOffsets } from "./offsets/group-offsets.ts";
 import { type DescribedShareGroup, describeShareGroup } from "./share/share-describe.ts";
 import { type DescribedStreamsGroup, describeStreamsGroup } from "./streams/streams-describe.ts";
+import { StreamsGroup } from "./streams/streams-group.ts";
+import { descriptionFields, keepDescription } from "./streams/topology-description.ts";
 
 export type ListedGroup = ListGroupsResponseInit["groups"][number];
 export type DescribedGroup = DescribeGroupsResponseInit["groups"][number];
@@ -98,8 +106,15 @@ export class GroupAdministration {
     return describeShareGroup(this.context, groupId);
   }
 
-  describeStreams(groupId: string): DescribedStreamsGroup {
-    return describeStreamsGroup(this.context, groupId);
+  describeStreams(groupId: string, withDescription = false): DescribedStreamsGroup {
+    const described = describeStreamsGroup(this.context, groupId);
+    const group = this.context.groups.get(groupId);
+    if (!(group instanceof StreamsGroup)) return described;
+    return { ...described, assignorName: "sticky", ...(withDescription ? descriptionFields(group) : {}) };
+  }
+
+  keepTopologyDescription(request: StreamsGroupTopologyDescriptionUpdateRequest): Refused | null {
+    return keepDescription(this.context.groups.get(request.groupId), request);
   }
 
   deleteGroup(groupId: string): GroupDecision<number> {

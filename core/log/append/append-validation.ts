@@ -162,10 +162,25 @@ function recordsWrong(bytes: Buffer, context: ValidationContext): AppendRefused 
   const isCompressed = batchCodecId(bytes, 0) !== 0;
   const records = isCompressed ? decompressedRecords(bytes, context) : bytes;
   if (records instanceof DecompressionProblem) return decompressionRefusal(records);
-  if (recordLengthsFit(records, isCompressed ? 0 : batchHeaderBytes, batchRecordCount(bytes, 0))) return null;
+  if (recordLengthsFit(records, isCompressed ? 0 : batchHeaderBytes, batchRecordCount(bytes, 0)))
+    return isCompressed ? recordTooLarge(bytes, records, context) : null;
   return refusal(ErrorCode.INVALID_RECORD, "the number or the size of the records does not match the batch's header", {
     logStartOffset: context.logStartOffset,
   });
+}
+
+function recordTooLarge(
+  batch: Buffer,
+  records: Buffer,
+  { config, logStartOffset }: ValidationContext,
+): AppendRefused | null {
+  const bytesMax = config.decompressedMessageBytesMax;
+  if (records.length <= bytesMax || batchCodecId(batch, 0) === 0) return null;
+  const count = batchRecordCount(batch, 0);
+  // Malformed records get a refusal of their own.
+  if (recordLengthsFit(records, 0, count, bytesMax) || !recordLengthsFit(records, 0, count)) return null;
+  const message = `a decompressed record is above max.decompressed.message.bytes=${bytesMax}`;
+  return refusal(ErrorCode.INVALID_RECORD, message, { clientMessage: message, logStartOffset });
 }
 
 function decompressedRecords(bytes: Buffer, context: ValidationContext): Buffer | DecompressionProblem {
@@ -177,9 +192,9 @@ function decompressedRecords(bytes: Buffer, context: ValidationContext): Buffer 
 
 /**
  * Skips from record to record by their lengths, without reading what is in them (some nanoseconds a record). True if there are `count` records from `start` on,
- * and the last one ends where the bytes end.
+ * and the last one ends where the bytes end, and none is longer than `lengthMax`.
  */
-function recordLengthsFit(bytes: Buffer, start: number, count: number): boolean {
+function recordLengthsFit(bytes: Buffer, start: number, count: number, lengthMax = bytes.length): boolean {
   const end = bytes.length;
   let at = start;
   for (let left = count; left > 0; left--) {
@@ -204,7 +219,7 @@ function recordLengthsFit(bytes: Buffer, start: number, count: number): boolean 
     }
     // In zigzag encoding, odd values stand for negative numbers, which no record has as its length.
     const length = zigzag >>> 1;
-    if ((zigzag & 1) !== 0 || length > end - at) return false;
+    if ((zigzag & 1) !== 0 || length > end - at || length > lengthMax) return false;
     at += length;
   }
   return at === end;
@@ -215,6 +230,8 @@ function validateWithRecords(bytes: Buffer, target: Codec, context: ValidationCo
   const view = new RecordBatchView(bytes, 0);
   const records = decompressedRecords(bytes, context);
   if (records instanceof DecompressionProblem) return decompressionRefusal(records);
+  const tooLarge = recordTooLarge(bytes, records, context);
+  if (tooLarge !== null) return tooLarge;
   const isAppendTime = config.messageTimestampType === "LogAppendTime";
   const verdict = validateRecords(view, records, {
     keyRequired: config.cleanupPolicy.compact,

@@ -44,6 +44,12 @@ export interface LogConfig {
   readonly minInsyncReplicas: number;
   readonly remoteStorageEnable: boolean;
   readonly remoteLogCopyDisable: boolean;
+  /** remote.copy.lag.ms: a closed segment is copied at this age. -1 means the local retention. */
+  readonly remoteCopyLagMs: number;
+  /** remote.copy.lag.bytes: it is also copied when this many bytes follow it. -1 means the local retention. */
+  readonly remoteCopyLagBytes: number;
+  /** max.decompressed.message.bytes: the largest record in a compressed batch. */
+  readonly decompressedMessageBytesMax: number;
   readonly remoteLogDeleteOnDisable: boolean;
   /** The settings of delayed delivery; null if the topic does not set blumfeld.delivery.delay.enable. */
   readonly delayedDelivery: DelayedDeliveryConfig | null;
@@ -111,6 +117,9 @@ export const logConfigDefaults: LogConfig = {
   minInsyncReplicas: 1,
   remoteStorageEnable: false,
   remoteLogCopyDisable: false,
+  remoteCopyLagMs: 0,
+  remoteCopyLagBytes: -1,
+  decompressedMessageBytesMax: 2_147_483_639,
   remoteLogDeleteOnDisable: false,
   delayedDelivery: null,
   schemaValidation: null,

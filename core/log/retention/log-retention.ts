@@ -52,7 +52,7 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
 }
 
 /** The retention settings for the broker's own disk. If one of them is -2, the setting for the whole log applies. */
-function localRetention(config: LogConfig): Pick<LogConfig, "retentionBytes" | "retentionMs"> {
+export function localRetention(config: LogConfig): Pick<LogConfig, "retentionBytes" | "retentionMs"> {
   const { localRetentionBytes, localRetentionMs, retentionBytes, retentionMs } = config;
   return {
     retentionBytes: localRetentionBytes === -2 ? retentionBytes : localRetentionBytes,

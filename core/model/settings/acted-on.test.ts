@@ -11,7 +11,7 @@ import { topicSynonyms } from "./synonyms.ts";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 /** Files that only list or validate settings. A setting that is read only in these files has no effect. */
 const tables =
-  /settings\/((.*-)?definitions|acted-on|update-modes|synonyms|node-(limit-)?rules|topic-rules|dynamic-changes|described-setting)\.ts$|apps\/(cli|operations|kafka-tools|terminal)\//;
+  /settings\/((.*-)?definitions|acted-on|update-modes|synonyms|node-(limit-)?rules|topic-rules|dynamic-changes|described-setting)\.ts$|apps\/(cli(?!\/cores)|operations|kafka-tools|terminal)\//;
 
 function shippedSource(): string {
   let text = "";

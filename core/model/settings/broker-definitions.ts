@@ -1,4 +1,4 @@
-// The settings of brokers and controllers, as Kafka 4.3 declares them; security-definitions.ts has those for security.
+// The settings of brokers and controllers, as Kafka 4.4 declares them; security-definitions.ts has those for security.
 import {
   anyOf,
   atLeast,
@@ -79,6 +79,8 @@ export const nodeDefinitions = define({
   "delete.records.purgatory.purge.interval.requests": int(1, medium),
   "delete.topic.enable": bool(true, high),
   "early.start.listeners": list(null, high, distinct),
+  "errors.deadletterqueue.auto.create.topics.enable": bool(false, medium),
+  "errors.deadletterqueue.topic.name.prefix": string("dlq.", medium),
   "fetch.max.bytes": int(57671680, medium, atLeast(1024)),
   "fetch.purgatory.purge.interval.requests": int(1000, medium),
   "follower.fetch.last.tiered.offset.enable": bool(false, medium),
@@ -133,6 +135,7 @@ export const nodeDefinitions = define({
   "group.share.record.lock.duration.ms": int(30000, medium, between(1000, 3600000)),
   "group.share.session.timeout.ms": int(45000, medium, atLeast(1)),
   "group.streams.assignment.interval.ms": int(1000, medium, atLeast(0)),
+  "group.streams.assignors": list(["sticky"], medium),
   "group.streams.heartbeat.interval.ms": int(5000, medium, atLeast(1)),
   "group.streams.initial.rebalance.delay.ms": int(3000, medium, atLeast(0)),
   "group.streams.max.assignment.interval.ms": int(15000, medium, atLeast(0)),
@@ -144,7 +147,9 @@ export const nodeDefinitions = define({
   "group.streams.min.heartbeat.interval.ms": int(5000, medium, atLeast(1)),
   "group.streams.min.session.timeout.ms": int(45000, medium, atLeast(1)),
   "group.streams.num.standby.replicas": int(0, medium, atLeast(0)),
+  "group.streams.rack.aware.assignment.tags": list([], low),
   "group.streams.session.timeout.ms": int(45000, medium, atLeast(1)),
+  "group.streams.topology.description.plugin.class": className(null, medium),
   "initial.broker.registration.timeout.ms": int(60000, medium),
   "inter.broker.listener.name": string(null, medium),
   "kafka.metrics.polling.interval.secs": int(10, low, atLeast(1)),
@@ -195,6 +200,8 @@ export const nodeDefinitions = define({
   "log.message.timestamp.before.max.ms": long(longUnbounded, medium, atLeast(0)),
   "log.message.timestamp.type": string("CreateTime", medium, oneOf("CreateTime", "LogAppendTime")),
   "log.preallocate": bool(false, medium),
+  "log.remote.copy.lag.bytes": long(-1, medium, atLeast(-1)),
+  "log.remote.copy.lag.ms": long(0, medium, atLeast(-1)),
   "log.retention.bytes": long(-1, high),
   "log.retention.check.interval.ms": long(300000, medium, atLeast(1)),
   "log.retention.hours": int(168, high),
@@ -210,6 +217,7 @@ export const nodeDefinitions = define({
   "max.connections": int(2147483647, medium, atLeast(0)),
   "max.connections.per.ip": int(2147483647, medium, atLeast(0)),
   "max.connections.per.ip.overrides": string("", medium),
+  "max.decompressed.message.bytes": int(2147483639, medium, between(1, 2147483639)),
   "max.incremental.fetch.session.cache.slots": int(1000, medium, atLeast(0)),
   "max.request.partition.size.limit": int(2000, medium, atLeast(1)),
   "message.max.bytes": int(1048588, high, atLeast(0)),
@@ -325,8 +333,6 @@ export const nodeDefinitions = define({
   // Kafka's internal settings, which its documentation leaves out and its own tests set.
   "controller.performance.always.log.threshold.ms": internal(long(2000, medium, atLeast(0))),
   "controller.performance.sample.period.ms": internal(long(60000, medium, atLeast(100))),
-  "errors.deadletterqueue.auto.create.topics.enable": internal(bool(false, medium)),
-  "errors.deadletterqueue.topic.name.prefix": internal(string("dlq.", medium)),
   "group.consumer.regex.refresh.interval.ms": internal(int(600000, medium, atLeast(10000))),
   "group.share.initialize.retry.interval.ms": internal(int(30000, low, atLeast(1))),
   "group.share.persister.class.name": internal(

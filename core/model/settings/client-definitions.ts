@@ -1,4 +1,4 @@
-// The settings of producers, consumers and admin clients, as Kafka 4.3 declares them.
+// The settings of producers, consumers and admin clients, as Kafka 4.4 declares them.
 import {
   atLeast,
   between,
@@ -29,12 +29,14 @@ import {
 
 /** Settings that producers, consumers and admin clients have in common, with the same definition. */
 export const clientDefinitions = define({
+  "bootstrap.resolve.timeout.ms": long(0, high, atLeast(0)),
   "client.dns.lookup": string(
     "use_all_dns_ips",
     medium,
     oneOf("use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"),
   ),
   "config.providers": list([], low, distinct),
+  "metadata.cluster.check.enable": bool(true, low),
   "metadata.max.age.ms": long(300000, low, atLeast(0)),
   "metadata.recovery.rebootstrap.trigger.ms": long(300000, low, atLeast(0)),
   "metadata.recovery.strategy": string("rebootstrap", low, oneOfAnyCase("REBOOTSTRAP", "NONE")),
@@ -65,6 +67,8 @@ export const clientDefinitions = define({
   "sasl.login.retry.backoff.max.ms": long(10000, low),
   "sasl.login.retry.backoff.ms": long(100, low),
   "sasl.mechanism": string("GSSAPI", medium),
+  "sasl.oauthbearer.allow.unverified.audience": bool(false, medium),
+  "sasl.oauthbearer.allow.unverified.issuer": bool(false, medium),
   "sasl.oauthbearer.assertion.algorithm": string("RS256", medium, oneOfAnyCase("ES256", "RS256")),
   "sasl.oauthbearer.assertion.claim.aud": string(null, medium),
   "sasl.oauthbearer.assertion.claim.exp.seconds": int(300, low, between(0, 86400)),
@@ -79,8 +83,8 @@ export const clientDefinitions = define({
   "sasl.oauthbearer.client.credentials.client.id": string(null, medium),
   "sasl.oauthbearer.client.credentials.client.secret": password(null, medium),
   "sasl.oauthbearer.clock.skew.seconds": int(30, low),
-  "sasl.oauthbearer.expected.audience": list([], low, distinct),
-  "sasl.oauthbearer.expected.issuer": string(null, low),
+  "sasl.oauthbearer.expected.audience": list([], high, distinct),
+  "sasl.oauthbearer.expected.issuer": string(null, high),
   "sasl.oauthbearer.header.urlencode": bool(false, low),
   "sasl.oauthbearer.jwks.endpoint.refresh.ms": long(3600000, low),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": long(10000, low),
@@ -131,6 +135,7 @@ export const producerOnlyDefinitions = define({
   "bootstrap.servers": list(required, high, distinctSome),
   "buffer.memory": long(33554432, high, atLeast(0)),
   "client.id": string("", medium),
+  "client.rack": string("", low),
   "compression.gzip.level": int(-1, medium, betweenOrDefaultLevel(1, 9)),
   "compression.lz4.level": int(9, medium, between(1, 17)),
   "compression.type": string("none", high, oneOf("none", "gzip", "snappy", "lz4", "zstd")),
@@ -150,6 +155,7 @@ export const producerOnlyDefinitions = define({
   "partitioner.availability.timeout.ms": long(0, low, atLeast(0)),
   "partitioner.class": className(null, medium),
   "partitioner.ignore.keys": bool(false, medium),
+  "partitioner.rack.aware": bool(false, low),
   "receive.buffer.bytes": int(32768, medium, atLeast(-1)),
   retries: int(2147483647, high, between(0, 2147483647)),
   "transaction.timeout.ms": int(60000, low),

@@ -1,4 +1,4 @@
-// Compares the tables of settings with those of Kafka 4.3, which were read from its classes: every name, type, default, valid range and importance.
+// Compares the tables of settings with those of Kafka 4.4, which were read from its classes: every name, type, default, valid range and importance.
 
 import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";

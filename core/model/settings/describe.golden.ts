@@ -1,4 +1,4 @@
-// Compares DescribeConfigs with the answers of a Kafka 4.3 broker: the values, their sources, and every synonym in order.
+// Compares DescribeConfigs with the answers of a Kafka 4.4 broker: the values, their sources, and every synonym in order.
 
 import { goldenLines, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";

@@ -228,6 +228,10 @@ const knownClasses = {
   "authorizer.class.name": ["", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"],
   "group.consumer.assignors": ["uniform", "range", `${assignors}.UniformAssignor`, `${assignors}.RangeAssignor`],
   "group.share.assignors": ["simple", `${assignors}.SimpleAssignor`],
+  "group.streams.assignors": ["sticky", "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor"],
+  "group.streams.topology.description.plugin.class": [
+    "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin",
+  ],
   "principal.builder.class": ["org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"],
 } as const satisfies Partial<Record<keyof BrokerDefinitions, readonly string[]>>;
 

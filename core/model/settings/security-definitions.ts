@@ -1,4 +1,4 @@
-// Broker settings for TLS, SASL and delegation tokens, as Kafka 4.3 declares them.
+// Broker settings for TLS, SASL and delegation tokens, as Kafka 4.4 declares them.
 import {
   atLeast,
   between,
@@ -50,6 +50,8 @@ export const securityDefinitions = define({
   "sasl.login.retry.backoff.ms": long(100, low),
   "sasl.mechanism.controller.protocol": string("GSSAPI", high),
   "sasl.mechanism.inter.broker.protocol": string("GSSAPI", medium),
+  "sasl.oauthbearer.allow.unverified.audience": bool(false, medium),
+  "sasl.oauthbearer.allow.unverified.issuer": bool(false, medium),
   "sasl.oauthbearer.assertion.algorithm": string("RS256", medium, oneOfAnyCase("ES256", "RS256")),
   "sasl.oauthbearer.assertion.claim.aud": string(null, medium),
   "sasl.oauthbearer.assertion.claim.exp.seconds": int(300, low, between(0, 86400)),
@@ -64,8 +66,8 @@ export const securityDefinitions = define({
   "sasl.oauthbearer.client.credentials.client.id": string(null, medium),
   "sasl.oauthbearer.client.credentials.client.secret": password(null, medium),
   "sasl.oauthbearer.clock.skew.seconds": int(30, low),
-  "sasl.oauthbearer.expected.audience": list([], low, distinct),
-  "sasl.oauthbearer.expected.issuer": string(null, low),
+  "sasl.oauthbearer.expected.audience": list([], high, distinct),
+  "sasl.oauthbearer.expected.issuer": string(null, high),
   "sasl.oauthbearer.jwks.endpoint.refresh.ms": long(3600000, low),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": long(10000, low),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms": long(100, low),

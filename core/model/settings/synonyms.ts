@@ -1,4 +1,4 @@
-// Kafka 4.3's table of broker settings that stand in for other settings: those from which a topic's setting gets its default, and those that can replace one
+// Kafka 4.4's table of broker settings that stand in for other settings: those from which a topic's setting gets its default, and those that can replace one
 // another. Each list begins with the setting of the highest priority.
 
 export interface Synonym {
@@ -29,6 +29,7 @@ export const topicSynonyms: Readonly<Record<string, readonly Synonym[]>> = {
   "local.retention.bytes": same("log.local.retention.bytes"),
   "local.retention.ms": same("log.local.retention.ms"),
   "max.compaction.lag.ms": same("log.cleaner.max.compaction.lag.ms"),
+  "max.decompressed.message.bytes": same("max.decompressed.message.bytes"),
   "max.message.bytes": same("message.max.bytes"),
   "message.timestamp.after.max.ms": same("log.message.timestamp.after.max.ms"),
   "message.timestamp.before.max.ms": same("log.message.timestamp.before.max.ms"),
@@ -37,6 +38,8 @@ export const topicSynonyms: Readonly<Record<string, readonly Synonym[]>> = {
   "min.compaction.lag.ms": same("log.cleaner.min.compaction.lag.ms"),
   "min.insync.replicas": same("min.insync.replicas"),
   preallocate: same("log.preallocate"),
+  "remote.copy.lag.bytes": same("log.remote.copy.lag.bytes"),
+  "remote.copy.lag.ms": same("log.remote.copy.lag.ms"),
   "retention.bytes": same("log.retention.bytes"),
   "retention.ms": [
     { name: "log.retention.ms", factor: 1 },

@@ -1,4 +1,4 @@
-// The settings of topics and groups, as Kafka 4.3 declares them. acted-on.ts says which ones have an effect in Blumfeld.
+// The settings of topics and groups, as Kafka 4.4 declares them. acted-on.ts says which ones have an effect in Blumfeld.
 import {
   anyOf,
   atLeast,
@@ -13,6 +13,7 @@ import {
   list,
   long,
   longUnbounded,
+  low,
   medium,
   oneOf,
   oneOfOrDuration,
@@ -35,6 +36,7 @@ export const topicDefinitions = define({
   "compression.type": string("producer", medium, oneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer")),
   "compression.zstd.level": int(3, medium, between(-131072, 22)),
   "delete.retention.ms": long(86400000, medium, atLeast(0)),
+  "errors.deadletterqueue.group.enable": bool(false, medium),
   "file.delete.delay.ms": long(60000, medium, atLeast(0)),
   "flush.messages": long(longUnbounded, medium, atLeast(1)),
   "flush.ms": long(longUnbounded, medium, atLeast(0)),
@@ -44,6 +46,7 @@ export const topicDefinitions = define({
   "local.retention.bytes": long(-2, medium, atLeast(-2)),
   "local.retention.ms": long(-2, medium, atLeast(-2)),
   "max.compaction.lag.ms": long(longUnbounded, medium, atLeast(1)),
+  "max.decompressed.message.bytes": int(2147483639, medium, between(1, 2147483639)),
   "max.message.bytes": int(1048588, medium, atLeast(0)),
   "message.timestamp.after.max.ms": long(3600000, medium, atLeast(0)),
   "message.timestamp.before.max.ms": long(longUnbounded, medium, atLeast(0)),
@@ -52,6 +55,8 @@ export const topicDefinitions = define({
   "min.compaction.lag.ms": long(0, medium, atLeast(0)),
   "min.insync.replicas": int(1, medium, atLeast(1)),
   preallocate: bool(false, medium),
+  "remote.copy.lag.bytes": long(-1, medium, atLeast(-1)),
+  "remote.copy.lag.ms": long(0, medium, atLeast(-1)),
   "remote.log.copy.disable": bool(false, medium),
   "remote.log.delete.on.disable": bool(false, medium),
   "remote.storage.enable": bool(false, medium),
@@ -77,8 +82,6 @@ export const topicDefinitions = define({
   ),
   // Kafka's internal setting, which its documentation leaves out and its own tests set.
   "internal.segment.bytes": internal(int(null, medium)),
-  // KIP-1191, from the next Kafka release: whether groups may use this topic as their dead-letter queue.
-  "errors.deadletterqueue.group.enable": internal(bool(false, medium)),
 });
 
 /** The settings that a group can override. */
@@ -86,6 +89,8 @@ export const groupDefinitions = define({
   "consumer.assignment.interval.ms": int(1000, medium, atLeast(0)),
   "consumer.heartbeat.interval.ms": int(5000, medium, atLeast(1)),
   "consumer.session.timeout.ms": int(45000, medium, atLeast(1)),
+  "errors.deadletterqueue.copy.record.enable": bool(false, medium),
+  "errors.deadletterqueue.topic.name": string("", medium),
   "share.assignment.interval.ms": int(1000, medium, atLeast(0)),
   "share.auto.offset.reset": string("latest", medium, oneOfOrDuration("latest", "earliest")),
   "share.delivery.count.limit": int(5, medium, atLeast(2)),
@@ -96,11 +101,10 @@ export const groupDefinitions = define({
   "share.renew.acknowledge.enable": bool(true, medium),
   "share.session.timeout.ms": int(45000, medium, atLeast(1)),
   "streams.assignment.interval.ms": int(1000, medium, atLeast(0)),
+  "streams.assignor.name": string(null, medium),
   "streams.heartbeat.interval.ms": int(5000, medium, atLeast(1)),
   "streams.initial.rebalance.delay.ms": int(3000, medium, atLeast(0)),
   "streams.num.standby.replicas": int(0, medium, atLeast(0)),
+  "streams.rack.aware.assignment.tags": list([], low),
   "streams.session.timeout.ms": int(45000, medium, atLeast(1)),
-  // The dead-letter queue of a share group: whether it gets a copy of the record, and its topic. KIP-1191, from the next Kafka release.
-  "errors.deadletterqueue.copy.record.enable": internal(bool(false, medium)),
-  "errors.deadletterqueue.topic.name": internal(string("", medium)),
 });

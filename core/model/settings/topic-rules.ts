@@ -69,7 +69,8 @@ export function checkTieringChange(broker: BrokerSettings, before: Pairs, after:
 }
 
 /**
- * Reports a problem if local retention is longer than the whole retention. The settings' names in messages begin with `prefix`: `log.` for the defaults that
+ * Reports a problem if local retention is longer than the whole retention, or shorter than the lag of remote copies.
+ * The settings' names in messages begin with `prefix`: `log.` for the defaults that
  * all topics inherit, empty for a topic's own settings.
  */
 export function localRetentionRules(
@@ -80,6 +81,9 @@ export function localRetentionRules(
   for (const unit of ["ms", "bytes"] as const) {
     const [whole, local] = [topic.get(`retention.${unit}`), topic.get(`local.retention.${unit}`)];
     const name = `${prefix}local.retention.${unit}`;
+    const kept = local === -2 ? whole : local;
+    if (kept >= 0 && topic.get(`remote.copy.lag.${unit}`) > kept)
+      wrong(`${prefix}remote.copy.lag.${unit}`, `is above the local retention of ${kept}`, `lower it or raise ${name}`);
     if (whole === -1 || local === -2) continue;
     if (local === -1) wrong(name, `has no limit, but ${prefix}retention.${unit}=${whole} has one`, "set a limit");
     else if (local > whole) wrong(name, `is above ${prefix}retention.${unit}=${whole}`, "lower it");
@@ -91,6 +95,9 @@ export function checkGroupSettings(broker: BrokerSettings, overrides: Pairs): Se
   const parsed = parseSettings(groupDefinitions, overrides, { unknownNames: "refuse" });
   if (!parsed.ok) return [...parsed.problems];
   const problems: SettingProblem[] = [];
+  const assignor = overrides.get("streams.assignor.name")?.trim() ?? "sticky";
+  if (assignor !== "sticky")
+    problems.push(problem("streams.assignor.name", assignor, "is not one of group.streams.assignors", "use sticky"));
   const numberOf = (name: string): number | null => {
     const own = overrides.get(name);
     if (own !== undefined) return Number(own);

@@ -108,7 +108,7 @@ export function describeGroupSetting(
   const definition = definitionOf(groupDefinitions, name);
   if (definition === undefined) return null;
   const own = overrides.get(name);
-  const brokerName = `group.${name}`;
+  const brokerName = name === "streams.assignor.name" ? "group.streams.assignors" : `group.${name}`;
   const synonyms: SettingSynonym[] = own === undefined ? [] : [{ name, value: own, source: settingSource.group }];
   if (typeof broker.describe(brokerName)?.value === "string") synonyms.push(...broker.synonymsOf(brokerName));
   const value = own ?? broker.describe(brokerName)?.value ?? definition.defaultText;

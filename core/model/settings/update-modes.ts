@@ -1,4 +1,4 @@
-// Which settings can be changed while a broker is running, and whether for a single broker or only for all brokers: Kafka 4.3's dynamic settings. All other
+// Which settings can be changed while a broker is running, and whether for a single broker or only for all brokers: Kafka 4.4's dynamic settings. All other
 // settings are read-only.
 
 export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
@@ -51,6 +51,8 @@ const clusterWide: ReadonlySet<string> = new Set([
   "compression.type",
   "compression.zstd.level",
   "config.providers",
+  "errors.deadletterqueue.auto.create.topics.enable",
+  "errors.deadletterqueue.topic.name.prefix",
   "follower.fetch.last.tiered.offset.enable",
   "follower.replication.throttled.rate",
   "group.consumer.assignment.interval.ms",
@@ -79,6 +81,8 @@ const clusterWide: ReadonlySet<string> = new Set([
   "log.message.timestamp.before.max.ms",
   "log.message.timestamp.type",
   "log.preallocate",
+  "log.remote.copy.lag.bytes",
+  "log.remote.copy.lag.ms",
   "log.retention.bytes",
   "log.retention.ms",
   "log.roll.jitter.ms",
@@ -89,6 +93,7 @@ const clusterWide: ReadonlySet<string> = new Set([
   "max.connections",
   "max.connections.per.ip",
   "max.connections.per.ip.overrides",
+  "max.decompressed.message.bytes",
   "message.max.bytes",
   "metric.reporters",
   "min.insync.replicas",

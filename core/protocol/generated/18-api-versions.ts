@@ -2,36 +2,46 @@
 import { type ByteReader, type ByteWriter } from "../../base/index.ts";
 import { UnsupportedVersion } from "../base/codec.ts";
 
-/** Versions 0-4, flexible: 3+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-5, flexible: 3+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface ApiVersionsRequest {
   clientSoftwareName: string; // 3+, ignorable
   clientSoftwareVersion: string; // 3+, ignorable
+  clusterId: string | null; // 5+, default null, ignorable
+  nodeId: number; // 5+, default -1, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface ApiVersionsRequestInit {
   readonly clientSoftwareName?: string;
   readonly clientSoftwareVersion?: string;
+  readonly clusterId?: string | null;
+  readonly nodeId?: number;
 }
 
 export function decodeApiVersionsRequest(reader: ByteReader, version: number): ApiVersionsRequest {
-  if (version < 0 || version > 4) throw new UnsupportedVersion("ApiVersionsRequest", version);
+  if (version < 0 || version > 5) throw new UnsupportedVersion("ApiVersionsRequest", version);
   const clientSoftwareName: string = version >= 3 ? reader.compactString() : "";
   const clientSoftwareVersion: string = version >= 3 ? reader.compactString() : "";
+  const clusterId: string | null = version >= 5 ? reader.compactNullableString() : null;
+  const nodeId: number = version >= 5 ? reader.int32() : -1;
   if (version >= 3) reader.skipTaggedFields();
-  return { clientSoftwareName, clientSoftwareVersion };
+  return { clientSoftwareName, clientSoftwareVersion, clusterId, nodeId };
 }
 
 export function encodeApiVersionsRequest(writer: ByteWriter, message: ApiVersionsRequestInit, version: number): void {
-  if (version < 0 || version > 4) throw new UnsupportedVersion("ApiVersionsRequest", version);
+  if (version < 0 || version > 5) throw new UnsupportedVersion("ApiVersionsRequest", version);
   const clientSoftwareName = message.clientSoftwareName ?? "";
   if (version >= 3) writer.compactString(clientSoftwareName);
   const clientSoftwareVersion = message.clientSoftwareVersion ?? "";
   if (version >= 3) writer.compactString(clientSoftwareVersion);
+  const clusterId = message.clusterId ?? null;
+  if (version >= 5) writer.compactNullableString(clusterId);
+  const nodeId = message.nodeId ?? -1;
+  if (version >= 5) writer.int32(nodeId);
   if (version >= 3) writer.int8(0);
 }
 
-/** Versions 0-4, flexible: 3+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-5, flexible: 3+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface ApiVersionsResponse {
   errorCode: number; // 0+
   apiKeys: ApiVersionsResponseApiVersion[]; // 0+
@@ -96,7 +106,7 @@ export interface ApiVersionsResponseFinalizedFeatureKeyInit {
 }
 
 export function decodeApiVersionsResponse(reader: ByteReader, version: number): ApiVersionsResponse {
-  if (version < 0 || version > 4) throw new UnsupportedVersion("ApiVersionsResponse", version);
+  if (version < 0 || version > 5) throw new UnsupportedVersion("ApiVersionsResponse", version);
   const errorCode: number = reader.int16();
   const apiKeys: ApiVersionsResponseApiVersion[] = [];
   for (let left = version >= 3 ? reader.compactArrayCount(7) : reader.arrayCount(6); left > 0; left--) apiKeys.push(decodeApiVersionsResponseApiVersion(reader, version));
@@ -159,7 +169,7 @@ function decodeApiVersionsResponseFinalizedFeatureKey(reader: ByteReader, versio
 }
 
 export function encodeApiVersionsResponse(writer: ByteWriter, message: ApiVersionsResponseInit, version: number): void {
-  if (version < 0 || version > 4) throw new UnsupportedVersion("ApiVersionsResponse", version);
+  if (version < 0 || version > 5) throw new UnsupportedVersion("ApiVersionsResponse", version);
   const errorCode = message.errorCode;
   writer.int16(errorCode);
   const apiKeys = message.apiKeys;

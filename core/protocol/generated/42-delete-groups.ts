@@ -2,7 +2,7 @@
 import { type ByteReader, type ByteWriter } from "../../base/index.ts";
 import { UnsupportedVersion } from "../base/codec.ts";
 
-/** Versions 0-2, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-3, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface DeleteGroupsRequest {
   groupsNames: string[]; // 0+
 }
@@ -13,7 +13,7 @@ export interface DeleteGroupsRequestInit {
 }
 
 export function decodeDeleteGroupsRequest(reader: ByteReader, version: number): DeleteGroupsRequest {
-  if (version < 0 || version > 2) throw new UnsupportedVersion("DeleteGroupsRequest", version);
+  if (version < 0 || version > 3) throw new UnsupportedVersion("DeleteGroupsRequest", version);
   const groupsNames: string[] = [];
   for (let left = version >= 2 ? reader.compactArrayCount(1) : reader.arrayCount(2); left > 0; left--) groupsNames.push(version >= 2 ? reader.compactString() : reader.string());
   if (version >= 2) reader.skipTaggedFields();
@@ -21,7 +21,7 @@ export function decodeDeleteGroupsRequest(reader: ByteReader, version: number): 
 }
 
 export function encodeDeleteGroupsRequest(writer: ByteWriter, message: DeleteGroupsRequestInit, version: number): void {
-  if (version < 0 || version > 2) throw new UnsupportedVersion("DeleteGroupsRequest", version);
+  if (version < 0 || version > 3) throw new UnsupportedVersion("DeleteGroupsRequest", version);
   const groupsNames = message.groupsNames;
   if (version >= 2) writer.compactArrayCount(groupsNames.length);
   else writer.arrayCount(groupsNames.length);
@@ -29,7 +29,7 @@ export function encodeDeleteGroupsRequest(writer: ByteWriter, message: DeleteGro
   if (version >= 2) writer.int8(0);
 }
 
-/** Versions 0-2, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-3, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface DeleteGroupsResponse {
   throttleTimeMs: number; // 0+
   results: DeleteGroupsResponseDeletableGroupResult[]; // 0+
@@ -45,19 +45,21 @@ export interface DeleteGroupsResponseInit {
 export interface DeleteGroupsResponseDeletableGroupResult {
   groupId: string; // 0+
   errorCode: number; // 0+
+  errorMessage: string | null; // 3+, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface DeleteGroupsResponseDeletableGroupResultInit {
   readonly groupId: string;
   readonly errorCode: number;
+  readonly errorMessage?: string | null;
 }
 
 export function decodeDeleteGroupsResponse(reader: ByteReader, version: number): DeleteGroupsResponse {
-  if (version < 0 || version > 2) throw new UnsupportedVersion("DeleteGroupsResponse", version);
+  if (version < 0 || version > 3) throw new UnsupportedVersion("DeleteGroupsResponse", version);
   const throttleTimeMs: number = reader.int32();
   const results: DeleteGroupsResponseDeletableGroupResult[] = [];
-  for (let left = version >= 2 ? reader.compactArrayCount(4) : reader.arrayCount(4); left > 0; left--) results.push(decodeDeleteGroupsResponseDeletableGroupResult(reader, version));
+  for (let left = version >= 3 ? reader.compactArrayCount(5) : version >= 2 ? reader.compactArrayCount(4) : reader.arrayCount(4); left > 0; left--) results.push(decodeDeleteGroupsResponseDeletableGroupResult(reader, version));
   if (version >= 2) reader.skipTaggedFields();
   return { throttleTimeMs, results };
 }
@@ -65,12 +67,13 @@ export function decodeDeleteGroupsResponse(reader: ByteReader, version: number):
 function decodeDeleteGroupsResponseDeletableGroupResult(reader: ByteReader, version: number): DeleteGroupsResponseDeletableGroupResult {
   const groupId: string = version >= 2 ? reader.compactString() : reader.string();
   const errorCode: number = reader.int16();
+  const errorMessage: string | null = version >= 3 ? reader.compactNullableString() : null;
   if (version >= 2) reader.skipTaggedFields();
-  return { groupId, errorCode };
+  return { groupId, errorCode, errorMessage };
 }
 
 export function encodeDeleteGroupsResponse(writer: ByteWriter, message: DeleteGroupsResponseInit, version: number): void {
-  if (version < 0 || version > 2) throw new UnsupportedVersion("DeleteGroupsResponse", version);
+  if (version < 0 || version > 3) throw new UnsupportedVersion("DeleteGroupsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
   writer.int32(throttleTimeMs);
   const results = message.results;
@@ -86,5 +89,7 @@ function encodeDeleteGroupsResponseDeletableGroupResult(writer: ByteWriter, mess
   else writer.string(groupId);
   const errorCode = message.errorCode;
   writer.int16(errorCode);
+  const errorMessage = message.errorMessage ?? null;
+  if (version >= 3) writer.compactNullableString(errorMessage);
   if (version >= 2) writer.int8(0);
 }

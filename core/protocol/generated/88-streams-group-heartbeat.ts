@@ -2,7 +2,7 @@
 import { type ByteReader, type ByteWriter } from "../../base/index.ts";
 import { UnsupportedVersion } from "../base/codec.ts";
 
-/** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-1, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface StreamsGroupHeartbeatRequest {
   groupId: string; // 0+
   memberId: string; // 0+
@@ -159,7 +159,7 @@ export interface StreamsGroupHeartbeatRequestTaskOffsetInit {
 }
 
 export function decodeStreamsGroupHeartbeatRequest(reader: ByteReader, version: number): StreamsGroupHeartbeatRequest {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupHeartbeatRequest", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupHeartbeatRequest", version);
   const groupId: string = reader.compactString();
   const memberId: string = reader.compactString();
   const memberEpoch: number = reader.int32();
@@ -307,7 +307,7 @@ function decodeStreamsGroupHeartbeatRequestTaskOffset(reader: ByteReader, versio
 }
 
 export function encodeStreamsGroupHeartbeatRequest(writer: ByteWriter, message: StreamsGroupHeartbeatRequestInit, version: number): void {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupHeartbeatRequest", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupHeartbeatRequest", version);
   const groupId = message.groupId;
   writer.compactString(groupId);
   const memberId = message.memberId;
@@ -445,7 +445,7 @@ function encodeStreamsGroupHeartbeatRequestTaskOffset(writer: ByteWriter, messag
   writer.int8(0);
 }
 
-/** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-1, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface StreamsGroupHeartbeatResponse {
   throttleTimeMs: number; // 0+
   errorCode: number; // 0+
@@ -453,12 +453,14 @@ export interface StreamsGroupHeartbeatResponse {
   memberId: string; // 0+
   memberEpoch: number; // 0+
   heartbeatIntervalMs: number; // 0+
-  acceptableRecoveryLag: number; // 0+
+  acceptableRecoveryLag: number; // 0
   taskOffsetIntervalMs: number; // 0+
+  acceptableRecoveryLagLong: bigint; // 1+, default -1, ignorable
   status: StreamsGroupHeartbeatResponseStatus[] | null; // 0+
   activeTasks: StreamsGroupHeartbeatResponseTaskIds[] | null; // 0+, default null
   standbyTasks: StreamsGroupHeartbeatResponseTaskIds[] | null; // 0+, default null
   warmupTasks: StreamsGroupHeartbeatResponseTaskIds[] | null; // 0+, default null
+  topologyDescriptionRequired: boolean; // 1+, default false
   endpointInformationEpoch: number; // 0+
   partitionsByUserEndpoint: StreamsGroupHeartbeatResponseEndpointToPartitions[] | null; // 0+, default null
 }
@@ -471,12 +473,14 @@ export interface StreamsGroupHeartbeatResponseInit {
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly heartbeatIntervalMs: number;
-  readonly acceptableRecoveryLag: number;
+  readonly acceptableRecoveryLag?: number;
   readonly taskOffsetIntervalMs: number;
+  readonly acceptableRecoveryLagLong?: bigint | number;
   readonly status: readonly StreamsGroupHeartbeatResponseStatusInit[] | null;
   readonly activeTasks?: readonly StreamsGroupHeartbeatResponseTaskIdsInit[] | null;
   readonly standbyTasks?: readonly StreamsGroupHeartbeatResponseTaskIdsInit[] | null;
   readonly warmupTasks?: readonly StreamsGroupHeartbeatResponseTaskIdsInit[] | null;
+  readonly topologyDescriptionRequired?: boolean;
   readonly endpointInformationEpoch: number;
   readonly partitionsByUserEndpoint?: readonly StreamsGroupHeartbeatResponseEndpointToPartitionsInit[] | null;
 }
@@ -544,15 +548,16 @@ export interface StreamsGroupHeartbeatResponseTopicPartitionInit {
 }
 
 export function decodeStreamsGroupHeartbeatResponse(reader: ByteReader, version: number): StreamsGroupHeartbeatResponse {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupHeartbeatResponse", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupHeartbeatResponse", version);
   const throttleTimeMs: number = reader.int32();
   const errorCode: number = reader.int16();
   const errorMessage: string | null = reader.compactNullableString();
   const memberId: string = reader.compactString();
   const memberEpoch: number = reader.int32();
   const heartbeatIntervalMs: number = reader.int32();
-  const acceptableRecoveryLag: number = reader.int32();
+  const acceptableRecoveryLag: number = version >= 1 ? 0 : reader.int32();
   const taskOffsetIntervalMs: number = reader.int32();
+  const acceptableRecoveryLagLong: bigint = version >= 1 ? reader.int64() : -1n;
   let status: StreamsGroupHeartbeatResponseStatus[] | null = [];
   {
     const count = reader.compactNullableArrayCount(3);
@@ -589,6 +594,7 @@ export function decodeStreamsGroupHeartbeatResponse(reader: ByteReader, version:
       for (let left = count; left > 0; left--) warmupTasks.push(decodeStreamsGroupHeartbeatResponseTaskIds(reader, version));
     }
   }
+  const topologyDescriptionRequired: boolean = version >= 1 ? reader.bool() : false;
   const endpointInformationEpoch: number = reader.int32();
   let partitionsByUserEndpoint: StreamsGroupHeartbeatResponseEndpointToPartitions[] | null = null;
   {
@@ -600,7 +606,7 @@ export function decodeStreamsGroupHeartbeatResponse(reader: ByteReader, version:
     }
   }
   reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, errorMessage, memberId, memberEpoch, heartbeatIntervalMs, acceptableRecoveryLag, taskOffsetIntervalMs, status, activeTasks, standbyTasks, warmupTasks, endpointInformationEpoch, partitionsByUserEndpoint };
+  return { throttleTimeMs, errorCode, errorMessage, memberId, memberEpoch, heartbeatIntervalMs, acceptableRecoveryLag, taskOffsetIntervalMs, acceptableRecoveryLagLong, status, activeTasks, standbyTasks, warmupTasks, topologyDescriptionRequired, endpointInformationEpoch, partitionsByUserEndpoint };
 }
 
 function decodeStreamsGroupHeartbeatResponseStatus(reader: ByteReader, version: number): StreamsGroupHeartbeatResponseStatus {
@@ -644,7 +650,7 @@ function decodeStreamsGroupHeartbeatResponseTopicPartition(reader: ByteReader, v
 }
 
 export function encodeStreamsGroupHeartbeatResponse(writer: ByteWriter, message: StreamsGroupHeartbeatResponseInit, version: number): void {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupHeartbeatResponse", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupHeartbeatResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
   writer.int32(throttleTimeMs);
   const errorCode = message.errorCode;
@@ -657,10 +663,13 @@ export function encodeStreamsGroupHeartbeatResponse(writer: ByteWriter, message:
   writer.int32(memberEpoch);
   const heartbeatIntervalMs = message.heartbeatIntervalMs;
   writer.int32(heartbeatIntervalMs);
-  const acceptableRecoveryLag = message.acceptableRecoveryLag;
-  writer.int32(acceptableRecoveryLag);
+  const acceptableRecoveryLag = message.acceptableRecoveryLag ?? 0;
+  if (version > 0 && acceptableRecoveryLag !== 0) throw new UnsupportedVersion("StreamsGroupHeartbeatResponse", version, "acceptableRecoveryLag");
+  if (version <= 0) writer.int32(acceptableRecoveryLag);
   const taskOffsetIntervalMs = message.taskOffsetIntervalMs;
   writer.int32(taskOffsetIntervalMs);
+  const acceptableRecoveryLagLong = message.acceptableRecoveryLagLong ?? -1n;
+  if (version >= 1) writer.int64(acceptableRecoveryLagLong);
   const status = message.status;
   writer.compactArrayCount(status === null ? -1 : status.length);
   if (status !== null) for (const element of status) encodeStreamsGroupHeartbeatResponseStatus(writer, element, version);
@@ -673,6 +682,9 @@ export function encodeStreamsGroupHeartbeatResponse(writer: ByteWriter, message:
   const warmupTasks = message.warmupTasks ?? null;
   writer.compactArrayCount(warmupTasks === null ? -1 : warmupTasks.length);
   if (warmupTasks !== null) for (const element of warmupTasks) encodeStreamsGroupHeartbeatResponseTaskIds(writer, element, version);
+  const topologyDescriptionRequired = message.topologyDescriptionRequired ?? false;
+  if (version < 1 && topologyDescriptionRequired) throw new UnsupportedVersion("StreamsGroupHeartbeatResponse", version, "topologyDescriptionRequired");
+  if (version >= 1) writer.bool(topologyDescriptionRequired);
   const endpointInformationEpoch = message.endpointInformationEpoch;
   writer.int32(endpointInformationEpoch);
   const partitionsByUserEndpoint = message.partitionsByUserEndpoint ?? null;

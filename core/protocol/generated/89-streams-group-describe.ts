@@ -2,38 +2,44 @@
 import { type ByteReader, type ByteWriter } from "../../base/index.ts";
 import { UnsupportedVersion } from "../base/codec.ts";
 
-/** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-1, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface StreamsGroupDescribeRequest {
   groupIds: string[]; // 0+
   includeAuthorizedOperations: boolean; // 0+
+  includeTopologyDescription: boolean; // 1+, default false
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface StreamsGroupDescribeRequestInit {
   readonly groupIds: readonly string[];
   readonly includeAuthorizedOperations: boolean;
+  readonly includeTopologyDescription?: boolean;
 }
 
 export function decodeStreamsGroupDescribeRequest(reader: ByteReader, version: number): StreamsGroupDescribeRequest {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupDescribeRequest", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupDescribeRequest", version);
   const groupIds: string[] = [];
   for (let left = reader.compactArrayCount(1); left > 0; left--) groupIds.push(reader.compactString());
   const includeAuthorizedOperations: boolean = reader.bool();
+  const includeTopologyDescription: boolean = version >= 1 ? reader.bool() : false;
   reader.skipTaggedFields();
-  return { groupIds, includeAuthorizedOperations };
+  return { groupIds, includeAuthorizedOperations, includeTopologyDescription };
 }
 
 export function encodeStreamsGroupDescribeRequest(writer: ByteWriter, message: StreamsGroupDescribeRequestInit, version: number): void {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupDescribeRequest", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupDescribeRequest", version);
   const groupIds = message.groupIds;
   writer.compactArrayCount(groupIds.length);
   for (const element of groupIds) writer.compactString(element);
   const includeAuthorizedOperations = message.includeAuthorizedOperations;
   writer.bool(includeAuthorizedOperations);
+  const includeTopologyDescription = message.includeTopologyDescription ?? false;
+  if (version < 1 && includeTopologyDescription) throw new UnsupportedVersion("StreamsGroupDescribeRequest", version, "includeTopologyDescription");
+  if (version >= 1) writer.bool(includeTopologyDescription);
   writer.int8(0);
 }
 
-/** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
+/** Versions 0-1, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface StreamsGroupDescribeResponse {
   throttleTimeMs: number; // 0+
   groups: StreamsGroupDescribeResponseDescribedGroup[]; // 0+
@@ -56,6 +62,9 @@ export interface StreamsGroupDescribeResponseDescribedGroup {
   topology: StreamsGroupDescribeResponseTopology | null; // 0+, default null
   members: StreamsGroupDescribeResponseMember[]; // 0+
   authorizedOperations: number; // 0+, default -2147483648
+  topologyDescription: StreamsGroupDescribeResponseTopologyDescription | null; // 1+, default null
+  topologyDescriptionStatus: number; // 1+, default 0
+  assignorName: string | null; // 1+, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -69,6 +78,9 @@ export interface StreamsGroupDescribeResponseDescribedGroupInit {
   readonly topology?: StreamsGroupDescribeResponseTopologyInit | null;
   readonly members: readonly StreamsGroupDescribeResponseMemberInit[];
   readonly authorizedOperations?: number;
+  readonly topologyDescription?: StreamsGroupDescribeResponseTopologyDescriptionInit | null;
+  readonly topologyDescriptionStatus?: number;
+  readonly assignorName?: string | null;
 }
 
 /** Part of StreamsGroupDescribeResponse. */
@@ -219,11 +231,71 @@ export interface StreamsGroupDescribeResponseTaskIdsInit {
   readonly partitions: readonly number[];
 }
 
+/** Part of StreamsGroupDescribeResponse. */
+export interface StreamsGroupDescribeResponseTopologyDescription {
+  subtopologies: StreamsGroupDescribeResponseTopologyDescriptionSubtopology[]; // 1+
+  globalStores: StreamsGroupDescribeResponseTopologyDescriptionGlobalStore[]; // 1+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionInit {
+  readonly subtopologies?: readonly StreamsGroupDescribeResponseTopologyDescriptionSubtopologyInit[];
+  readonly globalStores?: readonly StreamsGroupDescribeResponseTopologyDescriptionGlobalStoreInit[];
+}
+
+/** Part of StreamsGroupDescribeResponse. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionSubtopology {
+  subtopologyId: string; // 1+
+  nodes: StreamsGroupDescribeResponseTopologyDescriptionNode[]; // 1+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionSubtopologyInit {
+  readonly subtopologyId?: string;
+  readonly nodes?: readonly StreamsGroupDescribeResponseTopologyDescriptionNodeInit[];
+}
+
+/** Part of StreamsGroupDescribeResponse. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionNode {
+  name: string; // 1+
+  nodeType: number; // 1+
+  sourceTopics: string[]; // 1+
+  sinkTopic: string | null; // 1+, default null
+  stores: string[]; // 1+
+  successors: string[]; // 1+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionNodeInit {
+  readonly name?: string;
+  readonly nodeType?: number;
+  readonly sourceTopics?: readonly string[];
+  readonly sinkTopic?: string | null;
+  readonly stores?: readonly string[];
+  readonly successors?: readonly string[];
+}
+
+/** Part of StreamsGroupDescribeResponse. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionGlobalStore {
+  source: StreamsGroupDescribeResponseTopologyDescriptionNode; // 1+
+  processor: StreamsGroupDescribeResponseTopologyDescriptionNode; // 1+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface StreamsGroupDescribeResponseTopologyDescriptionGlobalStoreInit {
+  readonly source?: StreamsGroupDescribeResponseTopologyDescriptionNodeInit;
+  readonly processor?: StreamsGroupDescribeResponseTopologyDescriptionNodeInit;
+}
+
+function emptyStreamsGroupDescribeResponseTopologyDescriptionNode(): StreamsGroupDescribeResponseTopologyDescriptionNode {
+  return { name: "", nodeType: 0, sourceTopics: [], sinkTopic: null, stores: [], successors: [] };
+}
+
 export function decodeStreamsGroupDescribeResponse(reader: ByteReader, version: number): StreamsGroupDescribeResponse {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version);
   const throttleTimeMs: number = reader.int32();
   const groups: StreamsGroupDescribeResponseDescribedGroup[] = [];
-  for (let left = reader.compactArrayCount(20); left > 0; left--) groups.push(decodeStreamsGroupDescribeResponseDescribedGroup(reader, version));
+  for (let left = version >= 1 ? reader.compactArrayCount(23) : reader.compactArrayCount(20); left > 0; left--) groups.push(decodeStreamsGroupDescribeResponseDescribedGroup(reader, version));
   reader.skipTaggedFields();
   return { throttleTimeMs, groups };
 }
@@ -239,8 +311,11 @@ function decodeStreamsGroupDescribeResponseDescribedGroup(reader: ByteReader, ve
   const members: StreamsGroupDescribeResponseMember[] = [];
   for (let left = reader.compactArrayCount(28); left > 0; left--) members.push(decodeStreamsGroupDescribeResponseMember(reader, version));
   const authorizedOperations: number = reader.int32();
+  const topologyDescription: StreamsGroupDescribeResponseTopologyDescription | null = version >= 1 ? reader.structPresent() ? decodeStreamsGroupDescribeResponseTopologyDescription(reader, version) : null : null;
+  const topologyDescriptionStatus: number = version >= 1 ? reader.int8() : 0;
+  const assignorName: string | null = version >= 1 ? reader.compactNullableString() : null;
   reader.skipTaggedFields();
-  return { errorCode, errorMessage, groupId, groupState, groupEpoch, assignmentEpoch, topology, members, authorizedOperations };
+  return { errorCode, errorMessage, groupId, groupState, groupEpoch, assignmentEpoch, topology, members, authorizedOperations, topologyDescription, topologyDescriptionStatus, assignorName };
 }
 
 function decodeStreamsGroupDescribeResponseTopology(reader: ByteReader, version: number): StreamsGroupDescribeResponseTopology {
@@ -346,8 +421,58 @@ function decodeStreamsGroupDescribeResponseTaskIds(reader: ByteReader, version: 
   return { subtopologyId, partitions };
 }
 
+function decodeStreamsGroupDescribeResponseTopologyDescription(reader: ByteReader, version: number): StreamsGroupDescribeResponseTopologyDescription {
+  let subtopologies: StreamsGroupDescribeResponseTopologyDescriptionSubtopology[] = [];
+  if (version >= 1) {
+    for (let left = reader.compactArrayCount(3); left > 0; left--) subtopologies.push(decodeStreamsGroupDescribeResponseTopologyDescriptionSubtopology(reader, version));
+  }
+  let globalStores: StreamsGroupDescribeResponseTopologyDescriptionGlobalStore[] = [];
+  if (version >= 1) {
+    for (let left = reader.compactArrayCount(15); left > 0; left--) globalStores.push(decodeStreamsGroupDescribeResponseTopologyDescriptionGlobalStore(reader, version));
+  }
+  reader.skipTaggedFields();
+  return { subtopologies, globalStores };
+}
+
+function decodeStreamsGroupDescribeResponseTopologyDescriptionSubtopology(reader: ByteReader, version: number): StreamsGroupDescribeResponseTopologyDescriptionSubtopology {
+  const subtopologyId: string = version >= 1 ? reader.compactString() : "";
+  let nodes: StreamsGroupDescribeResponseTopologyDescriptionNode[] = [];
+  if (version >= 1) {
+    for (let left = reader.compactArrayCount(7); left > 0; left--) nodes.push(decodeStreamsGroupDescribeResponseTopologyDescriptionNode(reader, version));
+  }
+  reader.skipTaggedFields();
+  return { subtopologyId, nodes };
+}
+
+function decodeStreamsGroupDescribeResponseTopologyDescriptionNode(reader: ByteReader, version: number): StreamsGroupDescribeResponseTopologyDescriptionNode {
+  const name: string = version >= 1 ? reader.compactString() : "";
+  const nodeType: number = version >= 1 ? reader.int8() : 0;
+  let sourceTopics: string[] = [];
+  if (version >= 1) {
+    for (let left = reader.compactArrayCount(1); left > 0; left--) sourceTopics.push(reader.compactString());
+  }
+  const sinkTopic: string | null = version >= 1 ? reader.compactNullableString() : null;
+  let stores: string[] = [];
+  if (version >= 1) {
+    for (let left = reader.compactArrayCount(1); left > 0; left--) stores.push(reader.compactString());
+  }
+  let successors: string[] = [];
+  if (version >= 1) {
+    for (let left = reader.compactArrayCount(1); left > 0; left--) successors.push(reader.compactString());
+  }
+  reader.skipTaggedFields();
+  return { name, nodeType, sourceTopics, sinkTopic, stores, successors };
+}
+
+function decodeStreamsGroupDescribeResponseTopologyDescriptionGlobalStore(reader: ByteReader, version: number): StreamsGroupDescribeResponseTopologyDescriptionGlobalStore {
+  const source: StreamsGroupDescribeResponseTopologyDescriptionNode = version >= 1 ? decodeStreamsGroupDescribeResponseTopologyDescriptionNode(reader, version) : emptyStreamsGroupDescribeResponseTopologyDescriptionNode();
+  const processor: StreamsGroupDescribeResponseTopologyDescriptionNode = version >= 1 ? decodeStreamsGroupDescribeResponseTopologyDescriptionNode(reader, version) : emptyStreamsGroupDescribeResponseTopologyDescriptionNode();
+  reader.skipTaggedFields();
+  return { source, processor };
+}
+
 export function encodeStreamsGroupDescribeResponse(writer: ByteWriter, message: StreamsGroupDescribeResponseInit, version: number): void {
-  if (version < 0 || version > 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version);
+  if (version < 0 || version > 1) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
   writer.int32(throttleTimeMs);
   const groups = message.groups;
@@ -376,6 +501,14 @@ function encodeStreamsGroupDescribeResponseDescribedGroup(writer: ByteWriter, me
   for (const element of members) encodeStreamsGroupDescribeResponseMember(writer, element, version);
   const authorizedOperations = message.authorizedOperations ?? -2147483648;
   writer.int32(authorizedOperations);
+  const topologyDescription = message.topologyDescription ?? null;
+  if (version < 1 && topologyDescription !== null) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "topologyDescription");
+  if (version >= 1) if (topologyDescription === null) writer.structPresent(false); else { writer.structPresent(true); encodeStreamsGroupDescribeResponseTopologyDescription(writer, topologyDescription, version); }
+  const topologyDescriptionStatus = message.topologyDescriptionStatus ?? 0;
+  if (version < 1 && topologyDescriptionStatus !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "topologyDescriptionStatus");
+  if (version >= 1) writer.int8(topologyDescriptionStatus);
+  const assignorName = message.assignorName ?? null;
+  if (version >= 1) writer.compactNullableString(assignorName);
   writer.int8(0);
 }
 
@@ -501,5 +634,91 @@ function encodeStreamsGroupDescribeResponseTaskIds(writer: ByteWriter, message: 
   const partitions = message.partitions;
   writer.compactArrayCount(partitions.length);
   for (const element of partitions) writer.int32(element);
+  writer.int8(0);
+}
+
+function encodeStreamsGroupDescribeResponseTopologyDescription(writer: ByteWriter, message: StreamsGroupDescribeResponseTopologyDescriptionInit, version: number): void {
+  const subtopologies = message.subtopologies ?? [];
+  if (version < 1 && subtopologies.length !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "subtopologies");
+  if (version >= 1) {
+    writer.compactArrayCount(subtopologies.length);
+    for (const element of subtopologies) encodeStreamsGroupDescribeResponseTopologyDescriptionSubtopology(writer, element, version);
+  }
+  const globalStores = message.globalStores ?? [];
+  if (version < 1 && globalStores.length !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "globalStores");
+  if (version >= 1) {
+    writer.compactArrayCount(globalStores.length);
+    for (const element of globalStores) encodeStreamsGroupDescribeResponseTopologyDescriptionGlobalStore(writer, element, version);
+  }
+  writer.int8(0);
+}
+
+function encodeStreamsGroupDescribeResponseTopologyDescriptionSubtopology(writer: ByteWriter, message: StreamsGroupDescribeResponseTopologyDescriptionSubtopologyInit, version: number): void {
+  const subtopologyId = message.subtopologyId ?? "";
+  if (version < 1 && subtopologyId !== "") throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "subtopologyId");
+  if (version >= 1) writer.compactString(subtopologyId);
+  const nodes = message.nodes ?? [];
+  if (version < 1 && nodes.length !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "nodes");
+  if (version >= 1) {
+    writer.compactArrayCount(nodes.length);
+    for (const element of nodes) encodeStreamsGroupDescribeResponseTopologyDescriptionNode(writer, element, version);
+  }
+  writer.int8(0);
+}
+
+function encodeStreamsGroupDescribeResponseTopologyDescriptionNode(writer: ByteWriter, message: StreamsGroupDescribeResponseTopologyDescriptionNodeInit, version: number): void {
+  const name = message.name ?? "";
+  if (version < 1 && name !== "") throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "name");
+  if (version >= 1) writer.compactString(name);
+  const nodeType = message.nodeType ?? 0;
+  if (version < 1 && nodeType !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "nodeType");
+  if (version >= 1) writer.int8(nodeType);
+  const sourceTopics = message.sourceTopics ?? [];
+  if (version < 1 && sourceTopics.length !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "sourceTopics");
+  if (version >= 1) {
+    writer.compactArrayCount(sourceTopics.length);
+    for (const element of sourceTopics) writer.compactString(element);
+  }
+  const sinkTopic = message.sinkTopic ?? null;
+  if (version < 1 && sinkTopic !== null) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "sinkTopic");
+  if (version >= 1) writer.compactNullableString(sinkTopic);
+  const stores = message.stores ?? [];
+  if (version < 1 && stores.length !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "stores");
+  if (version >= 1) {
+    writer.compactArrayCount(stores.length);
+    for (const element of stores) writer.compactString(element);
+  }
+  const successors = message.successors ?? [];
+  if (version < 1 && successors.length !== 0) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "successors");
+  if (version >= 1) {
+    writer.compactArrayCount(successors.length);
+    for (const element of successors) writer.compactString(element);
+  }
+  writer.int8(0);
+}
+
+function isDefaultStreamsGroupDescribeResponseTopologyDescriptionNode(message: StreamsGroupDescribeResponseTopologyDescriptionNodeInit): boolean {
+  const name = message.name ?? "";
+  if (name !== "") return false;
+  const nodeType = message.nodeType ?? 0;
+  if (nodeType !== 0) return false;
+  const sourceTopics = message.sourceTopics ?? [];
+  if (sourceTopics.length !== 0) return false;
+  const sinkTopic = message.sinkTopic ?? null;
+  if (sinkTopic !== null) return false;
+  const stores = message.stores ?? [];
+  if (stores.length !== 0) return false;
+  const successors = message.successors ?? [];
+  if (successors.length !== 0) return false;
+  return true;
+}
+
+function encodeStreamsGroupDescribeResponseTopologyDescriptionGlobalStore(writer: ByteWriter, message: StreamsGroupDescribeResponseTopologyDescriptionGlobalStoreInit, version: number): void {
+  const source = message.source ?? emptyStreamsGroupDescribeResponseTopologyDescriptionNode();
+  if (version < 1 && source !== undefined && !isDefaultStreamsGroupDescribeResponseTopologyDescriptionNode(source)) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "source");
+  if (version >= 1) encodeStreamsGroupDescribeResponseTopologyDescriptionNode(writer, source, version);
+  const processor = message.processor ?? emptyStreamsGroupDescribeResponseTopologyDescriptionNode();
+  if (version < 1 && processor !== undefined && !isDefaultStreamsGroupDescribeResponseTopologyDescriptionNode(processor)) throw new UnsupportedVersion("StreamsGroupDescribeResponse", version, "processor");
+  if (version >= 1) encodeStreamsGroupDescribeResponseTopologyDescriptionNode(writer, processor, version);
   writer.int8(0);
 }

@@ -26,6 +26,7 @@ import { decodeAbortTransactionRecord, encodeAbortTransactionRecord, type AbortT
 import { decodeRemoveDelegationTokenRecord, encodeRemoveDelegationTokenRecord, type RemoveDelegationTokenRecord, type RemoveDelegationTokenRecordInit } from "./metadata/26-remove-delegation-token.ts";
 import { decodeRegisterControllerRecord, encodeRegisterControllerRecord, type RegisterControllerRecord, type RegisterControllerRecordInit } from "./metadata/27-register-controller.ts";
 import { decodeClearElrRecord, encodeClearElrRecord, type ClearElrRecord, type ClearElrRecordInit } from "./metadata/28-clear-elr.ts";
+import { decodeUnregisterControllerRecord, encodeUnregisterControllerRecord, type UnregisterControllerRecord, type UnregisterControllerRecordInit } from "./metadata/29-unregister-controller.ts";
 
 export const MetadataRecordKey = {
   RegisterBrokerRecord: 0,
@@ -54,6 +55,7 @@ export const MetadataRecordKey = {
   RemoveDelegationTokenRecord: 26,
   RegisterControllerRecord: 27,
   ClearElrRecord: 28,
+  UnregisterControllerRecord: 29,
 } as const;
 
 /** A decoded record; `type` shows which kind it is. */
@@ -83,7 +85,8 @@ export type MetadataRecord =
   | { readonly type: "AbortTransactionRecord"; readonly version: number; readonly value: AbortTransactionRecord }
   | { readonly type: "RemoveDelegationTokenRecord"; readonly version: number; readonly value: RemoveDelegationTokenRecord }
   | { readonly type: "RegisterControllerRecord"; readonly version: number; readonly value: RegisterControllerRecord }
-  | { readonly type: "ClearElrRecord"; readonly version: number; readonly value: ClearElrRecord };
+  | { readonly type: "ClearElrRecord"; readonly version: number; readonly value: ClearElrRecord }
+  | { readonly type: "UnregisterControllerRecord"; readonly version: number; readonly value: UnregisterControllerRecord };
 
 /** A record for encoding. */
 export type MetadataRecordInit =
@@ -112,7 +115,8 @@ export type MetadataRecordInit =
   | { readonly type: "AbortTransactionRecord"; readonly version: number; readonly value: AbortTransactionRecordInit }
   | { readonly type: "RemoveDelegationTokenRecord"; readonly version: number; readonly value: RemoveDelegationTokenRecordInit }
   | { readonly type: "RegisterControllerRecord"; readonly version: number; readonly value: RegisterControllerRecordInit }
-  | { readonly type: "ClearElrRecord"; readonly version: number; readonly value: ClearElrRecordInit };
+  | { readonly type: "ClearElrRecord"; readonly version: number; readonly value: ClearElrRecordInit }
+  | { readonly type: "UnregisterControllerRecord"; readonly version: number; readonly value: UnregisterControllerRecordInit };
 
 export const metadataRecordTypes: readonly RecordType[] = [
   { key: 0, name: "RegisterBrokerRecord", minVersion: 0, maxVersion: 4, decode: decodeRegisterBrokerRecord, encode: encodeRegisterBrokerRecord as RecordType["encode"] },
@@ -141,4 +145,5 @@ export const metadataRecordTypes: readonly RecordType[] = [
   { key: 26, name: "RemoveDelegationTokenRecord", minVersion: 0, maxVersion: 0, decode: decodeRemoveDelegationTokenRecord, encode: encodeRemoveDelegationTokenRecord as RecordType["encode"] },
   { key: 27, name: "RegisterControllerRecord", minVersion: 0, maxVersion: 0, decode: decodeRegisterControllerRecord, encode: encodeRegisterControllerRecord as RecordType["encode"] },
   { key: 28, name: "ClearElrRecord", minVersion: 0, maxVersion: 0, decode: decodeClearElrRecord, encode: encodeClearElrRecord as RecordType["encode"] },
+  { key: 29, name: "UnregisterControllerRecord", minVersion: 0, maxVersion: 0, decode: decodeUnregisterControllerRecord, encode: encodeUnregisterControllerRecord as RecordType["encode"] },
 ];

@@ -6,7 +6,7 @@
 //   4. A resource without ACLs is open to everyone if allow.everyone.if.no.acl.found is true. One with ACLs is open only to those whom they allow.
 
 import type { Uuid } from "../../base/index.ts";
-import { isSameAddress } from "../../base/index.ts";
+import { isInSubnet, isSameAddress } from "../../base/index.ts";
 import type { AclEntry } from "../../controller/index.ts";
 import { AclIndex } from "./acl-index.ts";
 import { AclOperation, AclPattern, AclPermission, everyHost, everyPrincipal, everyResource } from "./codes.ts";
@@ -104,7 +104,7 @@ export class AclAuthorizer {
 function isAbout(entry: AclEntry, { host, principal }: AclSubject): boolean {
   return (
     (entry.principal === principal || entry.principal === everyPrincipal) &&
-    (entry.host === everyHost || isSameAddress(entry.host, host))
+    (entry.host === everyHost || isSameAddress(entry.host, host) || isInSubnet(host, entry.host))
   );
 }
 

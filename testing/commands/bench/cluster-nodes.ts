@@ -7,7 +7,7 @@ import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { ourCommand } from "../compat/runner/broker.ts";
 import { projectDir } from "../compat/runner/cache.ts";
-import { fetchKafkaJars, javaCommand } from "../compat/runner/kafka.ts";
+import { fetchKafkaJars, javaCommand, metadataVersionOfKafka } from "../compat/runner/kafka.ts";
 import { freePort, type Service, startService } from "../compat/runner/process.ts";
 import { waitForBroker } from "../compat/runner/properties.ts";
 import type { Target } from "./load/drive.ts";
@@ -140,6 +140,7 @@ function format(place: Place, controllers: readonly Place[], options: ClusterOpt
     logDirectories: [data],
     metadataDirectory: data,
     standalone: null,
+    metadataVersion: metadataVersionOfKafka(options.kafkaVersion),
   });
 }
 

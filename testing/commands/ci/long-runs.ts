@@ -194,6 +194,14 @@ export const longRuns: readonly LongRun[] = [
     isAlone: true,
   },
   { name: "kafka-opens-ours", folders: ["core/log"], full: compat("kafka-opens-ours"), seconds: 120 },
+  {
+    name: "kafka-4.3",
+    folders: ["core/controller/image"],
+    full: compat("--kafka 4.3 mixed kafka-opens-ours"),
+    slice: compat("--kafka 4.3 mixed-kafka-broker"),
+    seconds: 90,
+    isAlone: true,
+  },
   { name: "tier", folders: ["core/tiering", "broker/tiering", "host/remote"], full: compat("tier"), seconds: 90 },
   { name: "registry", folders: ["platform/registry", "platform/schemas"], full: compat("registry"), seconds: 90 },
   {

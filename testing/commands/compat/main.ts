@@ -1,7 +1,9 @@
 // npm run compat: runs clients of other projects against a broker. See README.md.
 import { parseArgs } from "node:util";
+import { dataDirsRun } from "./data-dirs/runs.ts";
 import { ourCommand } from "./runner/broker.ts";
 import { onThreeNodes } from "./runner/clients.ts";
+import { kafkaVersion, previousKafkaVersion } from "./runner/kafka.ts";
 import { nodeCounts } from "./runner/nodes.ts";
 import { placesOfMachine, runParts } from "./runner/parts.ts";
 import { counts, reportJson, reportText } from "./runner/report.ts";
@@ -19,6 +21,7 @@ A set's name stands for several, default for those above:
   ${setLines.join("\n  ")}
 
   --against kafka        against Apache Kafka, which proves the programs themselves (default: our broker)
+  --kafka 4.3|4.4        the release of Apache Kafka in mixed and kafka-opens-ours (default: 4.4)
   --broker 'COMMAND'     start the broker by this command line, {props} being its properties file
                          (default: ${ourCommand})
   --bootstrap HOST:PORT  against a broker that already runs
@@ -39,6 +42,7 @@ function options() {
     allowPositionals: true,
     options: {
       against: { type: "string" },
+      kafka: { type: "string" },
       broker: { type: "string" },
       bootstrap: { type: "string" },
       nodes: { type: "string" },
@@ -71,7 +75,13 @@ function options() {
     if (!defaultNames.includes(name) && !namesOnlyByName.includes(name))
       throw new Error(`no client is called ${name}; --list prints the names`);
   }
-  return { ...values, jobs, names, nodes };
+  const release = [kafkaVersion, previousKafkaVersion].find((one) => one === `${values.kafka}.0`);
+  if (values.kafka !== undefined) {
+    if (release === undefined) throw new Error(`--kafka ${values.kafka}: 4.3 or 4.4 is wanted`);
+    const other = [...names].find((name) => name !== dataDirsRun && !sets.mixed!.includes(name));
+    if (other !== undefined) throw new Error(`--kafka is only for mixed and ${dataDirsRun}, not for ${other}`);
+  }
+  return { ...values, release, jobs, names, nodes };
 }
 
 async function main(): Promise<number> {
@@ -93,7 +103,11 @@ async function main(): Promise<number> {
     target.kind === "kafka" ? "Apache Kafka" : target.kind === "command" ? target.command : target.bootstrap;
 
   const { jobs, keep, names, nodes, sniffed, verbose } = chosen;
-  const reports = await runParts(partsOf(names, { target, command, nodes, sniffed, verbose, keep }), jobs, say);
+  const reports = await runParts(
+    partsOf(names, { target, command, nodes, sniffed, verbose, keep, kafkaVersion: chosen.release }),
+    jobs,
+    say,
+  );
   process.stdout.write(chosen.json ? reportJson(reports, against) : reportText(reports, `against ${against}`));
   return reports.some((report) => counts(report).failed > 0) ? 1 : 0;
 }

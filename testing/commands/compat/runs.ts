@@ -42,6 +42,8 @@ export interface RunOptions {
   /** The number of nodes from the option `--nodes`. Undefined if the option is absent: each run then decides how many nodes it starts. */
   readonly nodes: NodeCount | undefined;
   readonly sniffed: boolean;
+  /** The release of the nodes of Apache Kafka. Default: the newest. */
+  readonly kafkaVersion?: string | undefined;
   readonly verbose: boolean;
   readonly keep: boolean;
 }

@@ -33,7 +33,7 @@ for p in sorted(root.rglob('*.json')):
         print('skip', p, e, file=sys.stderr); continue
     if 'type' not in d: continue
     groups.setdefault(d['type'], []).append(d)
-print('''# Kafka 4.3.0 message facts: every request, response, header, metadata record and coordinator record.
+print('''# Kafka 4.4.0 message facts: every request, response, header, metadata record and coordinator record.
 # A message:  NAME TYPE api=KEY valid=VERSIONS flexible=VERSIONS [deprecated=..] [unstable] [listeners=..]
 # A field:    NAME TYPE VERSIONS [tag=N@VERSIONS] [nullable=VERSIONS] [default=..] [key] [ignorable] [entity=..]
 # '[]T' is an array of T; the lines indented below a field are the fields of its struct. '3+' is version 3 and later.

@@ -88,8 +88,8 @@ describe("unknown API key; known key with version not offered: close; ApiVersion
     const connection = await victim.open();
     connection.write(framed(header(ApiKey.ApiVersions, 99), "00", "0278", "0231", "00"));
     const answer = await connection.frame();
-    // The response has the correlation id 7, the error code 35 (UNSUPPORTED_VERSION) and one API: number 18 (ApiVersions), versions 0 to 4.
-    expect(answer?.toString("hex")).toBe("00000007" + "0023" + "00000001" + "0012" + "0000" + "0004");
+    // The response has the correlation id 7, the error code 35 (UNSUPPORTED_VERSION) and one API: number 18 (ApiVersions), versions 0 to 5.
+    expect(answer?.toString("hex")).toBe("00000007" + "0023" + "00000001" + "0012" + "0000" + "0005");
     const versions = await connection.ask(ApiKey.ApiVersions, 4, {
       clientSoftwareName: "x",
       clientSoftwareVersion: "1",

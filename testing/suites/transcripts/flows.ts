@@ -204,6 +204,9 @@ export function scopeOf(
     if (api === "DescribeConfigs")
       filterAt(answer, ["results", "configs"], (each) => !ownSettings.test(String(each.name)));
     if (api === "ApiVersions") filterAt(answer, ["apiKeys"], (each) => !apisSkipped.has(Number(each.apiKey)));
+    // Some flows were recorded from Kafka 4.3, so what a release offers is compared in the flow that is about it.
+    if (api === "ApiVersions" && flow.name !== "api-versions")
+      for (const list of ["apiKeys", "supportedFeatures", "finalizedFeatures"]) filterAt(answer, [list], () => false);
     const listing = listings[api];
     if (listing !== undefined) filterAt(answer, listing[0], (each) => isOwn(each[listing[1]]));
   };

@@ -15,6 +15,11 @@ export const knownDifferences: readonly KnownDifference[] = [
     why: "The recorded broker took the topic's records of 2023 away in the middle of the flow, by retention.ms.",
   },
   {
+    flow: "transactions",
+    where: /^(9 Produce .*(errorCode: 51 |Offset: "-1n")|10 Produce .*logAppendTimeMs)/,
+    why: "The recorded broker was still ending the previous transaction, so the client sent a batch again; here that is a duplicate.",
+  },
+  {
     flow: "streams-group",
     where: /(Metadata .*topics\[\]|StreamsGroupHeartbeat .*status\[\]: .*Internal topics are missing)/,
     why: "The recorded broker had just started and took seconds to make the application's internal topics; here they are there at once.",

@@ -7,12 +7,16 @@ export interface StreamsGroupConfig {
   /** How long a group waits for more members after its first member has joined, before it assigns tasks. */
   readonly initialRebalanceDelayMs: number;
   readonly standbyReplicaCount: number;
+  /** The keys of the client tags over whose values the copies of a task are spread. */
+  readonly rackTags: readonly string[];
 }
 
 export interface StreamsConfig {
   /** Whether streams groups are enabled. Both `group.coordinator.rebalance.protocols` and the feature streams.version must allow them. */
   readonly isEnabled: boolean;
   readonly memberCountMax: number;
+  /** Whether members are asked to describe their topology (KIP-1331). */
+  readonly keepsDescriptions?: boolean;
   /** The settings of one streams group, within the broker's limits. */
   group(groupId: string): StreamsGroupConfig;
 }

@@ -9,6 +9,9 @@ import type { ClassicRebalance } from "../classic/classic-rebalance.ts";
 import { offsetCommitRecord, offsetCommitTombstone } from "../classic/group-records.ts";
 import type { OffsetStore, StoredOffset } from "./offset-store.ts";
 
+/** The first version of TxnOffsetCommit whose response may have GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH. */
+const transactionalEpochErrorsFrom = 6;
+
 export interface OffsetToCommit {
   readonly partitionIndex: number;
   readonly committedOffset: bigint;
@@ -132,17 +135,16 @@ export class GroupOffsets {
   private commitError(group: Group | undefined, ask: OffsetCommitInput): number {
     const { committer } = ask;
     const { isTransactional, apiVersion, generationOrEpoch } = committer;
+    const knowsEpochErrors =
+      apiVersion >= (isTransactional ? transactionalEpochErrorsFrom : consumerProtocolCommitFrom);
     if (group === undefined) {
       // The group does not exist. A commit without a generation creates it, as a group that only keeps offsets.
       if (generationOrEpoch < 0) return ErrorCode.NONE;
-      return !isTransactional && apiVersion >= consumerProtocolCommitFrom
-        ? ErrorCode.GROUP_ID_NOT_FOUND
-        : ErrorCode.ILLEGAL_GENERATION;
+      return knowsEpochErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
     }
     const error = group.offsetCommitError(committer) || this.firstPartitionError(group, ask);
-    if (error !== ErrorCode.STALE_MEMBER_EPOCH) return error;
-    if (isTransactional) return ErrorCode.ILLEGAL_GENERATION;
-    return apiVersion >= consumerProtocolCommitFrom ? error : ErrorCode.UNSUPPORTED_VERSION;
+    if (error !== ErrorCode.STALE_MEMBER_EPOCH || knowsEpochErrors) return error;
+    return isTransactional ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.UNSUPPORTED_VERSION;
   }
 
   /**

@@ -6,6 +6,8 @@ import { type RoleTarget, type TaskTarget, taskKey } from "./tasks.ts";
 export interface AssignorMember {
   readonly memberId: string;
   readonly processId: string;
+  /** The member's value for each tag over which copies are spread, such as its zone; undefined if it lacks the tag. */
+  readonly places?: readonly (string | undefined)[];
   /** The member's previous target assignment. */
   readonly target: TaskTarget;
 }
@@ -45,6 +47,7 @@ class Process {
   /** The keys of all tasks in this process, whatever their role. */
   readonly keys = new Set<string>();
   count = 0;
+  places: readonly (string | undefined)[] = [];
 
   get load(): number {
     return this.count / this.seats.length;
@@ -121,6 +124,7 @@ class StickyAssignment {
       let process = byId.get(member.processId);
       if (process === undefined) {
         process = new Process();
+        process.places = member.places ?? [];
         byId.set(member.processId, process);
         this.processes.push(process);
       }
@@ -205,7 +209,7 @@ class StickyAssignment {
     );
     for (const { task, copies } of rest) {
       for (let left = copies; left > 0; left--) {
-        const process = leastProcess(this.processes, task.key);
+        const process = leastProcess(this.farthestFrom(task), task.key);
         // Every process already runs the task or has a copy of it, so another copy would be useless.
         if (process === undefined) break;
         const seat = process.leastSeat();
@@ -215,15 +219,28 @@ class StickyAssignment {
     }
   }
 
+  /** The processes that differ in the most tags from all that have the task. Without tags, these are all processes. */
+  private farthestFrom({ key }: Task): readonly Process[] {
+    if (this.processes[0]!.places.length === 0) return this.processes;
+    const holders = this.processes.filter(({ keys }) => keys.has(key));
+    const isNew = (place: string | undefined, tag: number): boolean =>
+      place !== undefined && holders.every(({ places }) => places[tag] !== place);
+    const distances = this.processes.map(({ places }) => places.filter(isNew).length);
+    const largest = distances.reduce((one, other) => Math.max(one, other));
+    return this.processes.filter((_, index) => distances[index] === largest);
+  }
+
   /**
    * The member that should get the task back: the one that ran it before or, if that one cannot take it, the least loaded one that had a standby copy.
    * Undefined if neither can take it.
    */
   private formerHolder(task: Task): Seat | undefined {
     const hasRoom = (seat: Seat): boolean => seat.count < this.taskQuota.perMember;
+    const farthest = this.farthestFrom(task);
+    const isFree = ({ process }: Seat): boolean => !process.keys.has(task.key) && farthest.includes(process);
     const active = this.activeBefore.get(task.key);
-    if (active !== undefined && !active.process.keys.has(task.key) && hasRoom(active)) return active;
-    const free = (this.standbyBefore.get(task.key) ?? []).filter(({ process }) => !process.keys.has(task.key));
+    if (active !== undefined && isFree(active) && hasRoom(active)) return active;
+    const free = (this.standbyBefore.get(task.key) ?? []).filter(isFree);
     const seat = leastLoaded(free);
     return seat !== undefined && hasRoom(seat) ? seat : undefined;
   }

@@ -76,6 +76,7 @@ function streamsConfig(own: Partial<StreamsGroupConfig> = {}): StreamsConfig {
     heartbeatIntervalMs: 5000,
     assignmentIntervalMs: 0,
     initialRebalanceDelayMs: 0,
+    rackTags: [],
     standbyReplicaCount: 0,
     ...own,
   };
@@ -179,6 +180,31 @@ describe("one application", () => {
     beat(test, "a", a.memberEpoch);
     test.pass(10_000);
     expect(beat(test, "a", a.memberEpoch).errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID);
+  });
+
+  it("puts copies into another zone, and tells a member that lacks the tag", () => {
+    const test = ready({ standbyReplicaCount: 1, rackTags: ["zone"] }, 6);
+    const ids = ["a1", "a2", "a3", "b1"];
+    for (const id of ids) beat(test, id, 0, { clientTags: [{ key: "zone", value: id[0]! }] });
+    const { active, standby } = groupOf(test).targetOf("b1");
+    expect([...(active.get("1") ?? []), ...standby.get("1")!].sort()).toEqual([0, 1, 2, 3, 4, 5]);
+    expect(beat(test, "c", 0).status).toMatchObject([{ statusCode: 6 }]);
+  });
+
+  it("asks for the description of the topology until a member has sent it", () => {
+    const test = TestShard.empty({ config: { streams: { ...streamsConfig(), keepsDescriptions: true } } });
+    const { administration } = test.shard;
+    const topologyDescription = { subtopologies: [{ subtopologyId: "0", nodes: [] }], globalStores: [] };
+    const keep = (memberId: string) =>
+      administration.keepTopologyDescription({ groupId, memberId, topologyEpoch: 0, topologyDescription });
+    expect(beat(test, "a", 0).topologyDescriptionRequired).toBe(true);
+    expect(keep("b")?.errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID);
+    expect(keep("a")).toBeNull();
+    expect(beat(test, "b", 0).topologyDescriptionRequired).toBe(false);
+    expect(administration.describeStreams(groupId, true)).toMatchObject({
+      topologyDescription,
+      topologyDescriptionStatus: 3,
+    });
   });
 
   it("keeps a copy of each state elsewhere, and moves a task to its copy", () => {

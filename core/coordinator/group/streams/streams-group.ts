@@ -7,7 +7,7 @@
 //   assignment epoch > a member's epoch           Reconciling   a member is moving to its target assignment
 //   all equal                                     Stable
 import type { Uuid } from "../../../base/index.ts";
-import { ErrorCode } from "../../../protocol/index.ts";
+import { ErrorCode, type StreamsGroupTopologyDescriptionUpdateRequest } from "../../../protocol/index.ts";
 import { type UndoLog, UndoMap, UndoValue } from "../../runtime/index.ts";
 import { AssignedGroup, firstEpochs, type GroupEpochs } from "../base/assigned-group.ts";
 import type { Group, GroupRecord, OffsetCommitter, OffsetsExpireFrom } from "../base/group.ts";
@@ -29,6 +29,8 @@ interface Epochs extends GroupEpochs {
   readonly validatedTopology: number;
   readonly assignmentConfigs: readonly KeyValue[];
 }
+
+export type TopologyDescription = StreamsGroupTopologyDescriptionUpdateRequest["topologyDescription"];
 
 /** A topology, and what was computed for it from the existing topics, such as the number of its tasks. */
 export interface Configuration {
@@ -56,6 +58,8 @@ export class StreamsGroup extends AssignedGroup<StreamsMember, TaskTarget, Epoch
   endpointEpoch = 0;
   /** Only in memory, not in records: the id of the member that asked to shut down the whole application; null if none did. */
   shutdownRequestedBy: string | null = null;
+  /** Only in memory, not in records: how a member has described this topology. The description is null if it was refused. */
+  described: { readonly topology: Topology; readonly description: TopologyDescription | null } | null = null;
 
   constructor(groupId: string, undo: UndoLog, topics: GroupTopics) {
     super(groupId, undo, { ...firstEpochs, validatedTopology: -1, assignmentConfigs: [] });

@@ -9,6 +9,7 @@ import {
 import type { GroupClient, GroupDecision, GroupRecord } from "../base/group.ts";
 import type { GroupContext } from "../base/group-context.ts";
 import { timerKeys } from "../base/group-timers.ts";
+import type { StreamsGroupConfig } from "../base/streams-config.ts";
 import { ClassicGroup } from "../classic/classic-group.ts";
 import { metadataHashOf } from "../consumer/metadata-hash.ts";
 import { Refused, refused } from "../consumer/refused.ts";
@@ -39,6 +40,7 @@ import { makeStreamsTarget } from "./streams-target.ts";
 import { noTaskTarget, type OwnedTasks, ownedTasks, ownsOnly, sameTasks, type TaskTarget, taskIdsOf } from "./tasks.ts";
 import { sameTopology, type Topology, topicsRequired } from "./topology.ts";
 import { configureTopology, type InternalTopic, type StreamsStatus, streamsStatuses } from "./topology-configure.ts";
+import { descriptionOf } from "./topology-description.ts";
 
 type Request = StreamsGroupHeartbeatRequest;
 
@@ -50,9 +52,10 @@ export interface StreamsAnswer {
 
 const nothing: GroupDecision<void> = { records: [], answer: undefined };
 
-/** Returns the settings of the task assignor. There is only one: the number of standby copies. */
-export function assignmentConfigsOf(standbyReplicaCount: number): readonly KeyValue[] {
-  return [{ key: "num.standby.replicas", value: String(standbyReplicaCount) }];
+/** Returns the settings of the task assignor. */
+export function assignmentConfigsOf({ rackTags, standbyReplicaCount }: StreamsGroupConfig): readonly KeyValue[] {
+  const tags = rackTags.length === 0 ? [] : [{ key: "rack.aware.assignment.tags", value: rackTags.join(",") }];
+  return [{ key: "num.standby.replicas", value: String(standbyReplicaCount) }, ...tags];
 }
 
 export function refusedStreamsHeartbeat(
@@ -168,9 +171,9 @@ export class StreamsHeartbeat {
     if (group instanceof Refused || group.isEmpty || group.topology === null) return nothing;
     if (group.groupEpoch <= group.assignmentEpoch) return nothing;
     const { configured } = this.configurationOf(group, group.topology);
-    const { standbyReplicaCount } = this.context.config.streams.group(groupId);
+    const config = this.context.config.streams.group(groupId);
     const members = [...group.members.values()];
-    const made = makeStreamsTarget(group, members, configured, standbyReplicaCount, group.groupEpoch, nowMs);
+    const made = makeStreamsTarget(group, members, configured, config, group.groupEpoch, nowMs);
     return { records: made.records, answer: undefined };
   }
 
@@ -264,8 +267,8 @@ export class StreamsHeartbeat {
     records: GroupRecord[],
   ): number {
     const validatedTopology = configured.status === null ? topology.epoch : -1;
-    const { standbyReplicaCount } = this.context.config.streams.group(group.groupId);
-    const assignmentConfigs = assignmentConfigsOf(standbyReplicaCount);
+    const config = this.context.config.streams.group(group.groupId);
+    const assignmentConfigs = assignmentConfigsOf(config);
     const isSame =
       !isBumped &&
       metadataHash === group.metadataHash &&
@@ -294,17 +297,10 @@ export class StreamsHeartbeat {
       const delayed = "Assignment delayed due to the configured initial rebalance delay.";
       return { target: noTaskTarget, targetEpoch: Math.max(1, assignmentEpoch), delayed };
     }
-    const { assignmentIntervalMs, standbyReplicaCount } = this.context.config.streams.group(groupId);
-    if (group.isGathering(assignmentIntervalMs, nowMs))
+    const config = this.context.config.streams.group(groupId);
+    if (group.isGathering(config.assignmentIntervalMs, nowMs))
       return { ...current, delayed: "Assignment delayed due to the configured assignment interval." };
-    const made = makeStreamsTarget(
-      group,
-      group.membersWith(updated),
-      configured,
-      standbyReplicaCount,
-      groupEpoch,
-      nowMs,
-    );
+    const made = makeStreamsTarget(group, group.membersWith(updated), configured, config, groupEpoch, nowMs);
     records.push(...made.records);
     return { target: made.targets.get(updated.memberId)!, targetEpoch: groupEpoch, delayed: null };
   }
@@ -366,13 +362,24 @@ export class StreamsHeartbeat {
       const statusDetail = `Streams group member ${group.shutdownRequestedBy} encountered a fatal error and requested a shutdown for the entire application.`;
       status.push({ statusCode: streamsStatuses.shutdownApplication, statusDetail });
     }
+    const { streams } = this.context.config;
+    const { heartbeatIntervalMs, rackTags } = streams.group(group.groupId);
+    const missing = rackTags.filter((tag) => !after.clientTags.some(({ key }) => key === tag));
+    if (missing.length > 0) {
+      const statusDetail = `The group spreads standby tasks by tags that this member lacks; set ${missing.map((tag) => `client.tag.${tag}`).join(", ")}.`;
+      status.push({ statusCode: streamsStatuses.missingClientTags, statusDetail });
+    }
     const { assigned, memberId, memberEpoch } = after;
     const response: StreamsGroupHeartbeatResponseInit = {
       ...refusedStreamsHeartbeat(ErrorCode.NONE, null),
       memberId,
       memberEpoch,
       status,
-      heartbeatIntervalMs: this.context.config.streams.group(group.groupId).heartbeatIntervalMs,
+      heartbeatIntervalMs,
+      topologyDescriptionRequired:
+        streams.keepsDescriptions === true &&
+        after.topologyEpoch === topology.epoch &&
+        descriptionOf(group) === undefined,
       activeTasks: isAssignmentSent ? taskIdsOf(assigned.active) : null,
       standbyTasks: isAssignmentSent ? taskIdsOf(assigned.standby) : null,
       warmupTasks: isAssignmentSent ? taskIdsOf(assigned.warmup) : null,

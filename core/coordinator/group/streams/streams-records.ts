@@ -45,6 +45,8 @@ export function streamsEpochRecord(
       epoch: epochs.group,
       metadataHash: epochs.metadataHash,
       validatedTopologyEpoch: epochs.validatedTopology,
+      storedDescriptionTopologyEpoch: -1,
+      failedDescriptionTopologyEpoch: -1,
       lastAssignmentConfigs: epochs.assignmentConfigs.map(({ key, value }) => ({ key, value })),
     },
   };

@@ -1,5 +1,6 @@
 // Computes the target assignment of a whole streams group, and the records for what changed.
 import type { GroupRecord } from "../base/group.ts";
+import type { StreamsGroupConfig } from "../base/streams-config.ts";
 import { assignSticky } from "./sticky-assignor.ts";
 import type { StreamsGroup } from "./streams-group.ts";
 import type { StreamsMember } from "./streams-member.ts";
@@ -12,7 +13,7 @@ export function makeStreamsTarget(
   group: StreamsGroup,
   members: readonly StreamsMember[],
   configured: ConfiguredTopology,
-  standbyReplicaCount: number,
+  { rackTags, standbyReplicaCount }: StreamsGroupConfig,
   assignmentEpoch: number,
   nowMs: number,
 ): { readonly targets: ReadonlyMap<string, TaskTarget>; readonly records: GroupRecord[] } {
@@ -20,7 +21,12 @@ export function makeStreamsTarget(
   const isReady = configured.status === null && configured.subtopologies !== null;
   const targets = isReady
     ? assignSticky(
-        members.map(({ memberId, processId }) => ({ memberId, processId, target: group.targetOf(memberId) })),
+        members.map(({ memberId, processId, clientTags }) => ({
+          memberId,
+          processId,
+          places: rackTags.map((tag) => clientTags.find(({ key }) => key === tag)?.value),
+          target: group.targetOf(memberId),
+        })),
         [...configured.subtopologies].map(([id, { taskCount, isStateful }]) => ({ id, taskCount, isStateful })),
         standbyReplicaCount,
       )

@@ -12,6 +12,7 @@ export const streamsStatuses = {
   missingInternalTopics: 3,
   shutdownApplication: 4,
   assignmentDelayed: 5,
+  missingClientTags: 6,
 } as const;
 
 export interface StreamsStatus {

@@ -10,6 +10,7 @@ const streamsConfigDefaults: StreamsConfig = {
     heartbeatIntervalMs: 5000,
     assignmentIntervalMs: 1000,
     initialRebalanceDelayMs: 3000,
+    rackTags: [],
     standbyReplicaCount: 0,
   }),
 };

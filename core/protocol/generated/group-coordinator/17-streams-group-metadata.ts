@@ -30,6 +30,8 @@ export interface StreamsGroupMetadataValue {
   metadataHash: bigint; // 0+
   validatedTopologyEpoch: number; // 0+, tag 0, default -1
   lastAssignmentConfigs: StreamsGroupMetadataValueLastAssignmentConfig[] | null; // 0+, tag 1
+  storedDescriptionTopologyEpoch: number; // 0+, tag 2, default -1
+  failedDescriptionTopologyEpoch: number; // 0+, tag 3, default -1
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -38,6 +40,8 @@ export interface StreamsGroupMetadataValueInit {
   readonly metadataHash: bigint | number;
   readonly validatedTopologyEpoch?: number;
   readonly lastAssignmentConfigs?: readonly StreamsGroupMetadataValueLastAssignmentConfigInit[] | null;
+  readonly storedDescriptionTopologyEpoch?: number;
+  readonly failedDescriptionTopologyEpoch?: number;
 }
 
 /** Part of StreamsGroupMetadataValue. */
@@ -58,6 +62,8 @@ export function decodeStreamsGroupMetadataValue(reader: ByteReader, version: num
   const metadataHash: bigint = reader.int64();
   let validatedTopologyEpoch: number = -1;
   let lastAssignmentConfigs: StreamsGroupMetadataValueLastAssignmentConfig[] | null = [];
+  let storedDescriptionTopologyEpoch: number = -1;
+  let failedDescriptionTopologyEpoch: number = -1;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -76,12 +82,18 @@ export function decodeStreamsGroupMetadataValue(reader: ByteReader, version: num
           }
         }
         break;
+      case 2:
+        storedDescriptionTopologyEpoch = reader.int32();
+        break;
+      case 3:
+        failedDescriptionTopologyEpoch = reader.int32();
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs };
+  return { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs, storedDescriptionTopologyEpoch, failedDescriptionTopologyEpoch };
 }
 
 function decodeStreamsGroupMetadataValueLastAssignmentConfig(reader: ByteReader, version: number): StreamsGroupMetadataValueLastAssignmentConfig {
@@ -99,9 +111,13 @@ export function encodeStreamsGroupMetadataValue(writer: ByteWriter, message: Str
   writer.int64(metadataHash);
   const validatedTopologyEpoch = message.validatedTopologyEpoch ?? -1;
   const lastAssignmentConfigs = message.lastAssignmentConfigs === undefined ? [] : message.lastAssignmentConfigs;
+  const storedDescriptionTopologyEpoch = message.storedDescriptionTopologyEpoch ?? -1;
+  const failedDescriptionTopologyEpoch = message.failedDescriptionTopologyEpoch ?? -1;
   const hasValidatedTopologyEpoch = validatedTopologyEpoch !== -1;
   const hasLastAssignmentConfigs = lastAssignmentConfigs === null || lastAssignmentConfigs.length !== 0;
-  writer.unsignedVarint((hasValidatedTopologyEpoch ? 1 : 0) + (hasLastAssignmentConfigs ? 1 : 0));
+  const hasStoredDescriptionTopologyEpoch = storedDescriptionTopologyEpoch !== -1;
+  const hasFailedDescriptionTopologyEpoch = failedDescriptionTopologyEpoch !== -1;
+  writer.unsignedVarint((hasValidatedTopologyEpoch ? 1 : 0) + (hasLastAssignmentConfigs ? 1 : 0) + (hasStoredDescriptionTopologyEpoch ? 1 : 0) + (hasFailedDescriptionTopologyEpoch ? 1 : 0));
   if (hasValidatedTopologyEpoch) { writer.unsignedVarint(0); writer.unsignedVarint(4); writer.int32(validatedTopologyEpoch); }
   if (hasLastAssignmentConfigs) {
     const begin = writer.taggedFieldBegin(1);
@@ -109,6 +125,8 @@ export function encodeStreamsGroupMetadataValue(writer: ByteWriter, message: Str
     if (lastAssignmentConfigs !== null) for (const element of lastAssignmentConfigs) encodeStreamsGroupMetadataValueLastAssignmentConfig(writer, element, version);
     writer.taggedFieldEnd(begin);
   }
+  if (hasStoredDescriptionTopologyEpoch) { writer.unsignedVarint(2); writer.unsignedVarint(4); writer.int32(storedDescriptionTopologyEpoch); }
+  if (hasFailedDescriptionTopologyEpoch) { writer.unsignedVarint(3); writer.unsignedVarint(4); writer.int32(failedDescriptionTopologyEpoch); }
 }
 
 function encodeStreamsGroupMetadataValueLastAssignmentConfig(writer: ByteWriter, message: StreamsGroupMetadataValueLastAssignmentConfigInit, version: number): void {

@@ -2,15 +2,15 @@
 // own class `RemoteClusterUtils`.
 import { join } from "node:path";
 import { compatDir, projectDir } from "../runner/cache.ts";
-import { fetchArtifacts, fetchKafkaJars, javaCommand, kafkaVersion } from "../runner/kafka.ts";
+import { fetchArtifacts, fetchKafkaJars, javaCommand, previousKafkaVersion } from "../runner/kafka.ts";
 import { mustRun, type Service, startService } from "../runner/process.ts";
 import type { WorkerKind } from "./workers.ts";
 
 const jvm = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
 export function fetchMirrorMaker(): Promise<string> {
-  return fetchArtifacts(`kafka-mirror-${kafkaVersion}`, [
-    ...["connect-mirror", "connect-runtime"].map((artifact) => `org.apache.kafka:${artifact}:${kafkaVersion}`),
+  return fetchArtifacts(`kafka-mirror-${previousKafkaVersion}`, [
+    ...["connect-mirror", "connect-runtime"].map((artifact) => `org.apache.kafka:${artifact}:${previousKafkaVersion}`),
     "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
   ]);
 }

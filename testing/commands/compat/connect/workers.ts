@@ -4,7 +4,7 @@ import { get } from "node:http";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { projectDir } from "../runner/cache.ts";
-import { fetchArtifacts, fetchKafkaJars, javaCommand, kafkaVersion } from "../runner/kafka.ts";
+import { fetchArtifacts, fetchKafkaJars, javaCommand, previousKafkaVersion } from "../runner/kafka.ts";
 import { freePort, startService } from "../runner/process.ts";
 
 export type WorkerKind = "blumfeld" | "java";
@@ -43,8 +43,8 @@ export interface ConnectWorker extends AsyncDisposable {
 /** Fetches Apache Kafka's Connect worker with its file connectors. Returns the folder of the jars. */
 export async function fetchJavaWorker(): Promise<string> {
   const artifacts = ["connect-runtime", "connect-file", "connect-json"];
-  return fetchArtifacts(`kafka-connect-${kafkaVersion}`, [
-    ...artifacts.map((artifact) => `org.apache.kafka:${artifact}:${kafkaVersion}`),
+  return fetchArtifacts(`kafka-connect-${previousKafkaVersion}`, [
+    ...artifacts.map((artifact) => `org.apache.kafka:${artifact}:${previousKafkaVersion}`),
     "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
   ]);
 }

@@ -2,10 +2,13 @@
 // commits offsets. The first two brokers are then killed while they write, and the later ones are shut down normally. The next broker must always show the same
 // data. After that, Blumfeld opens the directories that Apache Kafka left (testing/golden/protocol/data-dirs), and what it shows is compared with what Kafka's
 // clients saw.
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { formatStorage } from "@blumfeld/core/controller";
+import { FileDisk } from "@blumfeld/host/disk";
+import { systemRandom } from "@blumfeld/host/process";
 import { dataDirs } from "../../../golden/index.ts";
 import { openArchive } from "../../../suites/data-dirs/archive.ts";
 import { type Expected, readExpected } from "../../../suites/data-dirs/expected.ts";
@@ -14,7 +17,7 @@ import { WireConnection } from "../../../support/wire/index.ts";
 import { Checklist } from "../members/cluster.ts";
 import { startByCommand } from "../runner/broker.ts";
 import { judge } from "../runner/checks.ts";
-import { type RunningBroker, startKafka } from "../runner/kafka.ts";
+import { clusterId, kafkaVersion, metadataVersionOfKafka, type RunningBroker, startKafka } from "../runner/kafka.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { Filler, loaded } from "./fill.ts";
 import { differences, type Picture, takePicture } from "./picture.ts";
@@ -48,18 +51,37 @@ const properties = {
 const settleMsMax = 20_000;
 const logTailBytesMax = 2_000;
 
-type Options = { command: string; keep: boolean; verbose: boolean; say: (line: string) => void };
+type Options = {
+  kafkaVersion?: string | undefined;
+  command: string;
+  keep: boolean;
+  verbose: boolean;
+  say: (line: string) => void;
+};
 type Start = (make: Make, dataDir: string, more: Readonly<Record<string, string | number>>) => Promise<RunningBroker>;
 
 export async function runDataDirs(options: Options): Promise<ClientReport> {
-  const { command, keep, say } = options;
+  const { command, keep, say, kafkaVersion: version = kafkaVersion } = options;
   const startedMs = performance.now();
   const list = new Checklist(dataDirsRun);
   const directory = mkdtempSync(join(tmpdir(), "blumfeld-compat-data-dirs-"));
   const start: Start = (make, dataDir, more) => {
     const parts = { dataDir, properties: { ...properties, ...more } };
+    // An earlier release opens only what was formatted for it, as by `blum storage format --release-version`.
+    if (make === "ours" && version !== kafkaVersion && !existsSync(join(dataDir, "meta.properties")))
+      formatStorage({
+        disk: new FileDisk(),
+        random: systemRandom,
+        nowMs: Date.now(),
+        nodeId: 1,
+        clusterId,
+        logDirectories: [dataDir],
+        metadataDirectory: dataDir,
+        standalone: null,
+        metadataVersion: metadataVersionOfKafka(version),
+      });
     if (make === "ours") return startByCommand(command, parts);
-    return startKafka({ ...parts, jvmArguments: ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"] });
+    return startKafka({ version, ...parts, jvmArguments: ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"] });
   };
   try {
     for (const make of ["ours", "kafka"] as const)

@@ -31,16 +31,16 @@ final class NameChecks {
         same("topics, describe", "kafka-topics", TOOLS + "TopicCommand", "--describe", "--topic", topic);
         same("topics, describe what is under-replicated", "kafka-topics", TOOLS + "TopicCommand", "--describe", "--under-replicated-partitions");
         same("topics, describe what has settings", "kafka-topics", TOOLS + "TopicCommand", "--describe", "--topic", topic, "--topics-with-overrides");
-        same("configs, alter a topic", "kafka-configs", "kafka.admin.ConfigCommand", "--entity-type", "topics", "--entity-name", topic, "--alter", "--add-config", "cleanup.policy=[compact,delete],segment.ms=100000");
-        same("configs, take back", "kafka-configs", "kafka.admin.ConfigCommand", "--topic", topic, "--alter", "--delete-config", "cleanup.policy");
-        same("configs, describe a topic", "kafka-configs", "kafka.admin.ConfigCommand", "--topic", topic, "--describe");
-        same("configs, describe all of a topic", "kafka-configs", "kafka.admin.ConfigCommand", "--topic", topic, "--describe", "--all");
-        same("configs, describe brokers", "kafka-configs", "kafka.admin.ConfigCommand", "--entity-type", "brokers", "--describe");
-        same("configs, quotas of a user", "kafka-configs", "kafka.admin.ConfigCommand", "--entity-type", "users", "--entity-name", "ME", "--alter", "--add-config", "producer_byte_rate=20000000,consumer_byte_rate=1048576");
-        same("configs, quotas of a user's client", "kafka-configs", "kafka.admin.ConfigCommand", "--entity-type", "users", "--entity-name", "ME", "--entity-type", "clients", "--entity-default", "--alter", "--add-config", "request_percentage=50.5");
-        same("configs, a password", "kafka-configs", "kafka.admin.ConfigCommand", "--user", "ME", "--alter", "--add-config", "SCRAM-SHA-256=[iterations=4096,password=secret]");
-        same("configs, describe a user", "kafka-configs", "kafka.admin.ConfigCommand", "--user", "ME", "--describe");
-        same("configs, describe a user's client", "kafka-configs", "kafka.admin.ConfigCommand", "--user", "ME", "--client-defaults", "--describe");
+        same("configs, alter a topic", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--entity-type", "topics", "--entity-name", topic, "--alter", "--add-config", "cleanup.policy=[compact,delete],segment.ms=100000");
+        same("configs, take back", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--topic", topic, "--alter", "--delete-config", "cleanup.policy");
+        same("configs, describe a topic", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--topic", topic, "--describe");
+        same("configs, describe all of a topic", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--topic", topic, "--describe", "--all");
+        same("configs, describe brokers", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--entity-type", "brokers", "--describe");
+        same("configs, quotas of a user", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--entity-type", "users", "--entity-name", "ME", "--alter", "--add-config", "producer_byte_rate=20000000,consumer_byte_rate=1048576");
+        same("configs, quotas of a user's client", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--entity-type", "users", "--entity-name", "ME", "--entity-type", "clients", "--entity-default", "--alter", "--add-config", "request_percentage=50.5");
+        same("configs, a password", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--user", "ME", "--alter", "--add-config", "SCRAM-SHA-256=[iterations=4096,password=secret]");
+        same("configs, describe a user", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--user", "ME", "--describe");
+        same("configs, describe a user's client", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--user", "ME", "--client-defaults", "--describe");
         records(topic);
         groups(topic);
         shareMember(topic);
@@ -75,7 +75,7 @@ final class NameChecks {
         consume("of two groups", consumer, all, "--group", "other", "--command-property", group);
         consume("of a group and a partition", consumer, new String[] {"--topic", topic, "--partition", "0"}, "--command-property", group);
         consume("from both ends", consumer, all, "--command-property", "auto.offset.reset=latest");
-        same("configs, the broker's time", "kafka-configs", "kafka.admin.ConfigCommand", "--topic", topic, "--alter", "--add-config", "message.timestamp.type=LogAppendTime");
+        same("configs, the broker's time", "kafka-configs", "org.apache.kafka.tools.ConfigCommand", "--topic", topic, "--alter", "--add-config", "message.timestamp.type=LogAppendTime");
         sameWith("late\tlate\n", "console producer, once more", "kafka-console-producer", TOOLS + "ConsoleProducer", "--topic", topic, "--reader-property", "parse.key=true", "--command-property", "compression.type=zstd");
         Checks.check("console consumer of both kinds of times", () -> {
             String[] args = {"--topic", topic, "--from-beginning", "--max-messages", "4", "--formatter-property", "print.timestamp=true"};
@@ -159,7 +159,7 @@ final class NameChecks {
         same("features of a node", "kafka-features", TOOLS + "FeatureCommand", "describe", "--node-id", "1");
         same("features of a release", "kafka-features", TOOLS + "FeatureCommand", "version-mapping", "--release-version", "4.0-IV3");
         same("features, what they need", "kafka-features", TOOLS + "FeatureCommand", "feature-dependencies", "--feature", "eligible.leader.replicas.version=1", "--feature", "metadata.version=30");
-        same("features, upgrade to a release", "kafka-features", TOOLS + "FeatureCommand", "upgrade", "--release-version", "4.3", "--dry-run");
+        same("features, upgrade to a release", "kafka-features", TOOLS + "FeatureCommand", "upgrade", "--release-version", "4.4", "--dry-run");
         same("metadata-quorum, status", "kafka-metadata-quorum", TOOLS + "MetadataQuorumCommand", "describe", "--status");
         same("metadata-quorum, replication", "kafka-metadata-quorum", TOOLS + "MetadataQuorumCommand", "describe", "--replication");
         same("broker-api-versions", "kafka-broker-api-versions", TOOLS + "BrokerApiVersionsCommand");

@@ -17,9 +17,9 @@ const recorded: readonly { name: string; mainClass: string; commands?: readonly 
   {
     name: "kafka-cluster",
     mainClass: `${tools}ClusterTool`,
-    commands: ["cluster-id", "unregister", "list-endpoints"],
+    commands: ["cluster-id", "unregister", "unregister-controller", "api-versions", "list-endpoints"],
   },
-  { name: "kafka-configs", mainClass: "kafka.admin.ConfigCommand" },
+  { name: "kafka-configs", mainClass: "org.apache.kafka.tools.ConfigCommand" },
   { name: "kafka-console-consumer", mainClass: `${tools}consumer.ConsoleConsumer` },
   { name: "kafka-console-producer", mainClass: `${tools}ConsoleProducer` },
   { name: "kafka-console-share-consumer", mainClass: `${tools}consumer.ConsoleShareConsumer` },

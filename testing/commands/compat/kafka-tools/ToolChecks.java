@@ -78,19 +78,19 @@ final class ToolChecks {
 
     private void topicConfigs() throws Exception {
         String[] entity = {"--entity-type", "topics", "--entity-name", topic};
-        tool("kafka.admin.ConfigCommand", with(entity, "--alter", "--add-config", "max.message.bytes=2000000,cleanup.policy=[compact,delete]")).ok().has("Completed updating config for topic " + topic);
-        Checks.until("the config", 5000, () -> tool("kafka.admin.ConfigCommand", with(entity, "--describe")).out().contains("max.message.bytes=2000000"));
-        tool("kafka.admin.ConfigCommand", with(entity, "--describe")).ok().has("cleanup.policy=compact,delete").has("synonyms={");
-        tool("kafka.admin.ConfigCommand", with(entity, "--alter", "--delete-config", "max.message.bytes,cleanup.policy")).ok();
-        Checks.until("no config", 5000, () -> !tool("kafka.admin.ConfigCommand", with(entity, "--describe")).out().contains("max.message.bytes"));
-        tool("kafka.admin.ConfigCommand", with(entity, "--alter", "--add-config", "retention.ms=soon")).failed("retention.ms");
+        tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--alter", "--add-config", "max.message.bytes=2000000,cleanup.policy=[compact,delete]")).ok().has("Completed updating config for topic " + topic);
+        Checks.until("the config", 5000, () -> tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--describe")).out().contains("max.message.bytes=2000000"));
+        tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--describe")).ok().has("cleanup.policy=compact,delete").has("synonyms={");
+        tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--alter", "--delete-config", "max.message.bytes,cleanup.policy")).ok();
+        Checks.until("no config", 5000, () -> !tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--describe")).out().contains("max.message.bytes"));
+        tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--alter", "--add-config", "retention.ms=soon")).failed("retention.ms");
     }
 
     private void brokerConfigs() throws Exception {
-        tool("kafka.admin.ConfigCommand", "--entity-type", "brokers", "--entity-default", "--alter", "--add-config", "log.cleaner.delete.retention.ms=90000000").ok();
-        Checks.until("the config", 5000, () -> tool("kafka.admin.ConfigCommand", "--entity-type", "brokers", "--entity-default", "--describe").out().contains("log.cleaner.delete.retention.ms=90000000"));
-        tool("kafka.admin.ConfigCommand", "--entity-type", "brokers", "--entity-default", "--alter", "--delete-config", "log.cleaner.delete.retention.ms").ok();
-        tool("kafka.admin.ConfigCommand", "--entity-type", "brokers", "--entity-name", "1", "--describe", "--all").ok().has("log.dirs=").has("num.io.threads=");
+        tool("org.apache.kafka.tools.ConfigCommand", "--entity-type", "brokers", "--entity-default", "--alter", "--add-config", "log.cleaner.delete.retention.ms=90000000").ok();
+        Checks.until("the config", 5000, () -> tool("org.apache.kafka.tools.ConfigCommand", "--entity-type", "brokers", "--entity-default", "--describe").out().contains("log.cleaner.delete.retention.ms=90000000"));
+        tool("org.apache.kafka.tools.ConfigCommand", "--entity-type", "brokers", "--entity-default", "--alter", "--delete-config", "log.cleaner.delete.retention.ms").ok();
+        tool("org.apache.kafka.tools.ConfigCommand", "--entity-type", "brokers", "--entity-name", "1", "--describe", "--all").ok().has("log.dirs=").has("num.io.threads=");
     }
 
     private static String[] with(String[] first, String... more) {
@@ -160,14 +160,14 @@ final class ToolChecks {
         String clientId = "tools-quota" + fixture.tag;
         String[] entity = {"--entity-type", "clients", "--entity-name", clientId};
         create(clientId, 1);
-        tool("kafka.admin.ConfigCommand", with(entity, "--alter", "--add-config", "producer_byte_rate=200000")).ok();
-        Checks.until("the quota", 5000, () -> tool("kafka.admin.ConfigCommand", with(entity, "--describe")).out().contains("producer_byte_rate=200000"));
+        tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--alter", "--add-config", "producer_byte_rate=200000")).ok();
+        Checks.until("the quota", 5000, () -> tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--describe")).out().contains("producer_byte_rate=200000"));
         String properties = "bootstrap.servers=" + fixture.bootstrap;
         long startedMs = System.currentTimeMillis();
         Tools.run(TOOLS + "ProducerPerformance", "--topic", clientId, "--num-records", "3000", "--record-size", "1000", "--throughput", "-1", "--producer-props", properties, "client.id=" + clientId).ok().has("3000 records sent");
         long elapsedMs = System.currentTimeMillis() - startedMs;
         Checks.that(elapsedMs > 4000, "3 MB took " + elapsedMs + " ms: nobody was held back");
-        tool("kafka.admin.ConfigCommand", with(entity, "--alter", "--delete-config", "producer_byte_rate")).ok();
+        tool("org.apache.kafka.tools.ConfigCommand", with(entity, "--alter", "--delete-config", "producer_byte_rate")).ok();
     }
 
     private void consumerPerformance() throws Exception {

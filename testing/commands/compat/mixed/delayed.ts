@@ -130,16 +130,18 @@ function later(value: string, dueMs: number): ProducerRecord & { readonly value:
 }
 
 export async function runDelayed({
+  kafkaVersion,
   command,
   say,
 }: {
   readonly command: string;
+  readonly kafkaVersion?: string | undefined;
   readonly say: (line: string) => void;
 }): Promise<ClientReport> {
   const startedMs = performance.now();
   const list = new Checklist(delayedRun);
   const directory = mkdtempSync(join(tmpdir(), "blumfeld-compat-delayed-"));
-  const nodes = await MixedNodes.prepare(plans, { command, directory, properties, firstVoters: null });
+  const nodes = await MixedNodes.prepare(plans, { command, kafkaVersion, directory, properties, firstVoters: null });
   let run: DelayedRun | null = null;
   try {
     await nodes.start([1, 2, 3]);

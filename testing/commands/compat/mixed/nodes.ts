@@ -6,7 +6,7 @@ import { formatStorage, metadataVersionName } from "@blumfeld/core/controller";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { startByCommand } from "../runner/broker.ts";
-import { clusterId, type RunningBroker, startKafka } from "../runner/kafka.ts";
+import { clusterId, kafkaVersion, metadataVersionOfKafka, type RunningBroker, startKafka } from "../runner/kafka.ts";
 import { freePort } from "../runner/process.ts";
 
 export type NodePlan = {
@@ -34,8 +34,10 @@ export type MixedNodesOptions = {
   readonly properties: Readonly<Record<string, string | number>>;
   /** The controllers with which a dynamic quorum starts; null for static voters. */
   readonly firstVoters: readonly number[] | null;
-  /** The metadata.version with which the cluster starts. Default: the newest. */
+  /** The metadata.version with which the cluster starts. Default: the newest that `kafkaVersion` knows. */
   readonly metadataVersion?: number;
+  /** The release of the nodes of Apache Kafka. Default: the newest. */
+  readonly kafkaVersion?: string | undefined;
   /** The name by which the nodes connect to each other. It must belong to the loopback interface. Default: 127.0.0.1. */
   readonly host?: string;
   /** Further JVM arguments for Apache Kafka nodes. */
@@ -55,6 +57,7 @@ export class MixedNodes {
   /** The first voters of a dynamic quorum; null if `controller.quorum.voters` names the voters. */
   readonly #firstVoters: readonly Node[] | null;
   readonly #releaseArguments: readonly string[];
+  readonly #kafkaVersion: string;
   readonly #host: string;
   readonly #jvmArguments: readonly string[];
 
@@ -63,6 +66,7 @@ export class MixedNodes {
     this.#command = options.command;
     this.#properties = options.properties;
     this.#firstVoters = firstVoters;
+    this.#kafkaVersion = options.kafkaVersion ?? kafkaVersion;
     this.#host = options.host ?? "127.0.0.1";
     this.#jvmArguments = [...jvmArguments, ...(options.jvmArguments ?? [])];
     const { metadataVersion } = options;
@@ -97,7 +101,7 @@ export class MixedNodes {
         metadataDirectory: dataDir,
         standalone: null,
         initialVoters: initialVoters?.some((voter) => voter.id === id) ? initialVoters : null,
-        ...(options.metadataVersion === undefined ? {} : { metadataVersion: options.metadataVersion }),
+        metadataVersion: options.metadataVersion ?? metadataVersionOfKafka(options.kafkaVersion),
       });
     }
     return new MixedNodes(nodes, options, firstVoters);
@@ -148,6 +152,7 @@ export class MixedNodes {
       node.make === "ours"
         ? await startByCommand(this.#command, options)
         : await startKafka({
+            version: this.#kafkaVersion,
             ...options,
             heap: "384m",
             jvmArguments: this.#jvmArguments,

@@ -43,7 +43,13 @@ const controllerStopsMin = 4;
  */
 const controllerStopsMax = 12;
 
-type Options = { command: string; keep: boolean; verbose: boolean; say: (line: string) => void };
+type Options = {
+  kafkaVersion?: string | undefined;
+  command: string;
+  keep: boolean;
+  verbose: boolean;
+  say: (line: string) => void;
+};
 
 class Mixed {
   readonly #run: MixedRun;
@@ -322,11 +328,11 @@ function rotated(ids: readonly number[], at: number): number[] {
   return [...ids.slice(at), ...ids.slice(0, at)];
 }
 
-async function runOne(run: MixedRun, { command, keep, say, verbose }: Options): Promise<Checklist> {
+async function runOne(run: MixedRun, { command, kafkaVersion, keep, say, verbose }: Options): Promise<Checklist> {
   const list = new Checklist(run.name);
   const directory = mkdtempSync(join(tmpdir(), "blumfeld-compat-mixed-"));
   const firstVoters = run.firstVoters ?? null;
-  const nodes = await MixedNodes.prepare(run.plans, { command, directory, properties, firstVoters });
+  const nodes = await MixedNodes.prepare(run.plans, { command, kafkaVersion, directory, properties, firstVoters });
   const mixed = new Mixed(run, nodes, list, say);
   try {
     await mixed.run();

@@ -4,17 +4,26 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { metadataVersionNames, metadataVersions } from "@blumfeld/core/controller";
 import { cached, inTurn, requireTool } from "./cache.ts";
 import { freePort, mustRun, type Service, startService } from "./process.ts";
 import { serverProperties, waitForBroker } from "./properties.ts";
 
-export const kafkaVersion = "4.3.0";
+export const kafkaVersion = "4.4.0";
+/** The release before it. Connect and MirrorMaker stay at this one, from whose line their golden data is. */
+export const previousKafkaVersion = "4.3.0";
 /** The last release line before 4.0, which many clusters still run. */
 export const olderKafkaVersion = "3.9.1";
 const slf4jBindingVersion = "2.24.3";
 /** The id of every cluster that is formatted here. */
 export const clusterId = "4L6g3nShT-eMCtK--X86sw";
 const here = dirname(fileURLToPath(import.meta.url));
+
+/** The metadata.version with which a release of Kafka, such as 4.3.0, formats a cluster. It knows no later one. */
+export function metadataVersionOfKafka(version = kafkaVersion): number {
+  const prefix = version.replace(/\.\d+$/, "-IV");
+  return metadataVersions.oldest + metadataVersionNames.findLastIndex((name) => name.startsWith(prefix));
+}
 
 function pom(artifacts: readonly string[]): string {
   const dependencies = artifacts.map((text) => {

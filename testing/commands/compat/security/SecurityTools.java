@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * the clients then need: passwords for SCRAM, entries, and a delegation token whose id and HMAC it writes into the file.
  */
 final class SecurityTools {
-    private static final String CONFIGS = "kafka.admin.ConfigCommand";
+    private static final String CONFIGS = "org.apache.kafka.tools.ConfigCommand";
     private static final String ACLS = "org.apache.kafka.tools.AclCommand";
     private static final String TOKENS = "org.apache.kafka.tools.DelegationTokenCommand";
     private static final String USER = "alice";

@@ -175,6 +175,7 @@ function configOf(seed: number): StreamsConfig {
     heartbeatIntervalMs: 3000,
     assignmentIntervalMs: seed % 2 === 0 ? 1000 : 0,
     initialRebalanceDelayMs: seed % 5 === 0 ? 3000 : 0,
+    rackTags: [],
     standbyReplicaCount: seed % 3,
   };
   return { isEnabled: true, memberCountMax: 100, group: () => group };

@@ -28,20 +28,20 @@ export const matrixPlans: readonly MatrixPlan[] = [
     principals,
     entriesOfAll,
     properties: {},
-    answersFile: "authorization-kafka-4.3.txt",
+    answersFile: "authorization-kafka-4.4.txt",
   },
   {
     name: "open without entries",
     principals: shapedPrincipals.map(withoutWildcards),
     entriesOfAll,
     properties: open,
-    answersFile: "authorization-open-kafka-4.3.txt",
+    answersFile: "authorization-open-kafka-4.4.txt",
   },
   {
     name: "open, and nobody has written an entry",
     principals: shapedPrincipals.slice(0, 2).map((principal) => ({ ...principal, entries: [] })),
     entriesOfAll: [],
     properties: open,
-    answersFile: "authorization-new-kafka-4.3.txt",
+    answersFile: "authorization-new-kafka-4.4.txt",
   },
 ];

@@ -161,6 +161,7 @@ const nodeRequests: readonly MatrixRequest[] = [
     validateOnly: true,
   })),
   request(ApiKey.UnregisterBroker, "", () => ({ brokerId: 77 })),
+  request(ApiKey.UnregisterController, "", () => ({ controllerId: 77 })),
   request(ApiKey.AddRaftVoter, "", () => ({
     clusterId: null,
     timeoutMs: 1000,

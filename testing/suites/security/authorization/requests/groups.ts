@@ -121,6 +121,12 @@ const consumerRequests: readonly MatrixRequest[] = [
     memberEpoch: 5,
     topology: null,
   })),
+  request(ApiKey.StreamsGroupTopologyDescriptionUpdate, "", () => ({
+    groupId: groups.ownStreams,
+    memberId: stranger,
+    topologyEpoch: 0,
+    topologyDescription: { subtopologies: [], globalStores: [] },
+  })),
   request(ApiKey.StreamsGroupDescribe, "", () => ({
     groupIds: [groups.ownStreams, groups.foreign],
     includeAuthorizedOperations: true,

@@ -62,7 +62,20 @@ export const transactionRequests: readonly MatrixRequest[] = [
     ...producer,
     groupId: groups.foreign,
   })),
-  request(ApiKey.TxnOffsetCommit, "", () => ({ transactionalId: transactionalIds.own, ...offsets }), { isAlone: true }),
+  request(ApiKey.TxnOffsetCommit, "", () => ({ transactionalId: transactionalIds.own, ...offsets }), {
+    version: 5,
+    isAlone: true,
+  }),
+  request(
+    ApiKey.TxnOffsetCommit,
+    "by topic ids",
+    ({ state }) => ({
+      transactionalId: transactionalIds.own,
+      ...offsets,
+      topics: offsets.topics.map((topic) => ({ ...topic, topicId: state.topicId(topic.name) })),
+    }),
+    { isAlone: true },
+  ),
   request(ApiKey.TxnOffsetCommit, "in version 3", () => ({ transactionalId: transactionalIds.own, ...offsets }), {
     version: 3,
     isAlone: true,
@@ -71,7 +84,7 @@ export const transactionRequests: readonly MatrixRequest[] = [
     ApiKey.TxnOffsetCommit,
     "in a foreign one",
     () => ({ transactionalId: transactionalIds.foreign, ...offsets }),
-    { isAlone: true },
+    { version: 5, isAlone: true },
   ),
   request(ApiKey.EndTxn, "", () => ({ transactionalId: transactionalIds.own, ...producer, committed: false })),
   request(ApiKey.EndTxn, "of a foreign one", () => ({
