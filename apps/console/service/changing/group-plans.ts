@@ -87,13 +87,11 @@ async function membersOf({ admin, groups }: ClusterView, group: string): Promise
 
 async function shownMoves({ admin, parts: { rules } }: ClusterView, moves: readonly CliMove[]): Promise<OffsetMove[]> {
   const previewed = moves.filter(({ to }) => to >= 0).slice(0, previewedMax);
-  const parts = await admin.readLogs(
-    previewed.map(({ partition, to, topic }) => ({ topic, partition, offset: to, bytesMax: 1 })),
-    { timeoutMs: 5_000 },
-  );
   const firsts = new Map<CliMove, OffsetMove["first"]>();
-  for (const [at, { batches }] of parts.entries()) {
-    const move = previewed[at]!;
+  const readFirst = async (move: CliMove): Promise<void> => {
+    // A request for each, because a broker exceeds `bytesMax` only for the first partition of a response.
+    const place = { topic: move.topic, partition: move.partition, offset: move.to, bytesMax: 1 };
+    const { batches } = (await admin.readLogs([place], { timeoutMs: 5_000 }))[0]!;
     for (const batch of batches) {
       if (batch.mark !== null || firsts.has(move)) continue;
       const cursor = batch.cursor();
@@ -110,7 +108,8 @@ async function shownMoves({ admin, parts: { rules } }: ClusterView, moves: reado
         break;
       }
     }
-  }
+  };
+  await Promise.all(previewed.map(readFirst));
   return moves.map((move) => {
     const { offset, partition, readAgain, skipped, to, topic } = move;
     const position = (at: number): number | null => (at < 0 ? null : at);

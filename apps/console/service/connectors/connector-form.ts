@@ -98,7 +98,9 @@ export async function connectorForm(connect: ConnectClient, draft: ConnectorDraf
   const groups = [...fields].filter(([, list]) => list.length > 0).map(([name, list]) => ({ name, fields: list }));
   // The trial of a sink reads only its topics.
   const isSink = empty.configs.some(({ definition }) => definition.name === "topics.regex");
-  const leading = [...new Set([...connection, ...required])];
+  // The file connectors do not require their file, but nobody in a browser means the worker's standard input or output.
+  const file = empty.configs.flatMap(({ definition: { name } }) => (name === "file" ? [name] : []));
+  const leading = [...new Set([...connection, ...file, ...required])];
   return { groups, errorCount: checked.error_count, leading, isSink, hasConnection: connection.length > 0 && !isSink };
 }
 

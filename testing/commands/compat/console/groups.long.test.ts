@@ -111,6 +111,15 @@ describe("groups in the console", { timeout: testMsMax }, () => {
     expect(Math.abs(Date.now() - 2 * hourMs - read[0]!.timestamp)).toBeLessThan(testMsMax);
   });
 
+  test("the preview shows the oldest record to be read, also if that is not in the first partition", async () => {
+    await lab().admin.alterGroupOffsets("oldest", inJobs(70, 70, 10));
+    const { page } = await lab().open("#/group?id=oldest");
+    await page.getByRole("button", { name: "Move offsets…" }).click();
+    await page.getByRole("combobox", { name: "To", exact: true }).selectOption("shift");
+    await page.getByRole("textbox", { name: /^Shift/ }).fill("-1");
+    await page.getByText(/First to be read.*job-29 /).waitFor();
+  });
+
   test("an outdated preview is replaced, and an edit replaces the replacement", async () => {
     await lab().admin.alterGroupOffsets("edited", inJobs(70, 70, 70));
     const { faults, page } = await lab().open("#/group?id=edited");

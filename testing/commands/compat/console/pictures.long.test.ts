@@ -25,13 +25,13 @@ describe("the documentation", () => {
     const group = { groupId: "shipping", clientId: "shipping-1", autoCommit: false } as const;
     await using consumer = new Consumer({ bootstrapServers, ...group, autoOffsetReset: "earliest" });
     consumer.subscribe(["payments"]);
-    for (let second = 0; second < 150; second++) {
+    for (let second = 0; second < 190; second++) {
       const count = 40 + Math.round(25 * Math.sin(second / 12));
       await producer.send(Array.from({ length: count }, () => ({ topic: "payments", value: '{"amount":33.5}' })));
       const read = new Map((await consumer.poll(500)).map(({ offset, partition }) => [partition, offset + 1]));
       const offsets = [...read].map(([partition, offset]) => ({ partition, offset: partition === 0 ? 0 : offset }));
       await consumer.commit(offsets.map((place) => ({ topic: "payments", ...place })));
-      await page.waitForTimeout(500);
+      await page.waitForTimeout(1000);
     }
     const shots = [
       ["overview", "#/", ".needs a[href='#/checks']"],
