@@ -35,6 +35,7 @@ test("a healthy broker has no problem, and its open files are looked at", async 
     "hot topics",
     "groups",
     "open files",
+    "event loops",
   ]);
 });
 

@@ -293,9 +293,10 @@ export class ClusterView {
       isInternal,
       partitions,
       replicas,
-      rate: rate === null ? null : rounded(rate),
+      // A new topic is measured only within a minute, but without records both figures are known.
+      rate: rate === null ? (held === 0 ? 0 : null) : rounded(rate),
       rates: row === undefined ? null : ratesOf(this.topics.written.rates(name)),
-      bytes: this.disks.value?.bytesOf(name) ?? null,
+      bytes: this.disks.value?.bytesOf(name) ?? (held === 0 && this.disks.value !== null ? 0 : null),
       offsets: held,
       keptMs: settings?.keptMs ?? null,
       isCompacted: settings?.isCompacted ?? null,
