@@ -1,6 +1,8 @@
 // `kafka-verifiable-consumer`: a group member that reports everything that happens to it as JSON.
-import { setTimeout as sleep } from "node:timers/promises";
+
 import { Consumer, consumerOptionsFromProperties, type Message, type TopicPartitionInput } from "@blumfeld/client";
+import { within } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { asUsage } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -98,7 +100,7 @@ async function run(io: CliIo, flags: VerifiableFlags): Promise<void> {
   } catch (error) {
     if (!stop.signal.aborted) throw error;
   } finally {
-    await Promise.race([consumer.close(), sleep(Math.min(closeMs, 0x7fff_ffff), undefined, { ref: false })]);
+    await within(systemTimers, closeMs, consumer.close());
     stopListening();
   }
   event(io, "shutdown_complete");
