@@ -18,6 +18,7 @@ import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { type Command, Option } from "commander";
 import { carryOut, throttleIn, withThrottle } from "./carry-out.ts";
 import { Drainage } from "./drainage.ts";
+import { hasHiddenTopics } from "./hidden-topics.ts";
 import { bytesOf, figuresText, movesText, obstaclesText, outcomeText, reportText } from "./plan-text.ts";
 import { removeBroker, voterToRemove } from "./removal.ts";
 
@@ -58,6 +59,8 @@ async function balance(io: CliIo, flags: Flags): Promise<void> {
     const observer = new Observer(admin, systemClock);
     if (sampleMs > 0) await observer.picture(tuning, state.drain).then(() => sleep(systemTimers, sampleMs));
     const plan = planMoves(await observer.picture(tuning, state.drain), { ...tuning, evensOut: true });
+    if (await hasHiddenTopics(admin))
+      io.error("this plan omits topics that this user may not describe; it needs the permission describe on topic:*\n");
     const isDone = isConfirmed(flags) && plan.moves.length > 0;
     if (isDone) await carryOut(io, admin, plan.moves, { throttle, movesMax: tuning.movesMax });
     report(io, flags, { ...plan, settled: undefined, bytes: bytesOf(plan.moves), isDone }, () => {

@@ -1,6 +1,6 @@
 // Empties a broker or one of its log directories. A balancer that is acting makes the moves, and the command only waits;
 // otherwise the command makes them.
-import { brokerCall, Observer, Reassignments, reportMoves, setCordon } from "@blumfeld/balancer/cluster";
+import { Observer, Reassignments, reportMoves, setCordon } from "@blumfeld/balancer/cluster";
 import {
   balancerTopic,
   type Drain,
@@ -16,6 +16,7 @@ import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { carryOut, untilStopped } from "./carry-out.ts";
+import { hasHiddenTopics } from "./hidden-topics.ts";
 import { MoveProgress } from "./move-progress.ts";
 import { bytesOf } from "./plan-text.ts";
 import { writeState } from "./write-state.ts";
@@ -53,7 +54,11 @@ export class Drainage {
   async plan(): Promise<Move[]> {
     const { broker, ids, moves, refusal } = await this.#look();
     if (refusal !== null) throw refusal;
-    await this.#refuseHiddenTopics();
+    if (await hasHiddenTopics(this.parts.admin))
+      throw new CliFailure(
+        `${this.name} cannot be drained: this user may not describe every topic`,
+        "it needs the permission describe on topic:*",
+      );
     if (moves.length === 0) this.#check(broker, ids);
     return moves;
   }
@@ -115,21 +120,6 @@ export class Drainage {
         });
       await sleep(systemTimers, pollMs);
     }
-  }
-
-  /** A broker would seem empty while it still has replicas of topics that this user cannot see. */
-  async #refuseHiddenTopics(): Promise<void> {
-    const { admin } = this.parts;
-    const names = new Set(
-      (await admin.describeLogDirs(null, brokerCall)).flatMap(({ replicas }) => replicas.map(({ topic }) => topic)),
-    );
-    for (const { name } of await admin.listTopics()) names.delete(name);
-    const unlisted = names.size === 0 ? [] : await admin.describeTopics([...names]);
-    if (unlisted.some(({ error }) => error?.code === "TOPIC_AUTHORIZATION_FAILED"))
-      throw new CliFailure(
-        `${this.name} cannot be drained: this user may not describe every topic`,
-        "it needs the permission describe on topic:*",
-      );
   }
 
   async #untilEmpty(throttle: number | null, progress: MoveProgress, stop: AbortSignal): Promise<void> {
