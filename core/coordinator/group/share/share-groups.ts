@@ -108,6 +108,8 @@ export class ShareGroups {
     return [
       ...shareMemberTombstones(group.groupId, memberId),
       shareEpochRecord(group.groupId, group.groupEpoch + 1, hash),
+      // An empty group has its assignment already. Without a time, that does not delay the next one.
+      ...(rest.length === 0 ? [shareTargetEpochRecord(group.groupId, group.groupEpoch + 1, 0)] : []),
     ];
   }
 

@@ -34,6 +34,7 @@ import {
   streamsEpochRecord,
   streamsMemberRecord,
   streamsMemberTombstones,
+  streamsTargetEpochRecord,
   streamsTopologyRecord,
 } from "./streams-records.ts";
 import { makeStreamsTarget } from "./streams-target.ts";
@@ -138,6 +139,8 @@ export class StreamsHeartbeat {
         validatedTopology: group.validatedTopologyEpoch,
         assignmentConfigs: group.assignmentConfigs,
       }),
+      // An empty group has its assignment already. Without a time, that does not delay the next one.
+      ...(group.members.size === 1 ? [streamsTargetEpochRecord(groupId, group.groupEpoch + 1, 0)] : []),
     ];
     // If the removal could not be written, the member is still in the group, and its timer is started again. Without a timer, a dead member would stay forever.
     const settled = (errorCode: number | null): void => {
