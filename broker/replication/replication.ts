@@ -101,7 +101,7 @@ export class Replication implements PartitionReplication {
         timeoutMs: () => settings.get("replica.socket.timeout.ms"),
         isAfterTiered: () => settings.get("follower.fetch.last.tiered.offset.enable"),
       },
-      isThrottled: ({ partition }) => this.throttles.isThrottled("follower", partition),
+      isThrottled: ({ partition }) => !partition.isr.includes(nodeId) && this.throttles.isThrottled("follower", partition),
       onBytes: ({ partition }, bytes) => this.throttles.record("follower", partition, bytes),
     };
     registerReplicationMetrics(parts.meter, parts.partitions, this);
