@@ -1,5 +1,5 @@
-// Receives the brokers' heartbeats on the active controller, and fences brokers that stop sending them or whose process is gone. Its timers run only while this node is the active
-// controller. The rules for fencing are in core.
+// Receives the brokers' heartbeats on the active controller, and fences brokers that stop sending them or whose process
+// is gone. Its timers run only while this node is the active controller. The rules for fencing are in core.
 import type { Clock, Logger, Network, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import {
   type BrokerRegistration,

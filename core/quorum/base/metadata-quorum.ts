@@ -102,7 +102,10 @@ export interface MetadataQuorum {
    */
   append(records: readonly PreparedRecord[]): AppendedRecords;
   addListener(listener: QuorumListener): void;
-  /** The last leader that this node followed, when it last answered (monotonic clock), and whether its port has refused since; null if this node has followed none. */
+  /**
+   * The last leader that this node followed, when it last answered (monotonic clock), and whether its port has refused
+   * since; null if this node has followed none.
+   */
   readonly lastFollowed: { readonly leaderId: number; readonly heardMs: number; readonly isGone?: boolean } | null;
   /**
    * Upgrades kraft.version from 0 to 1 at the leader. An answer without an error means that the change is committed or, with `isValidateOnly`, that it would be

@@ -59,7 +59,7 @@ async function withMachine<Result>(count: number, work: (machine: Machine) => Pr
       pids: locks.map((file) => Number.parseInt(readFileSync(file, "latin1"), 10)),
     });
   } finally {
-    if (program.exitCode() === undefined) process.kill(-program.pid, "SIGKILL");
+    if (program.exitCode() === undefined) process.kill(program.pid, "SIGTERM");
     await program.ended;
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }

@@ -46,8 +46,8 @@ describe("a simulated quorum", () => {
 
 describe("a simulated cluster", () => {
   test("loses nothing that it acknowledged, and has one history for a seed", async () => {
-    const first = await runClusterSeed(1);
-    const again = await runClusterSeed(1, true);
+    const first = await runClusterSeed(2);
+    const again = await runClusterSeed(2, true);
     expect(first.failure, first.trace).toBeNull();
     expect(first.committedCount).toBeGreaterThan(100);
     expect(again.hash).toBe(first.hash);
