@@ -179,7 +179,11 @@ export class ReplicaFetcher {
     }
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
-      maxWaitMs: settings.waitMsMax(),
+      // A delayed partition is in no fetch until this one is over, and may hold back its high watermark meanwhile.
+      maxWaitMs: Math.min(
+        settings.waitMsMax(),
+        this.delayed.size > 0 ? Math.ceil(this.nextReadyMs()) : Number.POSITIVE_INFINITY,
+      ),
       minBytes: settings.bytesMin(),
       maxBytes: settings.responseBytesMax(),
       sessionId,

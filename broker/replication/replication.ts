@@ -101,7 +101,8 @@ export class Replication implements PartitionReplication {
         timeoutMs: () => settings.get("replica.socket.timeout.ms"),
         isAfterTiered: () => settings.get("follower.fetch.last.tiered.offset.enable"),
       },
-      isThrottled: ({ partition }) => !partition.isr.includes(nodeId) && this.throttles.isThrottled("follower", partition),
+      isThrottled: ({ partition }) =>
+        !partition.isr.includes(nodeId) && this.throttles.isThrottled("follower", partition),
       onBytes: ({ partition }, bytes) => this.throttles.record("follower", partition, bytes),
     };
     registerReplicationMetrics(parts.meter, parts.partitions, this);
@@ -205,7 +206,8 @@ export class Replication implements PartitionReplication {
       readReplicaOf: (partition, fetchOffset) =>
         isRackAware ? this.readReplicaOf(partition, fetchOffset, rackId, listenerName) : -1,
       // In-sync followers are never held back: that would delay acknowledgements to producers.
-      isThrottled: (partition) => !partition.isr.includes(replicaId) && this.throttles.isThrottled("leader", partition),
+      isThrottled: (partition) =>
+        !partition.leaderReplicas?.maximalIsr.includes(replicaId) && this.throttles.isThrottled("leader", partition),
     };
   }
 

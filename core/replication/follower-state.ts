@@ -24,6 +24,7 @@ export class FollowerState {
   /** The broker epoch in the follower's last fetch (KIP-903); null until its first fetch from this leader. */
   brokerEpoch: number | null = null;
   lastCaughtUpMs = Number.NEGATIVE_INFINITY;
+  /** In this leader epoch. */
   fetchCount = 0;
   private lastFetchMs = Number.NEGATIVE_INFINITY;
   private lastFetchLeaderEndOffset = followerOffsetNone;
@@ -39,6 +40,7 @@ export class FollowerState {
   begin(options: { isNewLeader: boolean; isInSync: boolean; leaderEndOffset: number; nowMs: number }): void {
     const { isInSync, isNewLeader, leaderEndOffset, nowMs } = options;
     this.lastCaughtUpMs = isInSync ? nowMs : Number.NEGATIVE_INFINITY;
+    this.fetchCount = 0;
     if (isNewLeader) {
       this.logEndOffset = followerOffsetNone;
       this.logStartOffset = followerOffsetNone;

@@ -7,7 +7,7 @@
 // Until the controller has answered, the leader does not know whether the requested change is in force. The high watermark then depends on the larger of the
 // two sets (the maximal ISR), so that every replica that the controller may elect has all acknowledged records. Only one change is requested at a time.
 import { ErrorCode } from "../protocol/index.ts";
-import { brokerEpochNone, type FollowerFetch, FollowerState, followerOffsetNone } from "./follower-state.ts";
+import { brokerEpochNone, type FollowerFetch, FollowerState } from "./follower-state.ts";
 
 /** What a partition's leader needs to know from the metadata about the brokers that hold replicas. */
 export interface ReplicaMembership {
@@ -98,9 +98,9 @@ export class LeaderReplicas {
     return this.followers;
   }
 
-  /** In-sync replicas that have not fetched from this leader yet. They hold back the high watermark. */
+  /** In-sync replicas that have not fetched in this leader epoch yet. They hold back the high watermark. */
   unseenMembers(): number[] {
-    const unseen = this.followers.filter(({ logEndOffset }) => logEndOffset === followerOffsetNone);
+    const unseen = this.followers.filter(({ fetchCount }) => fetchCount === 0);
     return unseen.map(({ brokerId }) => brokerId).filter((id) => this.isr.includes(id));
   }
 
