@@ -26,6 +26,7 @@ export const longestFiles: Readonly<Record<string, number>> = {
   "tools/package/plug-in.system.test.ts": 80,
   "testing/commands/compat/connect/jdbc.system.test.ts": 70,
   "tools/executable/executable.system.test.ts": 70,
+  "apps/cli/cores/cores.system.test.ts": 60,
   "testing/commands/compat/connect/lake.system.test.ts": 60,
   "testing/suites/transcripts/transcripts.test.ts": 50,
   "tools/package/contents.system.test.ts": 50,

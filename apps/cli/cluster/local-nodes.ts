@@ -40,11 +40,8 @@ export interface LocalNodes {
 export interface LocalClusterOptions {
   readonly brokerCount: number;
   readonly dataDirectory: string;
-  /**
-   * Called for each cluster that is moved out of the data directory into a directory of its own. This happens if an earlier version has created several
-   * clusters in the data directory. `line` tells the user about the move.
-   */
-  readonly onMoved: (line: string) => void;
+  /** Tells the user something, such as that a cluster of an earlier version was moved into a directory of its own. */
+  readonly say: (line: string) => void;
   readonly host: string;
   /** The port of the first broker. Each further broker gets the next higher port. 0: every broker gets a free port. */
   readonly port: number;
@@ -70,7 +67,7 @@ export async function localNodes(options: LocalClusterOptions): Promise<LocalNod
     );
   const root = resolve(options.dataDirectory);
   for (const line of restoreNodeFolders({ disk: new FileDisk(), random: systemRandom }, root, "/data"))
-    options.onMoved(line);
+    options.say(line);
   const fileOf = (nodeId: number): string => join(root, `node-${nodeId}`, propertiesName);
   const present = Array.from({ length: clusterBrokersMax }, (_, index) => fileOf(index + 1)).filter(existsSync).length;
   if (present === 0) await create(options, root, fileOf);
@@ -87,11 +84,11 @@ export async function localNodes(options: LocalClusterOptions): Promise<LocalNod
     directory: join(dirname(fileOf(index + 1)), "data"),
   }));
   const first = dirname(fileOf(1));
-  await awaitOrphans(
-    { lockFile: join(first, "supervisor.lock"), name: root, flag: "--brokers" },
-    nodes,
-    options.onMoved,
-  );
+  await awaitOrphans({ lockFile: join(first, "supervisor.lock"), name: root, flag: "--brokers" }, nodes, options.say);
+  const stored = pairsOf(fileOf(1));
+  for (const [name, value] of Object.entries(options.properties))
+    if (stored.get(name) !== value)
+      options.say(`--set ${name} counts only for a new cluster; change it in each node's file, such as ${fileOf(1)}`);
   const added = present === 0 ? [] : nodes.slice(present);
   for (const { nodeId } of added) await add(options, nodeId, fileOf);
   if (present === 0) writeFileSync(join(first, balancedName), "");

@@ -153,8 +153,8 @@ async function localCluster(flags: StartFlags, supervision: SupervisorOptions): 
     "--set",
     flags.set.filter((text) => !balancer?.includes(text)),
   );
-  const onMoved = (line: string): void => supervision.io.error(`${line}\n`);
-  const options = { brokerCount: Number(flags.brokers), dataDirectory, host, port, properties, onMoved };
+  const say = (line: string): void => supervision.io.error(`${line}\n`);
+  const options = { brokerCount: Number(flags.brokers), dataDirectory, host, port, properties, say };
   return LocalCluster.plan(options, { ...supervision, balancer });
 }
 

@@ -22,7 +22,7 @@ export async function checkListeners(admin: Admin, cluster: ClusterDescription, 
         return warning(
           check,
           `broker ${nodeId} (${host}:${port}) is fenced: it is stopped, still starting, or cannot reach the controller`,
-          `start it or look at its log; if it is gone for good: blum kafka-cluster unregister --bootstrap-server ${bootstrap} --id ${nodeId}`,
+          `start it or look at its log; if it is gone for good: blum cluster remove ${nodeId} --bootstrap ${bootstrap}`,
         );
       const place = `broker ${nodeId} advertises ${host}:${port}`;
       const bootstrapHost = bootstrap.split(",")[0]!.replace(/:\d+$/, "");

@@ -7,7 +7,7 @@ export const balancerRun = "balancer";
 
 export async function runBalancer({ say }: { say(line: string): void }): Promise<ClientReport> {
   const startedMs = performance.now();
-  const files = ["testing/commands/compat/balancer/balancer.long.test.ts"];
+  const files = ["balancer", "hosts"].map((name) => `testing/commands/compat/balancer/${name}.long.test.ts`);
   const checks = await runTests({ files, deadlineMs: 45 * 60_000, print: say });
   return { client: balancerRun, outcomes: judge(checks, []), seconds: (performance.now() - startedMs) / 1000 };
 }
