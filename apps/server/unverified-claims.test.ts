@@ -10,6 +10,7 @@ async function warningsWith(more: Record<string, string>): Promise<string[]> {
     "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
     "sasl.enabled.mechanisms": "OAUTHBEARER",
     "sasl.oauthbearer.jwks.endpoint.url": "http://127.0.0.1:0/keys",
+    "org.apache.kafka.sasl.oauthbearer.allowed.urls": "http://127.0.0.1:0/keys",
     "sasl.oauthbearer.expected.issuer": "shop",
     ...more,
   };

@@ -48,7 +48,7 @@ test("a file for several groups gives each its own lines", async () => {
     title + rowOf("g2", 2),
   );
   const one = await groups(...both, "--from-file", fileOf("g1,t1,0,1\n"), "--dry-run");
-  expect(one.out).toBe(`\nError: No reset plan for group g2 found\n${title}${rowOf("g1", 1)}`);
+  expect(one.out).toBe(`\nError: No reset plan for group g2 found.\n${title}${rowOf("g1", 1)}`);
   const nameless = await groups(...both, "--from-file", fileOf("t1,0,1\n"), "--execute");
   expect([nameless.code, nameless.error]).toEqual([1, expect.stringContaining("does not name its group")]);
 });

@@ -292,7 +292,7 @@ async function reset(io: CliIo, admin: Admin, groupIds: readonly string[], flags
   const inFile = flags.fromFile === undefined ? null : await placesInFile(admin, flags.fromFile, groupIds);
   const planned = new Map<string, readonly NewPlace[]>();
   for (const groupId of groupIds) {
-    if (inFile?.get(groupId)?.length === 0) io.out(`\nError: No reset plan for group ${groupId} found\n`);
+    if (inFile?.get(groupId)?.length === 0) io.out(`\nError: No reset plan for group ${groupId} found.\n`);
     planned.set(groupId, inFile?.get(groupId) ?? (await placesOf(admin, groupId, flags)));
   }
   // The new offsets of all groups are known now. The groups are changed only after that, so that an error while looking up the offsets leaves all groups as

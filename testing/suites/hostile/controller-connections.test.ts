@@ -42,7 +42,7 @@ function describeCluster(correlationId: number): Buffer {
 test("ApiVersions too new: v0 body, error 35 and the range offered", async () => {
   const connection = await open();
   connection.write(framed(header(ApiKey.ApiVersions, 99), "00", "0278", "0231", "00"));
-  expect((await connection.frame())?.toString("hex")).toBe("00000007" + "0023" + "00000001" + "0012" + "0000" + "0004");
+  expect((await connection.frame())?.toString("hex")).toBe("00000007" + "0023" + "00000001" + "0012" + "0000" + "0005");
   connection.destroy();
 });
 

@@ -30,6 +30,11 @@ export const knownDifferences: readonly KnownDifference[] = [
     why: "The recorded broker took four seconds to make the topic of the share state; here the partitions come with an earlier heartbeat.",
   },
   {
+    flow: "share-group",
+    where: /^4 ShareGroupDescribe .*assignmentEpoch: 6 became 8$/,
+    why: "The recording is of Kafka 4.3. Since 4.4, an empty group's assignment epoch equals its group epoch.",
+  },
+  {
     flow: "admin-cluster",
     where: /DescribeLogDirs .*(totalBytes|usableBytes): .* became "-1n"$/,
     why: "The recorded broker stored its logs on a disk; this one keeps them in memory, where a log directory has no size.",
