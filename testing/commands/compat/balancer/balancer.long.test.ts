@@ -57,11 +57,11 @@ async function placesOf(admin: Admin) {
 }
 
 test.each([
-  ["blumfeld", "this release"],
+  ["blumfeld", "4.4.0"],
   ["kafka", "4.3.0"],
   ["kafka", "4.4.0"],
 ] as const)(
-  "%s, %s: nothing is lost or repeated, and no throttle is left",
+  "%s at the level of %s: nothing is lost or repeated, and no throttle is left",
   { timeout: 900_000 },
   async (name, kafkaVersion) => {
     const cluster = await BenchCluster.start(name, undefined, { kafkaVersion, properties });
